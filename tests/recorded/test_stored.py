@@ -11,20 +11,20 @@ from tests.processes import terminal
 from tests.recorded.opening import Opened
 from tests.recorded.stored import without_news
 
-RECORDINGS = Path(__file__).parent / "2834dba"
+RECORDINGS = Path(__file__).parent
 
 
 class StoredTests(SynchronousTestCase):
     timeout = 300
     maxDiff = None
 
-    def check(self, name):
+    def check(self, name, version):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-stored-")
         self.addCleanup(folder.cleanup)
-        opened = Opened(RECORDINGS / f"{name}.tar.xz", Path(folder.name) / name)
+        opened = Opened(RECORDINGS / version / f"{name}.tar.xz", Path(folder.name) / name)
         self.addCleanup(opened.close)
         seen = opened.look()
-        recorded = json.loads((RECORDINGS / f"{name}.json").read_text())
+        recorded = json.loads((RECORDINGS / version / f"{name}.json").read_text())
         self.assertEqual(seen.keys(), recorded.keys())
         for part, before in recorded.items():
             self.assertEqual(without_news(seen[part], before), before, part)
@@ -34,12 +34,14 @@ class StoredTests(SynchronousTestCase):
         why = terminal.missing()
         if why is not None:
             raise SkipTest(why)
-        self.check("board")
+        for version in ("2834dba", "format-8"):
+            self.check("board", version)
 
     def test_a_log_in_etcd(self):
         if not etcd.installed():
             raise SkipTest(etcd.WITHOUT)
-        self.check("etcd")
+        self.check("etcd", "2834dba")
 
     def test_a_backup(self):
-        self.check("backup")
+        for version in ("2834dba", "format-8"):
+            self.check("backup", version)
