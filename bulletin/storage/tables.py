@@ -166,7 +166,7 @@ class _Rows:
         self._streams: Final[list[tuple[int, bytes]]] = []
         self._posts: Final[list[tuple[int, bytes]]] = []
         self._conversations: Final[list[tuple[int, str, int, int]]] = []
-        self._heads: Final[dict[int, bytes]] = {}
+        self._heads: Final[dict[int, Post]] = {}
         self._sessions: Final[dict[str, bytes]] = {}
         self._settings: Final[dict[str, bytes]] = {}
         self._operations: Final[list[OperationRow]] = []
@@ -176,7 +176,7 @@ class _Rows:
         match row:
             case PostRow(number, post):
                 self._posts.append((post_key(number, post.seq), encode_post(number, post)))
-                self._heads[number] = encode_head(number, post)
+                self._heads[number] = post
                 if post.kind is StreamKind.INBOX:
                     self._conversations.append((number, post.user, post.clock, post.seq))
             case OperationRow():
@@ -204,7 +204,7 @@ class _Rows:
         unset = [(key,) for key, body in self._settings.items() if not body]
         connection.executemany("DELETE FROM settings WHERE key = ?", unset)
         replaced: tuple[tuple[str, Iterable[tuple[int | str, bytes]]], ...] = (
-            ("heads", self._heads.items()),
+            ("heads", [(number, encode_head(number, post)) for number, post in self._heads.items()]),
             ("operations", self._blocks(connection)),
             ("sessions", self._sessions.items()),
             ("settings", [(key, body) for key, body in self._settings.items() if body]),
