@@ -66,6 +66,8 @@ def measure(command, seconds):
                     names[int(row[2])] = row[1]
                 if READY in text:
                     break
+            else:
+                raise SystemExit(f"{command} ended before the board was ready.")
             ready = time.monotonic() - begun
             assert ready < PATIENCE, f"not ready after {PATIENCE} s"
             pids = family(board.pid)
