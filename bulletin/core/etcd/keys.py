@@ -26,7 +26,6 @@ TXN: Final = "/v3/kv/txn"
 WATCH: Final = "/v3/watch"
 GRANT: Final = "/v3/lease/grant"
 KEEP: Final = "/v3/lease/keepalive"
-REVOKE: Final = "/v3/lease/revoke"
 RANGE: Final = "/v3/kv/range"
 
 PAGE: Final = 256

@@ -1,4 +1,4 @@
-"""``bulletin-server``: the sockets, the disk and the timers around :class:`bulletin.core.server.replica.Replica`.
+"""``bulletin-server``: the sockets, the disk and the timers around :class:`bulletin.core.server.server.Server`.
 
 After a failed disk, a broken invariant, or a state that differs from the majority's, the process sends nothing more, prints a sentence
 and ends with status 1.

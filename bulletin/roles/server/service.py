@@ -59,9 +59,9 @@ def _warn(note: str) -> None:
 
 
 class Server(Role):
-    """A server of the board: creates store, replica, sockets and timers, and closes them again.
+    """A server of the board: creates its store, core, sockets and timers, and closes them again.
 
-    It is also the :class:`bulletin.core.server.outlets.Voice` of its replica.
+    It is also the :class:`bulletin.core.server.outlets.Voice` of its core.
 
     :param rng: replaces the system's generator in tests.
     :param make_store: replaces the disk in tests.

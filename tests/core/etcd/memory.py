@@ -7,7 +7,7 @@ from typing import Any
 
 import attrs
 
-from bulletin.core.etcd.keys import GRANT, KEEP, RANGE, REVOKE, TXN, Json
+from bulletin.core.etcd.keys import GRANT, KEEP, RANGE, TXN, Json
 
 _NO_LEASE = {"error": "no lease", "message": "requested lease not found", "code": 5}
 
@@ -71,18 +71,13 @@ class MemoryEtcd:
             lease = str(next(self._numbers))
             self._leases[lease] = _Lease(float(body["TTL"]), self._now() + float(body["TTL"]))
             return answer | {"ID": lease, "TTL": body["TTL"]}
+        assert path == KEEP, path
         lease = body["ID"]
         held = self._leases.get(lease)
-        if path == KEEP:
-            if held is None:
-                return {"result": answer | {"ID": lease}}
-            held.ends_at = self._now() + held.seconds
-            return {"result": answer | {"ID": lease, "TTL": str(int(held.seconds))}}
-        assert path == REVOKE, path
         if held is None:
-            return _NO_LEASE
-        self._end(lease)
-        return answer
+            return {"result": answer | {"ID": lease}}
+        held.ends_at = self._now() + held.seconds
+        return {"result": answer | {"ID": lease, "TTL": str(int(held.seconds))}}
 
     def watch(self, body: Json, came: Callable[[Json], None]) -> Callable[[], None]:
         """Follow keys: ``came`` gets each answer.

@@ -8,7 +8,7 @@ from twisted.trial.unittest import TestCase
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET, Site
 
-from bulletin.core.etcd.keys import GRANT, KEEP, REVOKE, TXN, WATCH, Keys
+from bulletin.core.etcd.keys import GRANT, KEEP, TXN, WATCH, Keys
 from bulletin.core.etcd.line import Ask
 from bulletin.core.log.port import EntryKind
 from bulletin.roles.server.etcd import LOGIN, EtcdClient
@@ -138,7 +138,7 @@ class ClientTests(TestCase):
 
     async def test_errors(self):
         """What refuses a request, and why: also if the answer has no field but the code."""
-        answer = await self.ask(REVOKE, {"ID": "1"})
+        answer = await self.ask(TXN, {"success": [{"request_put": {"key": "YQ==", "lease": "1"}}]})
         self.assertTrue(answer["error"])
         self.assertEqual((answer["message"], answer["code"]), ("requested lease not found", 5))
         self.members[0].says = b'{"code": 13}'
