@@ -127,9 +127,9 @@ def _keep_stored(enter: Callable[..., None], node: Node, *fields: Any) -> None:
 
 
 def _without_checksum(_: object, record: bytes) -> tuple[int, int]:
-    if len(record) < journals._HEAD.size:
+    if len(record) < journals.HEAD_BYTES:
         raise journals.JournalDamaged
-    _, _, index, term = journals._HEAD.unpack_from(record)
+    *_, index, term = journals._HEAD.unpack_from(record)
     return index, term
 
 

@@ -16,6 +16,12 @@ from bulletin.storage.server_directory import ServerDirectory
 NAME: Final = "log."
 
 
+def log_paths(directory: Path) -> dict[int, Path]:
+    """The files of the log in a directory, by their numbers."""
+    paths = {path.name.removeprefix(NAME): path for path in directory.glob(f"{NAME}*")}
+    return {int(number): path for number, path in paths.items() if number.isdecimal()}
+
+
 class SystemLogFiles:
     """Implements :class:`bulletin.core.raft.journal.LogFiles`.
 
@@ -48,8 +54,7 @@ class SystemLogFiles:
 
     def numbers(self) -> list[int]:
         """See :class:`LogFiles`, also for the following."""
-        names = [path.name.removeprefix(NAME) for path in self._directory.path.glob(f"{NAME}*")]
-        return sorted(int(name) for name in names if name.isdecimal())
+        return sorted(log_paths(self._directory.path))
 
     def content(self, number: int) -> bytes:
         file = self._open[number] = os.open(self._path(number), os.O_RDWR | os.O_CLOEXEC)

@@ -11,7 +11,6 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
-from struct import Struct
 from typing import Final
 
 import apsw
@@ -22,13 +21,13 @@ from bulletin.core.board.outcome import Outcome, StreamKind
 from bulletin.core.limits import MIB, OPERATIONS_REMEMBERED
 from bulletin.core.log.port import Entry, EntryKind, decode_batch, position_of
 from bulletin.core.log.roster import FoundingDocument
-from bulletin.core.raft.journal import Journal, JournalDamaged, check
+from bulletin.core.raft.journal import HEAD_BYTES, Journal, JournalDamaged, check, unchecked_at
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.language import N_, Complaint
 from bulletin.storage import database
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.files import SYSTEM_FILES
-from bulletin.storage.log_files import NAME as LOG_NAME
+from bulletin.storage.log_files import log_paths
 from bulletin.storage.server_directory import DAMAGED, DATABASE, is_full
 from bulletin.storage.tables import VERSION, goes_on, read_board, read_document, read_last, read_marks, write
 
@@ -45,8 +44,6 @@ ASIDE: Final = ".old"
 
 _LOOK_AGAIN: Final = 0.05
 _BUSY_MS: Final = 5000
-_HEAD: Final = Struct(">IIQQ")
-"""The header of a log record: see :mod:`bulletin.core.raft.journal`."""
 
 
 # Errors, in words
@@ -227,8 +224,7 @@ class _CopiedFiles:
     seconds = 0.0
 
     def __init__(self, directory: Path) -> None:
-        paths = directory.glob(f"{LOG_NAME}*")
-        self.files: Final = {int(path.name.removeprefix(LOG_NAME)): path.read_bytes() for path in paths}
+        self.files: Final = {number: path.read_bytes() for number, path in log_paths(directory).items()}
         self.lost = 0
         """Number of entries that :meth:`cut_off` has left out."""
 
@@ -237,9 +233,8 @@ class _CopiedFiles:
         damaged = False
         for number, content in sorted(self.files.items()):
             place = end = 0
-            while any(content[place : place + _HEAD.size]):
-                _, size, index, _ = _HEAD.unpack_from(content, place)
-                record = content[place : place + _HEAD.size + size]
+            while place + HEAD_BYTES <= len(content) and any(content[place : place + HEAD_BYTES]):
+                index, record = unchecked_at(content, place)
                 try:
                     check(record)
                 except JournalDamaged:

@@ -94,6 +94,11 @@ class RestoredTests(Case):
 
 
 class BackupTests(Case):
+    def test_other_files_beside_the_log(self):
+        (self.disk.directory / "log.1.bak").write_text("an operator's copy")
+        self.assertEqual(self.back_up().posts, 60)
+        self.disk.stop()
+
     def test_a_running_server(self):
         contents = self.back_up()
         self.assertEqual(contents.posts, 60)

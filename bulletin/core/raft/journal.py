@@ -2,7 +2,7 @@
 
 ::
 
-    record    CRC-32 of the rest 4 | bytes of data 4 | index 8 | term 8 | data
+    record    CRC-32 of the rest 4 | bytes of data 4 | the same again 4 | index 8 | term 8 | data
 
 A record with an index is an entry, which replaces all entries from its index on.  A record with index 0 is the server's state: its term and
 its vote.  Each file begins with one, which also names the entry after which the file goes on.  So the oldest files can be removed.
@@ -21,7 +21,8 @@ from typing import Final, Protocol
 
 import attrs
 
-_HEAD: Final = Struct(">IIQQ")
+_HEAD: Final = Struct(">IIIQQ")
+HEAD_BYTES: Final = _HEAD.size
 _STATE: Final = Struct(">QQ?")
 """After which entry the file goes on, the term of that entry, and whether the log begins anew there.  The vote follows."""
 _SECTOR: Final = 512
@@ -81,7 +82,7 @@ class _File:
 
 def pack(index: int, term: int, data: bytes) -> bytes:
     """Make a record."""
-    rest = _HEAD.pack(0, len(data), index, term)[4:] + data
+    rest = _HEAD.pack(0, len(data), len(data), index, term)[4:] + data
     return zlib.crc32(rest).to_bytes(4, "big") + rest
 
 
@@ -90,16 +91,16 @@ def check(record: bytes) -> tuple[int, int]:
 
     :raises JournalDamaged: its checksum is wrong.
     """
-    if len(record) >= _HEAD.size:
-        checksum, size, index, term = _HEAD.unpack_from(record)
-        if len(record) == _HEAD.size + size and zlib.crc32(memoryview(record)[4:]) == checksum:
+    if len(record) >= HEAD_BYTES:
+        checksum, size, _, index, term = _HEAD.unpack_from(record)
+        if len(record) == HEAD_BYTES + size and zlib.crc32(memoryview(record)[4:]) == checksum:
             return index, term
     raise JournalDamaged("a record of the log has a wrong checksum")
 
 
 def data_in(record: bytes) -> bytes:
     """The data of a record."""
-    return record[_HEAD.size :]
+    return record[HEAD_BYTES:]
 
 
 class Journal:
@@ -140,7 +141,7 @@ class Journal:
                 # The power failed before the previous file was synced to its end.  No server was promised anything in this file.
                 self.files.remove(number)
                 continue
-            after, _, _ = _STATE.unpack_from(state, _HEAD.size)
+            after, _, _ = _STATE.unpack_from(state, HEAD_BYTES)
             self._used.append(_File(number, self._end, after))
             place = 0
             while record := _record_at(content, place):
@@ -152,7 +153,7 @@ class Journal:
 
     def _follows(self, state: bytes) -> bool:
         """Whether a file that begins with this state goes on from the entries before it."""
-        after, term, is_anew = _STATE.unpack_from(state, _HEAD.size)
+        after, term, is_anew = _STATE.unpack_from(state, HEAD_BYTES)
         # If it goes on from an entry that is gone, the power failed while the files before it were removed.
         if is_anew or not self._used or after + 1 < self.first:
             while self._used:
@@ -205,7 +206,7 @@ class Journal:
 
     def append(self, record: bytes) -> None:
         """Add an entry, in place of all entries from its index on."""
-        _, _, index, _ = _HEAD.unpack_from(record)
+        _, _, _, index, _ = _HEAD.unpack_from(record)
         assert self.first <= index <= self.last + 1, "an entry is missing"
         self._write(record, index - 1)
 
@@ -266,7 +267,7 @@ class Journal:
         self._note(state)
 
     def _note(self, record: bytes) -> None:
-        _, _, index, term = _HEAD.unpack_from(record)
+        _, _, _, index, term = _HEAD.unpack_from(record)
         if index:
             place = index + 1 - self.first
             del self._terms[place:], self._places[place:], self._sizes[place:]
@@ -274,7 +275,7 @@ class Journal:
             self._places.append(self._end)
             self._sizes.append(len(record))
         else:
-            self.vote = record[_HEAD.size + _STATE.size :]
+            self.vote = record[HEAD_BYTES + _STATE.size :]
         self.term = max(self.term, term)
         self._end += len(record)
 
@@ -301,15 +302,21 @@ class Journal:
             call()
 
 
+def unchecked_at(content: bytes, place: int) -> tuple[int, bytes]:
+    """The index and the bytes of what should be a record at a place.  The content must have a whole header there."""
+    _, size, again, index, _ = _HEAD.unpack_from(content, place)
+    # If damage has raised a size, the record would end in the file's unused zeros, and seem to be torn by a power cut.
+    return index, content[place : place + HEAD_BYTES + min(size, again)]
+
+
 def _record_at(content: bytes, place: int) -> bytes | None:
     """The record at a place, or None: nothing was written there, or not all of it.
 
     :raises JournalDamaged: the whole record was written, and has changed since.
     """
-    if len(content) < place + _HEAD.size:
+    if len(content) < place + HEAD_BYTES:
         return None
-    _, size, _, _ = _HEAD.unpack_from(content, place)
-    record = content[place : place + _HEAD.size + size]
+    _, record = unchecked_at(content, place)
     try:
         check(record)
     except JournalDamaged:

@@ -100,6 +100,19 @@ class JournalTests(SynchronousTestCase):
         self.assertRaises(JournalDamaged, Journal, self.files)
         self.assertRaises(JournalDamaged, lambda: self.entries(self.journal))
 
+    def test_any_changed_bit_is_damage(self) -> None:
+        """A record whose size has grown ends in the zeros of the file's unused part, as one that was not written to its end."""
+        self.add(2)
+        self.journal.save_vote(4, b"ana")
+        (number,) = self.files.numbers()
+        written = self.files.content(number)
+        self.files.write(number, len(written), bytes(2000))
+        for place, byte in enumerate(written):
+            for bit in range(8):
+                self.files.write(number, place, bytes([byte ^ 1 << bit]))
+                self.assertRaises(JournalDamaged, Journal, self.files)
+            self.files.write(number, place, bytes([byte]))
+
     @given(st.integers(0, 2**32))
     def test_a_power_cut_takes_only_what_was_not_synced(self, seed: int) -> None:
         """What is left is the beginning of what was written, and the log goes on from there."""
