@@ -170,8 +170,14 @@ def merge_conversation(
 
 
 def post_bytes(post: Post) -> int:
-    """The size of a post in a page: its text and names, in bytes of UTF-8."""
-    return len(post.message.encode()) + len(post.user.encode()) + len(post.stream.encode())
+    """The size of a post in a page: its text and names, in bytes of UTF-8.
+
+    Reactions do not count: they have no small limit, and a reader needs pages of at least two posts.
+    """
+    size = len(post.message.encode()) + len(post.user.encode()) + len(post.stream.encode())
+    for file in post.files:
+        size += len(file.id) + len(file.name.encode()) + len(file.type)
+    return size
 
 
 def take(items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[list[T], bool]:

@@ -17,7 +17,7 @@ import attrs
 
 from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Proof
-from bulletin.core.board.history import Page, PageQuery, SearchQuery, conversation_sides
+from bulletin.core.board.history import Page, PageQuery, SearchQuery, conversation_sides, post_bytes, take
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.rights import administers, may_read
 from bulletin.core.board.settings import (
@@ -44,7 +44,7 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state import stream_of
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX
+from bulletin.core.limits import LIST_BYTES_MAX, PAGE_BYTES_MAX, PAGE_POSTS_MAX
 from bulletin.core.log.port import Log
 from bulletin.core.server.requests import Read, Request, missing
 from bulletin.core.wire.envelope import Encoding
@@ -182,8 +182,15 @@ class Reads:
             pieces = tuple(post.message for post in page.posts)
             self._end(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
         else:
-            gone = wanted.gone if isinstance(wanted, PageQuery) else 0
-            self._end(reading, Page(tuple(map(self._board.settings.shown, page.posts)), page.more, gone))
+            self._end(reading, self._shown(page, reading.wanted))
+
+    def _shown(self, page: Page, wanted: Wanted) -> Page:
+        """A page with the files and reactions of its posts.  The files' names may leave no room for the posts that were read last."""
+        step = -1 if isinstance(wanted, PageQuery) and not wanted.forward else 1
+        posts, ended = take(map(self._board.settings.shown, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
+        return Page(
+            tuple(posts[::step]), page.more or ended, wanted.gone if isinstance(wanted, PageQuery) else 0
+        )
 
     # Reads that fail
 

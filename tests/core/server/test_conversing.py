@@ -4,7 +4,7 @@ from base64 import b64encode
 
 from bulletin.core.board.state import pieces_in
 from bulletin.core.limits import MIB, PIECE_BYTES
-from bulletin.core.server import requests, retention
+from bulletin.core.server import reads, requests, retention
 from tests.core.server.test_accounts import AccountsTestCase
 
 PHOTO, PLAN = "a" * 32, "0123456789abcdef" * 2
@@ -58,6 +58,26 @@ class FileTests(ConversingCase):
             self.assertNotIn(PHOTO, server.replica.board.settings.places("arquivo"))
         self.refused("arquivo_inexistente", "download", file=PHOTO)
         self.assertNotIn("arquivos", self.page()[0])
+
+    def test_names_of_files_count_for_the_size_of_a_page(self):
+        self.patch(reads, "PAGE_BYTES_MAX", 2500)
+        for number in range(4):
+            file = f"{number:032x}"
+            self.upload(file, b"x")
+            self.done(
+                "publish",
+                user="ana",
+                channel="geral",
+                message="vejam",
+                files=[{"id": file, "name": "n" * 1000}],
+            )
+        for operation, fields, seqs in (
+            ("history", {}, [3, 4]),
+            ("history", {"since": 0}, [1, 2]),
+            ("search", {"text": "vejam"}, [4, 3]),
+        ):
+            page = self.done(operation, channel="geral", **fields)
+            self.assertEqual(([post["seq"] for post in page["messages"]], page["mais"]), (seqs, True))
 
     def test_pieces_that_come_again_or_too_early(self):
         self.refused("arquivo_inexistente", "upload", **self.piece(PHOTO, 2))
