@@ -21,7 +21,7 @@ import attrs
 
 from bulletin.core import invocation
 from bulletin.core.board.history import Page, PageQuery, SearchQuery, conversation_sides
-from bulletin.core.board.outcome import AmendmentRow, Applied, GoneRow, StreamRow
+from bulletin.core.board.outcome import Applied, PostRow, StreamRow
 from bulletin.core.limits import BALLAST_BYTES, OPERATIONS_REMEMBERED
 from bulletin.core.log.roster import ID_BYTES, FoundingDocument, Roster
 from bulletin.core.raft.journal import Journal
@@ -56,12 +56,12 @@ ERASE_SECONDS: Final = 10.0
 LOOK_SECONDS: Final = 1.0
 """Seconds between two checks that the directory still exists."""
 
-ROWS_BYTES: Final = 512
-"""Rough size of a row that waits to be written, in bytes."""
+ROW_BYTES: Final = 512
+"""Rough size of a row that waits to be written, without a post's text."""
 
 
-_Write = tuple[Applied, int, Callable[[], object]]
-"""Rows, the term of the last entry that they are from, and a callback for when readers see them."""
+_Write = tuple[Applied, int, int, Callable[[], object]]
+"""Rows, the term of the last entry that they are from, their bytes, and a callback for when readers see them."""
 
 
 @attrs.frozen
@@ -117,6 +117,8 @@ class Store:
         self._numbers: Final[dict[str, int]] = {}
         """The number of each stream, by its name."""
         self._waiting: Final[deque[_Write]] = deque()
+        self._erased = 0
+        """See :class:`bulletin.core.board.outcome.Marks`."""
         self._erase_at: float | None = None
         """When to remove deleted texts from the write-ahead log."""
         self._look_at = 0.0
@@ -328,11 +330,14 @@ class Store:
         self._writer.do(run, begun)
 
     def write(self, applied: Applied, term: int, done: Callable[[], object]) -> None:
+        size = ROW_BYTES * len(applied.rows)
         for row in applied.rows:
-            if isinstance(row, StreamRow):
+            if isinstance(row, PostRow):
+                size += len(row.post.message)
+            elif isinstance(row, StreamRow):
                 self._numbers[row.name] = row.number
-        self.backlog += ROWS_BYTES * len(applied.rows)
-        self._waiting.append((applied, term, done))
+        self.backlog += size
+        self._waiting.append((applied, term, size, done))
         if len(self._waiting) == 1:
             self._writer.do(self._write, self._wrote)
 
@@ -342,15 +347,15 @@ class Store:
             writes.append(self._waiting.popleft())
         if not writes:
             return writes
-        write(self._connection, [applied for applied, _, _ in writes], writes[-1][1], self._tuning.window)
-        rows = (row for applied, _, _ in writes for row in applied.rows)
-        if self._erase_at is None and any(isinstance(row, AmendmentRow | GoneRow) for row in rows):
+        write(self._connection, [applied for applied, *_ in writes], writes[-1][1], self._tuning.window)
+        before, self._erased = self._erased, writes[-1][0].marks.erased
+        if self._erase_at is None and self._erased != before:
             self._erase_at = self._machine.monotonic() + ERASE_SECONDS
         return writes
 
     def _wrote(self, writes: list[_Write]) -> None:
-        for applied, _, done in writes:
-            self.backlog -= ROWS_BYTES * len(applied.rows)
+        for applied, _, size, done in writes:
+            self.backlog -= size
             if self._searcher is not None:
                 self._searcher.stored(applied)
             done()

@@ -44,6 +44,7 @@ from bulletin.core.board.outcome import (
     AmendmentRow,
     Answer,
     Applied,
+    GoneRow,
     Marks,
     Outcome,
     Post,
@@ -123,6 +124,7 @@ class Board:
         self._digest = marks.digest
         self._applied = marks.applied
         self._roster = marks.roster
+        self._erased = marks.erased
         self._position = 0
         """Position of the last operation since the start, or 0."""
 
@@ -169,6 +171,8 @@ class Board:
                 code_, field = refused.word, refused.field or ""
             if post is not None:
                 seq, chain = post.seq, post.chain
+            elif any(isinstance(row, AmendmentRow | GoneRow) for row in self._rows):
+                self._erased = index
             answer = Answer(code_, field, id_, existing, seq, index, term, chain, clock)
             row, evicted = self._remembered.add(key, operation_record(content, answer, session))
             self._rows.append(row)
@@ -213,7 +217,9 @@ class Board:
     def marks(self) -> Marks:
         """The marks after the last entry.  Do not call this in the middle of an entry."""
         assert index_of(self._position) <= self._applied, "an entry is applied in part"
-        return Marks(self._applied, self._clock, self._remembered.ordinal, self._digest, self._roster)
+        return Marks(
+            self._applied, self._clock, self._remembered.ordinal, self._digest, self._roster, self._erased
+        )
 
     def applied(self, outcomes: Iterable[Outcome]) -> Applied:
         """The rows and marks to store, given the outcomes of all entries since the last call."""

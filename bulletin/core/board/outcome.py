@@ -280,6 +280,7 @@ class Marks:
     :param ordinal: operations remembered so far, evicted ones included.
     :param digest: running digest of everything applied, 32 bytes.
     :param roster: the latest applied roster (:mod:`bulletin.core.log.roster`), which the board only stores; empty: the first one.
+    :param erased: the last entry that removed or replaced a text, or 0.  The log must not keep earlier entries for long.
     """
 
     applied: int
@@ -287,6 +288,7 @@ class Marks:
     ordinal: int
     digest: bytes
     roster: bytes = b""
+    erased: int = 0
 
 
 @value

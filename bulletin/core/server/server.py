@@ -20,14 +20,7 @@ import attrs
 from bulletin.core.board.board import Board, CannotApply
 from bulletin.core.board.commands import Proof
 from bulletin.core.board.history import SearchQuery
-from bulletin.core.board.outcome import (
-    Amended,
-    AmendmentRow,
-    Applied,
-    GoneRow,
-    Outcome as Applying,
-    StreamKind,
-)
+from bulletin.core.board.outcome import Amended, Applied, Outcome as Applying, StreamKind
 from bulletin.core.board.rights import is_secret
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import N_, Code, Refusal
@@ -312,8 +305,6 @@ class Server:
         """Whether another server could take over when this one last tried to hand over."""
         self._in_tables = 0
         """The last entry in the synced tables when the log was last trimmed."""
-        self._erased = 0
-        """The last entry that removed a text."""
         self.is_caught_up = False
         """Whether this server has applied all entries that were committed before its start."""
         self._target: int | None = None
@@ -810,10 +801,6 @@ class Server:
             self._unwritten.append(outcome)
             if outcome.post is not None:
                 self.publisher.changed(outcome.post, self.now)
-            elif outcome.amended is not None or any(
-                isinstance(row, GoneRow | AmendmentRow) for row in outcome.rows
-            ):
-                self._erased = entry.index
             if requests:
                 self._applied(requests[place], outcome)
         return len(commands)
@@ -940,14 +927,13 @@ class Server:
         The latest ones stay until the next time: if this server leads a moment later, the others may still lack them.
         """
         index, self._in_tables = self._in_tables, index
-        status = self.log.status()
-        has_deleted = status.first <= self._erased <= index
-        keeps_none = has_deleted or status.size > RETAINED_BYTES
+        status, erased = self.log.status(), self.board.marks().erased
+        keeps_none = status.first <= erased or status.size > RETAINED_BYTES
         if not keeps_none:
             index = min(index, status.last - self.settings.retained)
         if status.size <= HELD_BYTES:
             index = self.copying.not_needed(index, self.now)
-        self.log.trim(index, self._erased)
+        self.log.trim(index, erased)
 
     def _hand_over(self) -> None:
         if self.now.monotonic - self._handed_over_at >= HAND_OVER_AGAIN:

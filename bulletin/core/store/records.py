@@ -159,6 +159,7 @@ def decode_posts(kind: StreamKind, stream: str, rows: Iterable[tuple[int, Any]])
 
     :raises Damaged: a row is damaged.
     """
+    # The same as `unseal`, without its calls: a page has hundreds of posts.
     seed, unpack, checksum, sum_of = _SEEDS["posts"], msgpack.unpackb, zlib.crc32, _CRC.unpack_from
     for key, body in rows:
         try:
@@ -314,9 +315,9 @@ def decode_sessions(key: str, body: Any) -> SessionsRow:
 
 
 def values_of(marks: Marks) -> tuple[int | bytes, ...]:
-    """The values of marks, in the order of their fields; an empty roster is left out."""
+    """The values of marks, in the order of their fields; the last two are left out while they have their defaults."""
     values = marks.applied, marks.clock, marks.ordinal, marks.digest
-    return values if marks.roster == b"" else (*values, marks.roster)
+    return (*values, marks.roster, marks.erased) if marks.roster or marks.erased else values
 
 
 def encode_marks(marks: Marks) -> bytes:

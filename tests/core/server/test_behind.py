@@ -162,3 +162,41 @@ class SlightlyBehindTests(BoardTestCase):
             cluster.leader.kill()
             cluster.until(lambda cluster=cluster: cluster.leader is not None and not cluster.unready())
             self.assertEqual(sum(server.installs for server in cluster.servers), 0)
+
+
+class DeletedTextTests(BoardTestCase):
+    def delete_one(self, cluster: Cluster, text: str) -> None:
+        seq = cluster.ask("publish", user="ana", canal="geral", message=text, segredo="s")["seq"]
+        self.assertEqual(cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")["seq"], seq)
+
+    def logs_with(self, cluster: Cluster, text: str) -> int:
+        disks = [server.disk.files for server in cluster.servers]
+        return sum(any(text.encode() in disk.content(file) for file in disk.numbers()) for disk in disks)
+
+    def test_it_leaves_the_log_although_the_servers_restart(self) -> None:
+        cluster = self.cluster()
+        self.delete_one(cluster, "a mistake")
+        cluster.run(1.0)
+        for server in cluster.servers:
+            server.disk.sync()
+            server.kill()
+            server.start()
+        self.assertEqual(self.logs_with(cluster, "a mistake"), 3)
+        cluster.run(31.0)
+        self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
+
+    def test_it_leaves_the_log_while_more_texts_are_deleted(self) -> None:
+        cluster = self.cluster()
+        self.delete_one(cluster, "a mistake")
+        for _ in range(10):
+            cluster.run(3.0)
+            self.delete_one(cluster, "another one")
+        self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
+
+    def test_a_reaction_deletes_nothing(self) -> None:
+        """So the log keeps its entries for servers that are away."""
+        cluster = self.cluster()
+        self.publish(cluster, 1, "stays")
+        self.assertEqual(cluster.ask("react", user="ana", canal="geral", seq=1, emoji="👍")["seq"], 1)
+        cluster.run(31.0)
+        self.assertEqual(self.logs_with(cluster, "stays"), 3)
