@@ -121,4 +121,4 @@ SESSIONS_PER_USER: Final = 16
 """Sessions of a user whose highest evicted number the replicated state remembers."""
 
 BALLAST_BYTES: Final = 8 * MIB
-"""What a server keeps in reserve for the day on which its disk is full, unless it is told otherwise."""
+"""The default of ``--ballast``.  A server needs twice as much free space to start, and eight times as much to take writes."""

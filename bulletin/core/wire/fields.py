@@ -126,6 +126,7 @@ def make(made: type[T], fields: Fields) -> T:
     """
     values = []
     for _, field in fields_of(made):
+        # The same as `Field.read`, without a call for each field of each request.
         for name in field.names:
             given = fields.get(name)
             if given or (given is not None and given != ""):

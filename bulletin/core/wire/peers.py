@@ -37,7 +37,7 @@ KINDS: Final[dict[str, tuple[type, ...]]] = {
     "requests": (list,),
     # Replies to them, if the leader does not hear the broker: each the broker's id, the attempt, the result, and the bytes for the client
     "replies": (list,),
-    # Copies of tables: an offset; a piece, or nothing
+    # Copies of tables: the offset of the piece that is wanted; a piece
     "copy": (int,),
     "piece": (bytes,),
     # Administrators' questions about the servers, and their requests, for the leader: a number, and the question or the answer

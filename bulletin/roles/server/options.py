@@ -168,7 +168,12 @@ class Options(RoleOptions):
         Option(
             "retain", integer(1, 10**9), "log entries kept for servers that are away", str(ENTRIES_RETAINED)
         ),
-        Option("ballast", integer(0, 2**20), "MiB in reserve for a full disk", str(BALLAST_BYTES // MIB)),
+        Option(
+            "ballast",
+            integer(0, 2**20),
+            "MiB; the server takes no writes with less than 8 times as much free space",
+            str(BALLAST_BYTES // MIB),
+        ),
         Option("log", LOG, "have the board's log in etcd, such as etcd://HOST:2379; the same at each server"),
         Option("clock-offset", CLOCK_OFFSET, "for tests: seconds by which its clock is wrong", "0"),
         Option("clock-drift", CLOCK_DRIFT, "for tests: microseconds that its clock gains in a second", "0"),
