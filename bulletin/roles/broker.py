@@ -134,6 +134,7 @@ class Broker(Role):
             yield counter("broker_refused_total", refused, count, code=code)
         undelivered = "Answers whose client was gone or did not read."
         yield counter("broker_undelivered_total", undelivered, self._undelivered)
+        yield counter("broker_crowded_total", "Always 0. Earlier versions limited the number of servers.", 0)
 
     def _from_client(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
         self._turn_at = self._turn_at or self.now()

@@ -19,7 +19,7 @@ from bulletin.storage.ranks import RankStore
 from bulletin.transport.bounds import BETWEEN_ROLES
 from bulletin.transport.rate_limit import RateLimitedLog
 from bulletin.web.health import Health
-from bulletin.web.metrics import Sample, counters, gauge
+from bulletin.web.metrics import Sample, counter, counters, gauge
 
 if TYPE_CHECKING:
     from bulletin.transport.sockets import Router
@@ -108,6 +108,7 @@ class Reference(Role):
         yield gauge("reference_alive", "Servers heard within three seconds.", status.alive)
         yield gauge("reference_cluster_known", known, float(status.cluster is not None))
         yield from counters("reference", status, _COUNTED)
+        yield counter("reference_dropped_total", "Always 0. Earlier versions dropped replies on a slow disk.", 0)
         yield from counters("reference_clock", clocks, _CLOCKS_COUNTED)
         for standing, number in clocks.standings.items():
             yield gauge("reference_clock_servers", result, number, standing=standing.name.lower())

@@ -8,7 +8,7 @@ The path of a post::
     the leader   _take         reads the request, and makes a command of it (requests.py)
                  _propose      makes one entry of all new commands; the log takes it to the other servers' disks
     all servers  _apply        apply the entry when a majority has it
-    the leader                 answers the broker, and publishes the post
+    the leader   _conclude     prepares the answer and the publication; the end of the turn sends both
 """
 
 from collections.abc import Callable, Hashable, Sequence
@@ -20,7 +20,7 @@ import attrs
 from bulletin.core.board.board import Board, CannotApply
 from bulletin.core.board.commands import Proof
 from bulletin.core.board.history import SearchQuery
-from bulletin.core.board.outcome import Amended, Applied, Outcome as Applying, StreamKind
+from bulletin.core.board.outcome import Amended, Applied, Outcome, StreamKind
 from bulletin.core.board.rights import is_secret
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import N_, Code, Refusal
@@ -41,7 +41,7 @@ from bulletin.core.raft.leader import HELD_BYTES
 from bulletin.core.raft.node import Diverged, Node
 from bulletin.core.server.cluster import COMPARED, Addresses, Cluster, Copying
 from bulletin.core.server.deriving import Keys
-from bulletin.core.server.membership import Answer, Membership, Outcome, Question, VoteSet, changes
+from bulletin.core.server.membership import Answer, Membership, Outcome as Verdict, Question, VoteSet, changes
 from bulletin.core.server.outlets import PATIENCE, Brokers, Notices, Outlets, Publisher, Voice
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.reads import Reads
@@ -180,7 +180,7 @@ class Counters:
 
     malformed: dict[str, int] = attrs.Factory(lambda: dict.fromkeys(("peers", "brokers", "reference"), 0))
     dropped: dict[str, int] = attrs.Factory(
-        lambda: dict.fromkeys(("peer_frames", "requests", "unstarted"), 0)
+        lambda: dict.fromkeys(("peer_frames", "requests"), 0)
     )
     rows: int = 0
 
@@ -243,7 +243,7 @@ class Server:
         self._draining_since: float | None = None
 
         # Requests under way
-        self._held: list[tuple[float, broker_wire.Request]] = []
+        self.held: list[tuple[float, broker_wire.Request]] = []
         """Unread requests for the leader, with their deadlines."""
         self.under_way: Final[dict[bytes, Request]] = {}
         """The brokers' requests that this server works on."""
@@ -291,7 +291,7 @@ class Server:
         self.reads = Reads(self.log, self.board, self._finished)
         self.membership = Membership(self.log, self.member, self.cluster, self._rng)
         self.copying = Copying(self._store, self.cluster.tell, self._input, self._install)
-        self._unwritten: list[Applying] = []
+        self._unwritten: list[Outcome] = []
         self._unwritten_bytes = 0
         self._unwritten_since: float | None = None
         self._term = opened.term
@@ -347,7 +347,7 @@ class Server:
             request = self.requests.open(sent, self.now)
             self.brokers.reply(self.requests.reply(request, request.refusal(Code.NO_LEADER), self.now))
         else:
-            self._held.append((self.now.monotonic + sent.milliseconds_left / 1000, sent))
+            self.held.append((self.now.monotonic + sent.milliseconds_left / 1000, sent))
 
     def _take(self, sent: broker_wire.Request, passed_by: bytes = b"") -> None:
         """Begin with a request."""
@@ -577,7 +577,7 @@ class Server:
 
     def _administer(self, question: Question, done: Callable[[Answer], object]) -> None:
         if self.is_empty:
-            done(VoteSet(Outcome.NO_LEADER))
+            done(VoteSet(Verdict.NO_LEADER))
         else:
             self.membership.ask(question, done, self.now)
 
@@ -694,7 +694,7 @@ class Server:
             self._propose()
         elif self._commands or self._proposed:
             self._lose_leadership()
-        if self._held and log.leader is not None:
+        if self.held and log.leader is not None:
             self._pass_on(log.leader)
         if log.leader is not None:
             self.reads.ask()
@@ -750,7 +750,7 @@ class Server:
 
     def _pass_on(self, leader: bytes) -> None:
         """Give the leader the requests that are for it."""
-        held, self._held = self._held, []
+        held, self.held = self.held, []
         if leader == self.member:
             for _, sent in held:
                 self._take(sent)
@@ -763,7 +763,7 @@ class Server:
         if batch:
             self.cluster.tell(leader, "requests", list(batch))
         if len(batch) < len(in_time):  # a frame has no room for the rest
-            self._held = in_time[len(batch) :]
+            self.held = in_time[len(batch) :]
             self._turn_soon()
 
     # Applying
@@ -802,11 +802,11 @@ class Server:
             if outcome.post is not None:
                 self.publisher.changed(outcome.post, self.now)
             if requests:
-                self._applied(requests[place], outcome)
+                self._conclude(requests[place], outcome)
         return len(commands)
 
-    def _applied(self, request: Request, outcome: Applying) -> None:
-        """A command that this server has proposed was applied."""
+    def _conclude(self, request: Request, outcome: Outcome) -> None:
+        """A command that this server has proposed was applied: prepare its publication and its answer."""
         post, settings, asked = outcome.post, self.board.settings, request.asked
         if post is not None:
             is_hidden = settings.restricts and is_secret(settings, post.kind, post.stream)
@@ -951,7 +951,7 @@ class Server:
         leaderless = self.leaderless(LEADERLESS_SECONDS)
         self.reads.expire(self.now, leaderless=leaderless, stuck=self.log.status().stalled)
         if leaderless:
-            held, self._held = self._held, []
+            held, self.held = self.held, []
             for _, sent in held:
                 self._hold(sent)
 
