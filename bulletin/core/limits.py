@@ -122,3 +122,6 @@ SESSIONS_PER_USER: Final = 16
 
 BALLAST_BYTES: Final = 8 * MIB
 """The default of ``--ballast``.  A server needs twice as much free space to start, and eight times as much to take writes."""
+
+FILES_ROOM: Final = 512 * MIB
+"""The leader refuses uploads if its disk has less free space: the rest is for texts."""

@@ -108,7 +108,9 @@ class Reference(Role):
         yield gauge("reference_alive", "Servers heard within three seconds.", status.alive)
         yield gauge("reference_cluster_known", known, float(status.cluster is not None))
         yield from counters("reference", status, _COUNTED)
-        yield counter("reference_dropped_total", "Always 0. Earlier versions dropped replies on a slow disk.", 0)
+        yield counter(
+            "reference_dropped_total", "Always 0. Earlier versions dropped replies on a slow disk.", 0
+        )
         yield from counters("reference_clock", clocks, _CLOCKS_COUNTED)
         for standing, number in clocks.standings.items():
             yield gauge("reference_clock_servers", result, number, standing=standing.name.lower())

@@ -18,6 +18,7 @@ from twisted.internet.error import ConnectError, ConnectionClosed, ConnectionDon
 from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
 
+from bulletin.core import invocation
 from bulletin.core.board.settings import PAGE
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
@@ -33,6 +34,7 @@ from bulletin.roles.supervision.fork import import_all, run
 from bulletin.roles.supervision.layout import HOST, PAGES, REMEMBERED, Role, free_port, is_free, lay_out
 from bulletin.roles.supervision.options import Options
 from bulletin.storage.directory import lock_file
+from bulletin.storage.server_directory import DAMAGED
 from bulletin.web import question
 from bulletin.web.health import LEADS, Health
 
@@ -282,6 +284,13 @@ class Board(Service):
         addresses = screen.addresses() if self._options["open"] else []
         link = f"http://{(*addresses, HOST)[0]}:{self._options['web-port']}/"
         self.say("\n".join(["", *table(self._children), health.reason, f"Data and logs: {self._data}", ""]))
+        for child in self._children:
+            damaged = self._data / child.role.name / DAMAGED
+            if damaged.exists():
+                doctor = invocation.command(invocation.ADMIN, "doctor", data=self._data)
+                self.say(
+                    f"The data of {child.role.name} was damaged, and is in {damaged} now. See whether it needs a vote: {doctor}\n"
+                )
         if addresses:  # else phones can't reach the board
             self._write(screen.qr_code(link))
         self.say(screen.next_steps(self._options, link, addresses))

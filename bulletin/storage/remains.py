@@ -37,7 +37,10 @@ PATIENCE: Final = 2.0
 SPARE_BYTES: Final = 64 * MIB
 """Bytes that a copy leaves free on its disk, since a server may need them."""
 
-DAMAGED_SERVER: Final = N_("The data in {place} is damaged ({why}). Use another server's data.")
+DAMAGED_SERVER: Final = N_(
+    "The data in {place} is damaged ({why}). Use another server's data. To repair this server, start it with an empty directory, and "
+    "replace the old one."
+)
 
 ASIDE: Final = ".old"
 """Suffix of directories that are no longer part of a board."""
@@ -307,7 +310,7 @@ class Contents:
 
 def contents_of(board: Board) -> Contents:
     """Summarise a board's posts."""
-    heads = [head for kind in StreamKind for head in board.heads(kind)]
+    heads = [head for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)]
     return Contents(sum(head.seq for head in heads), max((head.received for head in heads), default=0.0))
 
 

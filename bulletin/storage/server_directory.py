@@ -208,7 +208,7 @@ class ServerDirectory:
         """
         needed = max(1, -(-(self._reserve + size) // MIB))
         return StoreFull(
-            f"The disk of {self.path} is full. Free at least {needed} MiB there. The server then starts by itself."
+            f"The disk of {self.path} is full. Free at least {needed} MiB there. If the server has stopped, start it again."
         )
 
     def refusal(self, error: OSError) -> StoreError:

@@ -418,7 +418,7 @@ def check(
             chain = chain_after(chain, post)
             if post.seq != seq or post.chain != chain:
                 raise Damaged(f"post {post.seq} of {stream.name} contradicts those before it")
-            posts += 1
+            posts += stream.kind is not StreamKind.FILE
             private += stream.kind is StreamKind.INBOX
             if not posts % 10_000:
                 progress(posts)

@@ -145,6 +145,13 @@ class BoardTests(SynchronousTestCase):
         self.assertEqual(self.said(60), "")
         self.assertEqual(self.board.health().ready, True)
 
+    def test_the_screen_names_a_folder_of_damaged_data(self):
+        """Its server is ready, but has no vote."""
+        damaged = self.directory / "server2" / "damaged"
+        damaged.mkdir(parents=True)
+        self.become_ready()
+        self.assertIn(str(damaged), self.said(LOOK_OFTEN))
+
     def test_an_early_screen_is_shown_again_when_all_are_ready(self):
         self.assertIn("bulletin chat", self.said(SCREEN_AFTER))
         self.assertNotIn(ALL_READY, "\n".join(self.lines))

@@ -24,7 +24,7 @@ from bulletin.core.board.outcome import Amended, Applied, Outcome, StreamKind
 from bulletin.core.board.rights import is_secret
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.core.limits import ENTRIES_RETAINED, KIB, MIB, OPERATIONS_REMEMBERED
+from bulletin.core.limits import ENTRIES_RETAINED, FILES_ROOM, KIB, MIB, OPERATIONS_REMEMBERED
 from bulletin.core.log.port import (
     Entry,
     EntryKind,
@@ -87,7 +87,8 @@ CATCHING_UP: Final = N_("The server is catching up with the others.")
 DISK_BEHIND: Final = N_("The disk is too slow for what is written. Check it.")
 
 OLD_COPY: Final = N_(
-    "The data directory is an old copy: this server had acknowledged more. It takes no part. Put the newer one back, or replace the server."
+    "The data directory is an old copy: this server had acknowledged more. It takes no part. Stop it, and put the newer one "
+    "back. If there is none, start it with an empty directory, and replace the old server."
 )
 
 DRAIN_SECONDS: Final = 2.0
@@ -107,9 +108,6 @@ ASKED_MILLISECONDS: Final = 5000
 
 HAND_OVER_AGAIN: Final = 1.0
 """Seconds after which a hand-over is tried again."""
-
-FILES_ROOM: Final = 512 * MIB
-"""Uploads are refused if the disk has less free space: the rest is for texts."""
 
 ENTRY_BYTES: Final = 128 * KIB
 """Bytes of commands in one entry."""
@@ -179,9 +177,7 @@ class Counters:
     """
 
     malformed: dict[str, int] = attrs.Factory(lambda: dict.fromkeys(("peers", "brokers", "reference"), 0))
-    dropped: dict[str, int] = attrs.Factory(
-        lambda: dict.fromkeys(("peer_frames", "requests"), 0)
-    )
+    dropped: dict[str, int] = attrs.Factory(lambda: dict.fromkeys(("peer_frames", "requests"), 0))
     rows: int = 0
 
 
@@ -847,7 +843,11 @@ class Server:
         if log.roster is not self.roster:
             self.roster = self.cluster.roster = log.roster
             self.addresses.seat(self.roster)
-        if self.roster is not self._told_roster and self.is_caught_up:  # else these are changes of long ago
+        if not self.is_caught_up:
+            # Changes of long ago are no news, but it is news if this server has no vote.
+            votes = self.roster.votes(self.member)
+            self._told_roster = self.roster if votes else self.roster.without(self.member)
+        elif self.roster is not self._told_roster:
             for sentence in changes(self._told_roster, self.roster):
                 self.notices.say(sentence)
             self._told_roster = self.roster
@@ -1123,6 +1123,11 @@ class Server:
         if formation.refusal is not None:
             return formation.refusal
         before, here = self.addresses.endpoint(self.member), formation.endpoint
+        if self.roster.find(self.member) is None:
+            return (
+                "This server waits until the leader adds it to the board. If that takes more than a few seconds, check that the other"
+                f" servers have a leader, and that their machines can connect to {here}."
+            )
         is_alone = len(silent) == len(self.roster.voters) - 1
         if before != here and not formation.reference_heard(self.now) and is_alone:
             return (

@@ -6,7 +6,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.clocks import State
-from bulletin.core.limits import MIB
+from bulletin.core.limits import FILES_ROOM, MIB
 from bulletin.core.wire.reference import NO_BROKER
 from bulletin.language import N_
 from bulletin.roles.admin.board import NO_REFERENCE, WRONG_KEYS, Board, Page, ServerRow, look, open_pages
@@ -159,6 +159,12 @@ def _server(board: Board, server: ServerRow) -> Iterator[Finding]:
             "The disk of {server} has {free} MiB free, and the server's data takes {used} MiB. A repair may need as much again. Make room."
         )
         yield Finding("disk_space", name, sentence, {"free": server.free // MIB, "used": server.used // MIB})
+    elif server.free is not None and server.free < FILES_ROOM and server.problem is None:
+        sentence = N_(
+            "The disk of {server} has {free} MiB free. While this server leads, the board takes no files. Free space until it has "
+            "{needed} MiB."
+        )
+        yield Finding("disk_space", name, sentence, {"free": server.free // MIB, "needed": FILES_ROOM // MIB})
     if server.behind is not None and server.behind > BEHIND:
         sentence = N_(
             "{server} is {entries} entries behind the leader. Check its disk, its CPU and its network."
@@ -178,7 +184,8 @@ def _silent(board: Board, server: ServerRow) -> Iterator[Finding]:
         )
     else:
         sentence = N_(
-            "{server} does not answer. Start it; its log says why it stopped. If it is lost for good, start a new server, then run: {command}"
+            "{server} does not answer. Read its log, and start it if it has stopped. If it is lost for good, start a new server, "
+            "then run: {command}"
         )
     yield Finding("server_silent", server.name, sentence, command=("replace", server.name))
 

@@ -47,7 +47,11 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
         ("server_published_total", server.publisher.published, "Posts published by this server."),
         ("server_proposals", len(server.under_way), "Requests in progress."),
         ("server_proposals_held", len(server.held), "Requests that wait for a leader."),
-        ("server_proposals_bytes", 0, "Always 0. Earlier versions limited the bytes of requests in progress."),
+        (
+            "server_proposals_bytes",
+            0,
+            "Always 0. Earlier versions limited the bytes of requests in progress.",
+        ),
         ("server_queries", 0 if is_empty else len(server.reads), "Read requests in progress."),
         ("server_empty", is_empty, "1 while the server waits until its board is created."),
         ("server_clock", server.lamport.value, "The server's Lamport clock."),

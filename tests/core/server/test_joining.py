@@ -46,6 +46,14 @@ class Joining(BoardTestCase):
         self.assertEqual(self.voters(), {"s1", "s2", "s3"})
         self.assertEqual(self.board.through(fourth, "channels")["channels"], ["geral"])
 
+    def test_a_new_server_reports_no_changes_of_long_ago(self) -> None:
+        fourth = self.join()
+        self.assertEqual(self.set_vote(fourth, fourth.disk.member, True), Outcome.DONE)
+        fifth = self.join()
+        self.board.run(1)
+        self.assertEqual([event for event in fifth.events if fourth.name in event], [])
+        self.assertEqual(sum(f"add {fifth.name}" in event for event in fifth.events), 1)
+
     def test_a_server_joins_by_tables_where_the_log_is_trimmed(self) -> None:
         self.board = self.cluster(12, retained=8)
         self.publish(self.board, 40, "a")

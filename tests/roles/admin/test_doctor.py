@@ -20,7 +20,7 @@ from bulletin.roles.options import HostPort
 
 SERVERS = tuple(
     ServerRow(
-        name, name, f"tcp://{name}:5561", True, name == "a", True, 0.5, 0, None, "0.2", 9 * MIB, 5 * MIB
+        name, name, f"tcp://{name}:5561", True, name == "a", True, 0.5, 0, None, "0.2", 900 * MIB, 500 * MIB
     )
     for name in "abc"
 )
@@ -57,7 +57,8 @@ class FindingTests(SynchronousTestCase):
         for changes, code in (
             ({"answers": False}, "server_silent"),
             ({"problem": "It is ill."}, "server_not_ready"),
-            ({"free": 4 * MIB}, "disk_space"),
+            ({"used": 901 * MIB}, "disk_space"),
+            ({"free": 511 * MIB}, "disk_space"),
             ({"behind": BEHIND + 1}, "behind"),
         ):
             self.assertEqual(self.found(changed("b", **changes)), [(code, "b")])
