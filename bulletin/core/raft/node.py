@@ -29,7 +29,7 @@ ELECTION_SECONDS: Final = 0.6
 """A server that hears no leader for this long stands for election, …"""
 
 SPREAD_SECONDS: Final = 0.5
-"""… or up to this much later, by rank, and a little by chance.  Otherwise, all could vote for themselves."""
+"""… or up to this much later: first by rank, then by chance.  Otherwise, all could vote for themselves."""
 
 SILENT_SECONDS: Final = 2.0
 """A leader steps down if a majority is silent for longer."""
@@ -82,10 +82,10 @@ class Node:
         self._rosters: list[tuple[int, Roster]] = [(applied, roster)]
         """The committed roster and all later ones, each after the index of its entry."""
         self._disk_heard = self._heard = self.now
-        """When the disk last answered, and when the leader, or a candidate that this server supports, was last heard."""
+        """When the disk last answered, and when the leader, or a candidate with this server's vote, was last heard."""
         self._syncs = 0
-        self._last_leader: bytes | None = None
         self._canvassed = float("-inf")
+        """When this server last asked for support, or gave it."""
         self._patience = 0.0
         self._supporters: set[bytes] = set()
         self._votes: set[bytes] = set()
@@ -99,7 +99,7 @@ class Node:
         self._question = 0
         for index in range(applied + 1, journal.last + 1):
             self._note_roster(index, journal.data(index))
-        self._wait_anew()
+        self._wait_anew(by_rank=True)
 
     # The interface for the server
 
@@ -254,18 +254,24 @@ class Node:
             del self._rosters[0]
         return self._is_whole() and any(roster.votes(self.member) for _, roster in self._rosters)
 
-    def _wait_anew(self) -> None:
-        ranking = [voter for voter in self.voters if voter != self._last_leader]
-        place = ranking.index(self.member) / len(ranking) if self.member in ranking else 1
+    def _wait_anew(self, *, by_rank: bool) -> None:
+        """Choose the election timeout.
+
+        Ranks order only the first attempt.  Servers whose timers tick together would otherwise collide again in each later one.
+        """
+        place = self._rng.random()
+        if by_rank:
+            ranking = [voter for voter in self.voters if voter != self.leader]
+            place = place / 10 + (ranking.index(self.member) / len(ranking) if self.member in ranking else 1)
         least = ELECTION_SECONDS if self.term > FOUNDING_TERM else 0
-        self._patience = least + SPREAD_SECONDS * (place + self._rng.random() / 10)
+        self._patience = least + SPREAD_SECONDS * place
 
     def _canvass(self) -> None:
         """Ask for support before an election (Raft's PreVote).  So a server that merely can't hear the leader causes no election."""
         journal = self.journal
         self.leader, self._canvassed = None, self.now
         self._supporters.clear()
-        self._wait_anew()
+        self._wait_anew(by_rank=False)
         for voter in self.voters:
             if voter != self.member:
                 self.tell(voter, "canvass", self.term, journal.last, journal.term_of(journal.last))
@@ -276,8 +282,9 @@ class Node:
         misses_leader = not self.leads and (is_new or self.now > self._heard + MISSING_SECONDS)
         # The candidate's log says who votes: this server may not know yet that it has a vote.
         if misses_leader and self._is_whole() and self._lacks_nothing(last, last_term):
-            self._heard = self.now
-            self._supporters.clear()  # it doesn't stand itself
+            # This server doesn't stand itself now.  It may support others, too: the first candidate may be one that can't win.
+            self._canvassed = self.now
+            self._supporters.clear()
             self.tell(sender, "support", self.term)
 
     def _lacks_nothing(self, last: int, last_term: int) -> bool:
@@ -315,7 +322,7 @@ class Node:
         # Without its own vote, the others' votes are from before its restart, and it may have led this term already.
         stands = self.member in self._votes
         if stands and self.leader is None and self._is_majority(self._votes):
-            self.leader = self._last_leader = self.member
+            self.leader = self.member
             self.leading = Leader(self)
 
     def _on_lead(self, sender: bytes) -> None:
@@ -333,9 +340,7 @@ class Node:
         if self.leading is not None:
             self._heard = self.now
         self.leader, self.leading = leader, None
-        if leader is not None:
-            self._last_leader = leader
-        self._wait_anew()
+        self._wait_anew(by_rank=leader is not None)
 
     # Entries
 
