@@ -455,6 +455,7 @@ class Cluster(Run):
         self._wait(lambda: self.replacing is None, 10.0, "L4: a lost server is not replaced")
         self._add_voter()
         self.options = attrs.evolve(self.options, clients=0)
+        self.time.run_until(self.time.now + 0.1)  # a client's last request may be due
         self._wait(self._agree, 6.0, "L3: the servers do not reach the same state")
         for key, index in self.acknowledged.items():
             assert key in decode_batch(self._truth[index][2]), "S6: an acknowledged operation is lost"
@@ -498,9 +499,11 @@ class Cluster(Run):
 
     def _agree(self) -> bool:
         leader = self.leader()
-        return leader is not None and all(
-            self.by_member[seat.member].tables == leader.tables for seat in leader.node.roster.members
-        )
+        if leader is None or leader.tables.index < leader.node.journal.last:
+            return False
+        members = leader.node.roster.members
+        is_known = not any(follower.behind for follower in leader.node.followers())
+        return is_known and all(self.by_member[seat.member].tables == leader.tables for seat in members)
 
     # Clients
 

@@ -7,7 +7,7 @@ from threading import Event, Thread
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board
+from bulletin.torture.board import Board, values_of
 from bulletin.torture.calls import Caller
 from bulletin.torture.forked import run
 from bulletin.torture.reader import channels, posts_of
@@ -92,6 +92,13 @@ class BackupTests(SynchronousTestCase):
         for _ in range(30):
             self.post(caller)
         posts, acknowledged = self.posts(board), self.acknowledged
+
+        def metric(server, name):
+            return values_of(server.get("/metrics", PATIENCE)[1])[f"bulletin_log_{name}"]
+
+        # One server gets entries a moment after the others.
+        committed = max(metric(server, "commit") for server in board.servers)
+        until(lambda: metric(board.servers[0], "synced") >= committed, "the disk has all posts", PATIENCE)
         board.destroy()
         for server in board.servers[1:]:
             board.data(server).rename(self.folder / server.name)

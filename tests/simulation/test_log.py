@@ -18,9 +18,9 @@ for _seed, _why in [*((seed, "") for seed in SEEDS), *regressions("log")]:
 
 
 class SituationTests(SynchronousTestCase):
-    def cluster(self, servers: int) -> tuple[Cluster, Server]:
+    def cluster(self, servers: int, seed: int = 1) -> tuple[Cluster, Server]:
         """A cluster with one client, and its leader."""
-        cluster = Cluster(1, Options(servers, faults=(), seconds=0.0, clients=1, retained=65_536))
+        cluster = Cluster(seed, Options(servers, faults=(), seconds=0.0, clients=1, retained=65_536))
         cluster._ask()
         cluster.time.run_until(3.0)
         leader = cluster.leader()
@@ -44,14 +44,15 @@ class SituationTests(SynchronousTestCase):
 
     def test_one_server_reaches_all(self) -> None:
         """All links but those of one server are cut: the leader reaches no majority, that server does, and leads."""
-        cluster, leader = self.cluster(5)
-        hub = (leader.number + 1) % 5
-        rest = [number for number in range(5) if number != hub]
-        self.cut(cluster, *((a, b) for a in rest for b in rest if a < b))
-        cluster.time.run_until(cluster.time.now + 5.0)
-        self.assertEqual(cluster.leader().number, hub)
-        self.assertGreater(self.acknowledged_in(cluster, 4.0), 0)
-        self.end(cluster)
+        for seed in range(1, 9):
+            cluster, leader = self.cluster(5, seed)
+            hub = (leader.number + 1 + seed % 4) % 5
+            rest = [number for number in range(5) if number != hub]
+            self.cut(cluster, *((a, b) for a in rest for b in rest if a < b))
+            cluster.time.run_until(cluster.time.now + 5.0)
+            self.assertEqual(cluster.leader().number, hub)
+            self.assertGreater(self.acknowledged_in(cluster, 4.0), 0)
+            self.end(cluster)
 
     def test_chained(self) -> None:
         """The leader and one follower cannot hear each other, a third hears both: the leader stays."""

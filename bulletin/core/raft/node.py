@@ -85,7 +85,6 @@ class Node:
         """When the disk last answered, and when the leader, or a candidate with this server's vote, was last heard."""
         self._syncs = 0
         self._canvassed = float("-inf")
-        """When this server last asked for support, or gave it."""
         self._patience = 0.0
         self._supporters: set[bytes] = set()
         self._votes: set[bytes] = set()
@@ -282,8 +281,8 @@ class Node:
         misses_leader = not self.leads and (is_new or self.now > self._heard + MISSING_SECONDS)
         # The candidate's log says who votes: this server may not know yet that it has a vote.
         if misses_leader and self._is_whole() and self._lacks_nothing(last, last_term):
-            # This server doesn't stand itself now.  It may support others, too: the first candidate may be one that can't win.
-            self._canvassed = self.now
+            # This server gives way if both ask at the same time.  Its next attempt is not delayed, and it may support others, too: the
+            # candidate may be one that can't win.
             self._supporters.clear()
             self.tell(sender, "support", self.term)
 
