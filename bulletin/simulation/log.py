@@ -587,7 +587,9 @@ class Cluster(Run):
             self._look_ahead()
 
     def _has_majority(self, roster: Roster, index: int, term: int) -> bool:
-        have = sum(self.by_member[seat.member].has_entry(index, term) for seat in roster.voters)
+        # A server that was restored a moment ago may have acknowledged the entry before that.
+        voters = [self.by_member[seat.member] for seat in roster.voters]
+        have = sum(server is self.replacing or server.has_entry(index, term) for server in voters)
         return have > len(roster.voters) // 2
 
     def _elected(self, server: Server) -> None:
