@@ -231,8 +231,9 @@ class _Replay:
         returned = call.returned if answer is not None else NEVER
         if isinstance(answer, Refusal):
             of_log = _from_the_log(call.request, answer)
-            # One sending may have looked for the post before it was there, and another one later.
-            early = isinstance(call.request, Amend | React) and answer.code is Code.NO_SUCH_POST
+            # One sending may have looked for the post before it or its stream was there, and another one later.
+            missing = answer.code in {Code.NO_SUCH_POST, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER}
+            early = isinstance(call.request, Amend | React) and missing
             wrong = answer.code is not made.refused and not early
             if answer.definite and wrong and (of_log or not made.refused):
                 kind = anomaly.Kind.WRONG_ANSWER if made.refused else anomaly.Kind.REFUSED_WRITE

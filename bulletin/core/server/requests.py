@@ -436,16 +436,20 @@ class Requests:
         """Edit or delete a post, or react to it.  Only the tables know its author, and whether it still exists."""
         kind = StreamKind.INBOX if asked.inbox else StreamKind.CHANNEL
         query = PageQuery(kind, asked.stream, None, asked.seq - 1, None, 1)
+        id_ = request.incoming.heading.id
         try:
             page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
         except Refusal as refused:
-            if refused.retry_after is None:
-                raise
-            # An earlier sending of the same change may have reached the log through another server.
-            raise request.refusal(refused.code) from None
+            if refused.retry_after is not None:
+                # An earlier sending of the same change may have reached the log through another server.
+                raise request.refusal(refused.code) from None
+            if id_ is not None and board.remembers(
+                asked.user, id_
+            ):  # the channel was deleted after the change
+                raise attrs.evolve(refused, definite=False) from None
+            raise
         assert isinstance(page, Page)
         post = next((post for post in page.posts if post.seq == asked.seq), None)
-        id_ = request.incoming.heading.id
         # A deleted post can be deleted again.  It can't be edited, but an earlier attempt of the same edit may have come before that.
         is_deletion = isinstance(asked, Amend) and not asked.message
         is_known = id_ is not None and board.remembers(asked.user, id_)

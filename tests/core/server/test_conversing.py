@@ -260,6 +260,15 @@ class ChannelTests(ConversingCase):
         found = [(answer["erro"], answer["definitivo"]) for answer in answers]
         self.assertEqual(found, [("mensagem_inexistente", False), ("mensagem_inexistente", True)])
 
+    def test_an_edit_that_is_sent_again_after_its_channel_was_deleted(self):
+        self.post(channel="turma", token=self.ana)
+        edit = {"user": "ana", "channel": "turma", "seq": 1, "message": "vejam", "token": self.ana}
+        self.done("edit", **edit, id="1")
+        self.set("removido", True)
+        answers = [self.ask("edit", **edit, id=id_) for id_ in ("1", "2")]
+        found = [(answer["erro"], answer["definitivo"]) for answer in answers]
+        self.assertEqual(found, [("canal_inexistente", False), ("canal_inexistente", True)])
+
     def test_a_deleted_channel_is_not_what_anybody_means(self):
         self.set("removido", True)
         self.assertNotIn("parecido", self.ask("history", channel="Turma"))
