@@ -1,11 +1,14 @@
 """The search of both stores, and what becomes of the index on a disk."""
 
+import gc
 from random import Random
 
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.outcome import Post
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
+from bulletin.storage import search
 from bulletin.storage.server_directory import SEARCH
 from tests.storage.stores import MemoryHarness, SqliteHarness
 
@@ -161,6 +164,19 @@ class SqliteSearchTests(Searches, SynchronousTestCase):
         self.index().write_bytes(before)
         self.disk.start()
         self.assertEqual(len(self.found("chá", limit=500)), 299)
+
+    def test_posts_are_not_kept_in_memory_while_the_index_has_no_room(self):
+        """They are indexed from the tables when there is room again."""
+        self.found("x")
+        no_room = self.patch(search, "ROOM_BYTES", 2**62)
+        for number in range(20):
+            self.write(self.scribe.post("geral", f"cafezinho {number}"))
+        self.assertEqual(self.found("cafezinho"), [])
+        gc.collect()
+        kept = [one for one in gc.get_objects() if type(one) is Post and one.message.startswith("cafezinho")]
+        self.assertLess(len(kept), 5)
+        no_room.restore()
+        self.assertEqual(len(self.found("cafezinho")), 20)
 
     def test_a_new_index(self):
         """Whatever the file was."""

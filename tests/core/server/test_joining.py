@@ -179,6 +179,22 @@ class Joining(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         self.board.until(lambda: sorted(self.rows()) == [*founders, ("s4", False)])
 
+    def test_former_servers_make_no_post_larger(self) -> None:
+        """Containers without a volume are a new server at each start."""
+
+        def bytes_of_a_post(tag: str) -> int:
+            before = self.board.leader.replica.log.status().size
+            self.publish(self.board, 1, tag)
+            return self.board.leader.replica.log.status().size - before
+
+        self.board.run(5)  # until the clocks are synchronized, a post has no error bound
+        first = bytes_of_a_post("a")
+        for _ in range(5):
+            self.join().kill()
+        self.board.until(lambda: len(self.rows()) == 3, 3 * GONE)
+        later = min(map(bytes_of_a_post, "bc"))  # one may begin a new file
+        self.assertLess(later, first + 10)  # the Lamport clock takes more bytes by now
+
     def test_who_is_alive_is_not_dropped(self) -> None:
         """The leader can't reach it, but the reference hears it: it would join again at once, and so on for ever."""
         self.join()
