@@ -609,7 +609,8 @@ class Cluster(Run):
             if not server.scrapped and self._lacks(server):
                 journal, voters = server.node.journal, server.node.roster.voters
                 end = journal.last, journal.term_of(journal.last)
-                votes = sum(self.by_member[seat.member].node._lacks_nothing(*end) for seat in voters)
+                others = [self.by_member[seat.member] for seat in voters]
+                votes = sum(not other.scrapped and other.node._lacks_nothing(*end) for other in others)
                 assert votes <= len(voters) // 2, "S4: a server could be elected that lacks a committed entry"
 
     def applied(self, server: Server, entry: Entry) -> None:
