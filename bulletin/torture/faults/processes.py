@@ -6,6 +6,8 @@ from random import Random
 from threading import Event
 from typing import ClassVar, Final
 
+from bulletin.core.raft.leader import HELD_SECONDS
+from bulletin.core.server.server import TRIM_SECONDS
 from bulletin.torture.board import STOP_SECONDS, RoleProcess
 from bulletin.torture.faults.fault import Fault, Scene
 from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe
@@ -52,7 +54,8 @@ class Behind(Kill):
     """A server that is away for longer than the others keep their logs."""
 
     kind = "behind"
-    seconds = (12.0, 25.0)
+    weight = 1
+    seconds = (HELD_SECONDS + 2 * TRIM_SECONDS, HELD_SECONDS + 3 * TRIM_SECONDS)
 
 
 class Pause(Fault):
