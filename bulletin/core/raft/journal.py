@@ -143,6 +143,7 @@ class Journal:
                 continue
             after, _, _ = _STATE.unpack_from(state, HEAD_BYTES)
             self._used.append(_File(number, self._end, after))
+            self._cut(after)  # also if the power failed before the entry that replaces the later ones was written
             place = 0
             while record := _record_at(content, place):
                 self._note(record)
@@ -166,6 +167,11 @@ class Journal:
         """Forget all entries.  The log goes on after this one."""
         self.first = index + 1
         self._terms, self._places, self._sizes = array("Q", [term]), array("Q", [0]), array("I", [0])
+
+    def _cut(self, index: int) -> None:
+        """Forget the entries after this one."""
+        place = index + 2 - self.first
+        del self._terms[place:], self._places[place:], self._sizes[place:]
 
     # Reading
 
@@ -269,8 +275,7 @@ class Journal:
     def _note(self, record: bytes) -> None:
         _, _, _, index, term = _HEAD.unpack_from(record)
         if index:
-            place = index + 1 - self.first
-            del self._terms[place:], self._places[place:], self._sizes[place:]
+            self._cut(index - 1)
             self._terms.append(term)
             self._places.append(self._end)
             self._sizes.append(len(record))

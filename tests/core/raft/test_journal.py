@@ -86,6 +86,18 @@ class JournalTests(SynchronousTestCase):
             self.files.lose_power(Random(seed))
             self.assertEqual(self.entries(Journal(self.files))[-1], (5, b"new"))
 
+    def test_the_power_fails_between_a_new_file_and_the_entry_that_replaces_others(self) -> None:
+        """The log must not keep the old entries: trimming would remove their files, since the new one goes on before them."""
+        self.add(20)
+        self.journal.append(pack(10, 5, b"new"))
+        number = self.files.numbers()[-1]
+        content = self.files.content(number)
+        self.files.write(number, len(content) - len(pack(10, 5, b"new")), bytes(100))
+        again = Journal(self.files)
+        again.trim(9)
+        again.sync()
+        self.assertEqual((again.first, again.last), (10, 9))
+
     def test_the_log_begins_after_copied_tables(self) -> None:
         self.add(5)
         self.journal.save_vote(4, b"ana")
