@@ -85,7 +85,8 @@ def board(data: bytes) -> None:
     for index, piece in enumerate(pieces_of(data), 1):
         two = Board(tables.restored(), WINDOW)
         outcome = _applied(one, index, piece)
-        owed(_applied(two, index, piece) == outcome, f"two boards differ at {index}: {outcome}")
+        # By their texts, since a time may be NaN, which equals nothing.
+        owed(repr(_applied(two, index, piece)) == repr(outcome), f"two boards differ at {index}: {outcome}")
         if outcome is None:
             return
         one.applied_entry(index)

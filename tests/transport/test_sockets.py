@@ -316,11 +316,11 @@ class Publications(Loopback):
         seen = {-1}
         while max(seen) + 2 == len(seen):  # until a number is missing
             await publish_one()
-            seen.update(
-                int(body[:10].partition(b"\0")[0])
-                for _topic, body in await self.heard(stalled)
-                if body != b"hello"
-            )
+            # Without waiting: this publication may be dropped, too, and then nothing more would come.
+            while stalled.poll(0):
+                _topic, body = stalled.recv_multipart()
+                if body != b"hello":
+                    seen.add(int(body[:10].partition(b"\0")[0]))
         self.assertEqual(publisher.counters.failed, 0)
 
 

@@ -159,7 +159,7 @@ class Screens(SynchronousTestCase):
         """The completion waits for it, where none is known that would do."""
 
         async def scenario():
-            self.patch(screen, "MOMENT", 0.0)
+            self.patch(screen, "MOMENT", PATIENCE)
             self.session.looking = Deferred()
             self.keys.send_text("av" + TAB)
             await self.until(lambda: self.screen._prompt.default_buffer.complete_state)
