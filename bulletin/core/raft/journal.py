@@ -143,7 +143,9 @@ class Journal:
                 continue
             after, _, _ = _STATE.unpack_from(state, HEAD_BYTES)
             self._used.append(_File(number, self._end, after))
-            self._cut(after)  # also if the power failed before the entry that replaces the later ones was written
+            self._cut(
+                after
+            )  # also if the power failed before the entry that replaces the later ones was written
             place = 0
             while record := _record_at(content, place):
                 self._note(record)

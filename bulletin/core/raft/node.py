@@ -369,6 +369,9 @@ class Node:
             records = records[known:]
             before, term_before = journal.first - 1, journal.term_of(journal.first - 1)
         if before > journal.last or journal.term_of(before) != term_before:
+            self.has_lost = (
+                before <= acknowledged
+            )  # an old copy may be long enough, with entries of an earlier leader
             agreed = journal.last
             if before <= journal.last:
                 agreed = journal.first_of(journal.term_of(before)) - 1

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.port import EntryKind
 from bulletin.core.log.roster import Roster, Seat
-from bulletin.core.raft.journal import Journal
+from bulletin.core.raft.journal import Journal, pack
 from bulletin.core.raft.node import Node
 from bulletin.simulation.disk import SimulatedFiles
 
@@ -78,6 +78,20 @@ class NodesTests(SynchronousTestCase):
         for voter in (BIA, CAIO):  # one of them comes late, the other one twice
             again.received(voter, "vote", again.term)
         self.assertFalse(again.leads)
+
+    def test_an_old_copy_with_other_entries_than_the_acknowledged_ones(self) -> None:
+        """Its log is as long as the leader's."""
+        self.begin(ANA, BIA, CAIO)
+        self.run_for(1.0)
+        ana = self.nodes[ANA]
+        journal = Journal(SimulatedFiles(lambda done: done()))
+        journal.begin(1, 1)
+        journal.append(pack(2, 1, bytes([EntryKind.NOOP])))
+        self.assertEqual(journal.last, ana.journal.last)
+        tell = partial(self.tell, BIA)
+        self.nodes[BIA] = Node(BIA, journal, ana.roster, 1, Random(1), lambda: self.time, tell)
+        self.run_for(1.0)
+        self.assertTrue(self.nodes[BIA].has_lost)
 
     def test_the_log_keeps_what_a_server_lacks_that_was_there_a_moment_ago(self) -> None:
         self.begin(ANA, BIA, CAIO)
