@@ -148,13 +148,20 @@ class WatchedCore(Core):
         self._world = world
         self._read_at: dict[bytes, int] = {}
         """For each request, the last entry that its page reflects."""
+        self._refused_at: dict[bytes, int] = {}
+        """The same for a refusal after a page was read.  The next turn may apply more before it sends the answer."""
         self._watched = store
         super().__init__(arguments[0], store, *arguments[1:], **options)
 
     def _input(self, function: Callable[..., object], *arguments: Any) -> None:
-        if not self.is_empty and function == self.reads.page_read:
-            self._read_at[arguments[0].request.id] = self._watched.read_at
+        if self.is_empty or function != self.reads.page_read:
+            super()._input(function, *arguments)
+            return
+        request = arguments[0].request
+        self._read_at[request.id] = self._watched.read_at
         super()._input(function, *arguments)
+        if any(one is request and isinstance(result, Refusal) for one, result in self._finished):
+            self._refused_at[request.id] = self.applied
 
     def _apply_commands(self, entry: Entry) -> int:
         self._world.applied(entry)
@@ -167,7 +174,8 @@ class WatchedCore(Core):
     def _answer(self, request: Request, result: Result | Refusal) -> None:
         if isinstance(request.asked, Query):
             page_at = self._read_at.pop(request.id, self.applied)
-            self._world.read_at[request.id] = self.applied if isinstance(result, Refusal) else page_at
+            refused_at = self._refused_at.pop(request.id, self.applied)
+            self._world.read_at[request.id] = refused_at if isinstance(result, Refusal) else page_at
         super()._answer(request, result)
 
 
