@@ -861,6 +861,8 @@ class Server:
                 self.notices.say(f"Server {name} is the leader now (term {log.term}).")
         if log.leads and log.proven and log.term != self._announced_term:
             self._announced_term = log.term
+            # Brokers send their open requests again when they hear of the term, so it must not wait for the next tick.
+            self.brokers.accept(self.brokers.accepting, log.term)
             self.publisher.elected(self.settings.name, now)
 
     @property
