@@ -88,7 +88,7 @@ DISK_BEHIND: Final = N_("The disk is too slow for what is written. Check it.")
 
 OLD_COPY: Final = N_(
     "The data directory is an old copy: this server had acknowledged more. It takes no part. Stop it, and put the newer one "
-    "back. If there is none, start it with an empty directory, and replace the old server."
+    "back. If that one is lost, start the server with an empty directory, and replace the old server."
 )
 
 DRAIN_SECONDS: Final = 2.0
