@@ -162,6 +162,7 @@ export class Settings {
       problem.textContent = reason(error);
     }
     form.inert = false;
+    if (document.activeElement !== used && document.activeElement.form) return; // the person has gone on to another form
     // The list may have a new row for this person, or none any more.
     const same = used.isConnected ? used : [...form.querySelectorAll('[aria-label]')].find((each) => each.getAttribute('aria-label') === label);
     (same ?? form.querySelector('.add input')).focus();
