@@ -165,7 +165,11 @@ class Linked(Connection):
         self.factory.use(self)
 
     def _not_let_in(self, event: int, value: int, endpoint: str) -> None:
-        """Log a failed handshake if the keys are the reason.  A peer with another key just hangs up."""
+        """Log a failed handshake if the keys are the reason.  A peer with another key just hangs up.
+
+        A peer with keys often hangs up on a socket without keys, too, before it has said that it encrypts.  So does a tunnel whose far
+        end is down.  A socket without keys therefore blames the keys only when a later attempt gets the whole greeting.
+        """
         if (
             event == _MISMATCH
             and value == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH

@@ -70,7 +70,7 @@ class BetweenRoles(WithKeys):
         keyless = self.dealer(None, router.endpoint, b"keyless")
         await self.heard(monitor)
         plain.disable_monitor()
-        await self.until(lambda: stranger.locked_out and keyless.locked_out)
+        await self.until(lambda: stranger.locked_out)
         await self.until(lambda: self.transport._doorkeeper.counters.received)  # the client has asked
         role = self.dealer(KEYS, router.endpoint, b"role")
         await self.until(lambda: role.answers)
@@ -82,6 +82,17 @@ class BetweenRoles(WithKeys):
         role = self.dealer(KEYS, self.router().endpoint, b"secret")
         await self.until(lambda: role.locked_out)
         self.assertEqual(self.heard_here, [])
+
+    async def test_a_role_without_keys_learns_that_it_needs_them(self):
+        """The peer is plain TCP: libzmq hangs up before its greeting is complete, or not, by chance."""
+        peer = self.context.socket(zmq.STREAM)
+        self.peers.append(peer)
+        port = peer.bind_to_random_port("tcp://127.0.0.1")
+        keyless = self.dealer(None, f"tcp://127.0.0.1:{port}", b"keyless")
+        ((connection, _),) = await self.heard(peer)
+        peer.send_multipart([connection, b"\xff" + bytes(8) + b"\x7f\x03\x01CURVE".ljust(55, b"\0")])
+        await self.until(lambda: keyless.locked_out)
+        self.assertFalse(keyless.connected)
 
     async def test_publications(self):
         heard = []
