@@ -2,10 +2,12 @@
 
 import secrets
 import time
+from functools import partial
 
 import msgpack
 import zmq
 
+from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import page
 from tests.interop.plain import (
@@ -302,8 +304,17 @@ class ReferenceTests(BoardTestCase):
                 self.assertIs(type(reply["time"]), float)
 
     def test_the_members_say_who_leads_and_how_far_their_logs_are(self):
-        for asker in self.references():
+        def agreed(asker):
+            """The reference knows only what the last heartbeats said, and those may be from before an election."""
             reply = asker.ask("members")
+            views = {
+                (row.get("termo"), row.get("coordinator"), row.get("confirmado", 0) > 0)
+                for row in reply["members"]
+            }
+            return len(views) == 1 and all(views.pop()) and reply
+
+        for asker in self.references():
+            reply = until(partial(agreed, asker), "all servers name the same leader")
             check_envelope(reply, asker.way, "members")
             rows = reply["members"]
             self.assertEqual({row["name"] for row in rows}, {"server1", "server2", "server3"})
@@ -312,7 +323,7 @@ class ReferenceTests(BoardTestCase):
                 self.assertGreater(row["batidas"], 0)
                 self.assertTrue(0 < row["confirmado"] <= row["indice"])
                 self.assertIs(row["vivo"], True)
-            self.assertEqual(len({(row["termo"], row["coordinator"]) for row in rows}), 1)
+                self.assertIn(row["coordinator"], {each["name"] for each in rows})
 
     def test_what_it_does_not_know_is_an_error_and_no_silence(self):
         for asker in self.references():
