@@ -23,11 +23,18 @@ from bulletin.simulation.machine import SYNC_SECONDS, Machine, MachineFaults
 from bulletin.simulation.network import Letter, Network
 from bulletin.simulation.run import Run
 from bulletin.simulation.tier import Tier
+from bulletin.simulation.weather import both_ways
 
-KINDS: Final = (*MachineFaults.KINDS, "short_reign", "hand_over", "old_copy", "join", "vote", "leave")
+KINDS: Final = (
+    *MachineFaults.KINDS,
+    *("short_reign", "rivals", "echo", "hand_over", "old_copy", "join", "vote", "leave"),
+)
 
 SERVERS_MORE: Final = 4
 """Maximum number of servers that join during the faults."""
+
+RIVALS_SHARE: Final = 0.2
+"""The share of runs with only the faults "rivals" and "echo".  Raft's rarest cases need several elections that no other fault disturbs."""
 
 LOOKED_AT: Final = 0.05
 """The share of checks for which the disk is read."""
@@ -64,7 +71,7 @@ class Options:
         rng = Random(seed)
         share = rng.choice((0.1, 0.3, 0.6))
         pause = rng.choice((0.1, 0.3, 1.0))
-        return cls(
+        options = cls(
             servers=rng.choice((1, 2, 3, 3, 3, 3, 4, 5, 5, 7)),
             faults=tuple((kind, pause) for kind in KINDS if rng.random() < share),
             seconds=rng.uniform(1.0, 5.0),
@@ -74,6 +81,10 @@ class Options:
             pace=rng.choice((1.0, 10.0, 10.0, 10.0)),
             sync_seconds=rng.choice((SYNC_SECONDS, 0.03, 0.1, 0.1)),
         )
+        if rng.random() < RIVALS_SHARE:
+            faults = ("rivals", 0.1), ("echo", 1.0)
+            return attrs.evolve(options, servers=rng.choice((3, 4)), faults=faults, pace=10.0)
+        return options
 
     def __str__(self) -> str:
         faults = " ".join(f"{kind}/{mean}s" for kind, mean in self.faults) or "none"
@@ -111,6 +122,8 @@ class Server(Machine):
         """The server's state, and the one that is on its disk."""
         self.node: Node
         self.scrapped = False
+        self.letters: dict[tuple[int, str], Sent] = {}
+        """The last message that reached it, by sender and kind."""
         Journal(self.files).begin(FOUNDING_INDEX, FOUNDING_TERM)
 
     def start(self) -> None:
@@ -222,7 +235,10 @@ class Faults(MachineFaults):
     def __init__(self, cluster: "Cluster", rng: Random) -> None:
         super().__init__(cluster, rng, lambda _number: rng)
         self._calm_until = 0.0
-        self._reigns = 0
+        self._reigns = self._rivalries = 0
+        self._echoes_until = 0.0
+        self._rift: list[tuple[int, int]] = []
+        """The links that are cut around the last of the rivals."""
         for kind, mean in cluster.options.faults:
             self._schedule(kind, mean)
 
@@ -248,6 +264,47 @@ class Faults(MachineFaults):
         if self._reigns:
             self._reigns -= 1
             self._end_reign(leader)
+        if self._rivalries and self._is_due():
+            self._outflank(leader)
+
+    def _is_due(self) -> bool:
+        return self._world.time.now >= self._calm_until and not self._over
+
+    def _rivals(self) -> None:
+        """The leader and the next ones are cut off in turn, and the one before comes back.  So each has entries that the others lack."""
+        leader = self.leader()
+        if leader is not None and not self._rivalries:
+            self._rivalries = self._rng.randint(2, 4)
+            self._outflank(leader)
+
+    def _outflank(self, leader: Server) -> None:
+        """Cut off a leader with a minority.  It may be asked to take another server's vote."""
+        world, rng = self._world, self._rng
+        heal = partial(world.network.cut.difference_update, self._rift)
+        self._rivalries -= 1
+        if not self._rivalries:
+            self._ending(heal)  # the last leader commits while its rival is away
+            return
+        heal()
+        others = [world.by_member[voter] for voter in leader.node.voters if voter != leader.seat.member]
+        rng.shuffle(others)
+        allies = rng.randint(0, max(len(others) - 1, 0) // 2)
+        side = [server.number for server in (leader, *others[:allies])]
+        self._rift = both_ways(side, [each for each in self._everybody() if each not in side])
+        world.network.cut.update(self._rift)
+        if len(others) > 2:
+            self._ask_for(
+                "votes_changed", lambda roster: roster.with_server(others[-1].seat, votes=False), leader
+            )
+
+    def _echo(self) -> None:
+        self._echoes_until = self._world.time.now + 1.0
+
+    def confuse(self, server: Server) -> None:
+        """Called when a server has started or was overtaken.  During the fault "echo", old messages reach it again."""
+        if self._world.time.now < self._echoes_until and self._is_due():
+            for letter in server.letters.values():
+                self._world.time.after(0.002 * self._rng.random(), partial(self._world.deliver, letter))
 
     def _end_reign(self, leader: Server) -> None:
         self._world.time.after(
@@ -255,7 +312,7 @@ class Faults(MachineFaults):
         )
 
     def _depose(self, leader: Server) -> None:
-        if self._world.time.now >= self._calm_until and not self._over:
+        if self._is_due():
             if self._rng.random() < 0.5:
                 self._cut_off(leader)
             else:
@@ -301,17 +358,17 @@ class Faults(MachineFaults):
 
     # The servers of the board change
 
-    def _ask_for(self, what: str, change: Callable[[Roster], Roster]) -> None:
+    def _ask_for(self, what: str, change: Callable[[Roster], Roster], only: Server | None = None) -> None:
         """Ask a server that leads, or believes so, until one agrees."""
         world = self._world
         until = world.time.now + 0.5
 
         def ask() -> None:
-            leading = [server for server in self.machines() if server.runs and server.node.leads]
+            leading = [server for server in world.leading() if only in {None, server}]
             leader = self._rng.choice(leading) if leading else None
             if leader is not None and world.change(change, leader):
                 world.note(what)
-                if self._rng.random() < 0.5:
+                if only is None and self._rng.random() < 0.5:
                     self._end_reign(leader)
             elif world.time.now < until and not self._over:
                 world.time.after(0.01, ask)
@@ -346,7 +403,7 @@ class Cluster(Run):
         super().__init__(trace=trace)
         self._draw = Random(seed)
         self.options = options or Options.draw(seed)
-        self.network: Network[int, Sent] = Network(self.time, Random(self._draw.random()), self._deliver)
+        self.network: Network[int, Sent] = Network(self.time, Random(self._draw.random()), self.deliver)
         self.servers: list[Server] = []
         self.by_member: dict[bytes, Server] = {}
         self.founders = Roster(())
@@ -381,10 +438,13 @@ class Cluster(Run):
         server.start()
         return server
 
+    def leading(self) -> list[Server]:
+        """The servers that lead, or believe so."""
+        return [server for server in self.servers if server.runs and server.node.leads]
+
     def leader(self) -> Server | None:
         """The leader of the highest term."""
-        leading = [server for server in self.servers if server.runs and server.node.leads]
-        return max(leading, key=lambda server: server.node.term, default=None)
+        return max(self.leading(), key=lambda server: server.node.term, default=None)
 
     def calm(self) -> None:
         """End all faults."""
@@ -512,12 +572,12 @@ class Cluster(Run):
             self.time.after(self._rng.choice((0.0, 0.005, 0.05)) * self._rng.random(), self._act)
 
     def _act(self) -> None:
-        leading = [server for server in self.servers if server.runs and server.node.leads]
+        leading = self.leading()
         server = self._rng.choice(leading if leading and self._rng.random() < 0.8 else self.servers)
         if not server.runs or self.time.now < server.paused_until:
             self.time.after(0.02, self._ask)
         elif self._rng.random() < 0.4:
-            server.turn(partial(server.node.barrier, partial(self._passed, self._committed[0])))
+            self._read(server)
             self.time.after(0.02, self._ask)
         elif server.node.leads:
             server.turn(partial(self._propose, server))
@@ -539,6 +599,9 @@ class Cluster(Run):
         if self._proposed.pop(place, None) is not None:
             self._ask()
 
+    def _read(self, server: Server) -> None:
+        server.turn(partial(server.node.barrier, partial(self._passed, self._committed[0])))
+
     def _passed(self, committed: int, index: int) -> None:
         assert index >= committed, "S9: a read misses what was committed before it"
         self.note("reads")
@@ -556,6 +619,8 @@ class Cluster(Run):
         journal = server.node.journal
         vote = self._votes.get((server.number, journal.term), journal.vote)
         assert vote == journal.vote, f"S10: server {server.number} has forgotten its vote"
+        if server.letters:
+            self.faults.confuse(server)
 
     def ended(self, server: Server) -> None:
         """A process has ended.  Clients that waited for it never get an answer."""
@@ -574,12 +639,19 @@ class Cluster(Run):
                 self.faults.elected(server)
             self._leaders[node.term] = leader, journal.last
         if node.commit > self._committed[0]:
+            is_first = journal.term_of(node.commit) > self._committed[1]
             self._committed = index, term = node.commit, journal.term_of(node.commit)
             if not self._looks_away():
                 # The list of servers may have changed after the entry.
                 rosters = node.roster, server.roster_at(index)
                 is_safe = any(self._has_majority(roster, index, term) for roster in rosters)
                 assert is_safe, f"S6: the committed entry {index} is on too few disks"
+            if self.replacing is None:
+                self._look_ahead()
+            for overtaken in self.leading() if is_first else ():
+                if overtaken.node.term < term:
+                    overtaken.later(0, self._read, overtaken)
+                    self.faults.confuse(overtaken)
         if not self._looks_away() and self.replacing is None:
             assert node.roster == server.roster_at(journal.last), (
                 "S12: a server counts votes by a list that is not in its log"
@@ -648,12 +720,14 @@ class Cluster(Run):
     def _looks_away(self) -> bool:
         return self._rng.random() >= LOOKED_AT
 
-    def _deliver(self, sent: Sent) -> None:
+    def deliver(self, sent: Sent) -> None:
+        """A message arrives."""
         server, sender = self.servers[sent.recipient], self.servers[sent.sender]
         self.step(f"{sent.sender} -> {sent.recipient}:", *sent.fields)
         if self._digest is not None:
             self._digest.update(repr((self.time.now, sent)).encode())
         if server.runs:
+            server.letters[sent.sender, sent.fields[0]] = sent
             server.later(0, server.turn, partial(server.node.received, sender.seat.member, *sent.fields))
 
 
