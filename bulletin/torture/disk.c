@@ -1,6 +1,7 @@
 /* Preloaded into a server: what its disk does is what the first word of the file DISK_ORDERS says.
  *
  *   ok      what the system does
+ *   slow    a sync takes 20 to 200 ms longer, as on an SD card
  *   hang    a sync does not return before the word is another one
  *   eio     a sync fails
  *   enospc  a write finds no room
@@ -46,9 +47,11 @@ static int concerns(int file)
     return strstr(name, "/board.sqlite") != NULL || strstr(name, "/log.") != NULL;
 }
 
-/* Wait while syncs hang; 1: this one fails. */
+/* Wait while syncs are slow or hang; 1: this one fails. */
 static int sync_fails(int file)
 {
+    if (ordered("slow") && concerns(file))
+        usleep(20000 + (random() ^ getpid()) % 181 * 1000);
     while (ordered("hang") && concerns(file))
         usleep(10000);
     if (!ordered("eio") || !concerns(file))

@@ -346,6 +346,27 @@ class FailureTests(SynchronousTestCase):
             cluster.settle()
             self.assertEqual(len(cluster.digests()), 1)
 
+    def test_slow_disks_stop_no_read_and_cause_no_election(self) -> None:
+        """Each sync takes 0.2 s, as on an SD card.  Only a server that lacks an acknowledged entry waits for its disk before a read."""
+        cluster = self.form(54)
+        terms = [server.replica.log.term for server in cluster.servers]
+        asked = []
+        for number in range(30):
+            for server in cluster.servers:
+                server.hang_disk()
+            asked.append(cluster.send("publish", user="ana", canal="geral", message="x", id=f"n{number}"))
+            cluster.run(0.1)
+            reads = [cluster.send("channels") for _ in cluster.servers]
+            cluster.run(0.1)
+            self.assertGreaterEqual(sum(read.ok for read in reads), 2)
+            for server in cluster.servers:
+                server.free_disk()
+            cluster.run(0.03)
+            self.assertTrue(all(read.ok for read in reads))
+        cluster.until(lambda: all(one.ok for one in asked))
+        self.assertEqual([server.replica.log.term for server in cluster.servers], terms)
+        self.check_history(cluster, asked)
+
     def test_a_server_whose_disk_hangs_gives_way_and_takes_no_requests(self) -> None:
         for seed, leads in ((55, True), (56, False)):
             cluster = self.form(seed)
