@@ -533,6 +533,8 @@ class Board(Run):
         return all(server.core.unready() is None for server in self.servers)
 
     def _end(self) -> None:
+        # A disk that began to hang a moment ago would still depose its leader, after all servers were ready.
+        self.time.run_until(max(self.time.now, *(server.disk_answers for server in self.servers)))
         self._wait(self._is_ready, 30.0, "L1: not all servers are ready")
         self.has_load = False
         self._wait(

@@ -29,7 +29,8 @@ class Machine(ABC):
         self._rng = rng
         self.life = 0
         """Grows with each start and each end of the process."""
-        self._disk_answers = 0.0
+        self.disk_answers = 0.0
+        """When the disk will have done all that it was asked so far."""
 
     def start(self) -> None:
         """Start the process, unless it runs."""
@@ -88,9 +89,9 @@ class Machine(ABC):
     def from_disk(self, action: Callable[..., object], *arguments: Any) -> None:
         """Call a function when the disk has done its work, in order."""
         now = self._world.time.now
-        begin = max(now, self.stalled_until, self._disk_answers)
-        self._disk_answers = begin + self.sync_seconds * self._rng.uniform(0.2, 1)
-        self.later(self._disk_answers - now, action, *arguments)
+        begin = max(now, self.stalled_until, self.disk_answers)
+        self.disk_answers = begin + self.sync_seconds * self._rng.uniform(0.2, 1)
+        self.later(self.disk_answers - now, action, *arguments)
 
     def repair(self) -> None:
         """End all faults of this machine."""
