@@ -13,7 +13,7 @@ from bulletin.core.raft.journal import Journal, pack
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.simulation.disk import SimulatedFiles
 
-PATIENCE = 15.0
+PATIENCE = 2.5
 
 
 class Election:
