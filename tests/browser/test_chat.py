@@ -343,8 +343,15 @@ class DayTests(BrowserCase):
         bia.find("#private")
         bia.say("Bem-vindas")
         bia.find("#settings-open").click()
+        bia.run("""
+            const send = fetch, later = new Promise((resolve) => (window.answer = resolve));
+            fetch = (...request) => later.then(() => send(...request));
+        """)  # the board answers when she is typing in the next form already
         bia.find("#members .add input").send_keys("Ana", Keys.ENTER)
-        bia.find("#muted .add input").send_keys("Ana", Keys.ENTER)
+        bia.find("#muted .add input").send_keys("A")
+        bia.run("answer()")
+        bia.until_gone("#members[inert]")
+        bia.driver.switch_to.active_element.send_keys("na", Keys.ENTER)
         bia.find("#muted li")
         self.accessible(bia, "settings of a channel")
 
