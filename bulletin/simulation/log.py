@@ -236,7 +236,7 @@ class Faults(MachineFaults):
         super().__init__(cluster, rng, lambda _number: rng)
         self._calm_until = 0.0
         self._reigns = self._rivalries = 0
-        self._echoes_until = 0.0
+        self._rift_until = self._echoes_until = 0.0
         self._rift: list[tuple[int, int]] = []
         """The links that are cut around the last of the rivals."""
         for kind, mean in cluster.options.faults:
@@ -264,28 +264,29 @@ class Faults(MachineFaults):
         if self._reigns:
             self._reigns -= 1
             self._end_reign(leader)
-        if self._rivalries and self._is_due():
+        if self._rivalries and self._may_strike():
             self._outflank(leader)
 
-    def _is_due(self) -> bool:
+    def _may_strike(self) -> bool:
         return self._world.time.now >= self._calm_until and not self._over
 
     def _rivals(self) -> None:
-        """The leader and the next ones are cut off in turn, and the one before comes back.  So each has entries that the others lack."""
-        leader = self.leader()
-        if leader is not None and not self._rivalries:
-            self._rivalries = self._rng.randint(2, 4)
-            self._outflank(leader)
+        """Cut off the leader, and then the next ones in its place.  So each has entries that the others lack."""
+        if self._world.time.now >= self._rift_until:
+            self._world.network.cut.difference_update(self._rift)
+            self._rivalries = self._rng.randint(1, 3)
+            leader = self.leader()
+            if leader is not None:
+                self._outflank(leader)
 
     def _outflank(self, leader: Server) -> None:
-        """Cut off a leader with a minority.  It may be asked to take another server's vote."""
+        """Cut off a leader with at most half of the voters.  If there are four or more, ask it to remove one of them."""
         world, rng = self._world, self._rng
-        heal = partial(world.network.cut.difference_update, self._rift)
+        world.network.cut.difference_update(self._rift)
         self._rivalries -= 1
-        if not self._rivalries:
-            self._ending(heal)  # the last leader commits while its rival is away
-            return
-        heal()
+        self._rift_until = (
+            world.time.now + 0.3 + 2.0 / world.options.pace
+        )  # time for an election and a commit
         others = [world.by_member[voter] for voter in leader.node.voters if voter != leader.seat.member]
         rng.shuffle(others)
         allies = rng.randint(0, max(len(others) - 1, 0) // 2)
@@ -302,7 +303,7 @@ class Faults(MachineFaults):
 
     def confuse(self, server: Server) -> None:
         """Called when a server has started or was overtaken.  During the fault "echo", old messages reach it again."""
-        if self._world.time.now < self._echoes_until and self._is_due():
+        if self._world.time.now < self._echoes_until and self._may_strike():
             for letter in server.letters.values():
                 self._world.time.after(0.002 * self._rng.random(), partial(self._world.deliver, letter))
 
@@ -312,7 +313,7 @@ class Faults(MachineFaults):
         )
 
     def _depose(self, leader: Server) -> None:
-        if self._is_due():
+        if self._may_strike():
             if self._rng.random() < 0.5:
                 self._cut_off(leader)
             else:
@@ -639,7 +640,7 @@ class Cluster(Run):
                 self.faults.elected(server)
             self._leaders[node.term] = leader, journal.last
         if node.commit > self._committed[0]:
-            is_first = journal.term_of(node.commit) > self._committed[1]
+            term_before = self._committed[1]
             self._committed = index, term = node.commit, journal.term_of(node.commit)
             if not self._looks_away():
                 # The list of servers may have changed after the entry.
@@ -648,8 +649,8 @@ class Cluster(Run):
                 assert is_safe, f"S6: the committed entry {index} is on too few disks"
             if self.replacing is None:
                 self._look_ahead()
-            for overtaken in self.leading() if is_first else ():
-                if overtaken.node.term < term:
+            if term > term_before:
+                for overtaken in (each for each in self.leading() if each.node.term < term):
                     overtaken.later(0, self._read, overtaken)
                     self.faults.confuse(overtaken)
         if not self._looks_away() and self.replacing is None:

@@ -281,9 +281,9 @@ class Node:
         misses_leader = not self.leads and (is_new or self.now > self._heard + MISSING_SECONDS)
         # The candidate's log says who votes: this server may not know yet that it has a vote.
         if misses_leader and self._is_whole() and self._lacks_nothing(last, last_term):
-            # If both ask at the same time, the one of lower rank gives way.  Its next attempt is not delayed, and it may support others,
-            # too: the candidate may be one that can't win.
-            ranking = [*self.voters, sender]
+            # If both ask at the same time, the one of lower rank drops the support that it has, its own included.  It may still get
+            # enough from others, and its next attempt is not delayed: the candidate may be one that can't win.
+            ranking = [*self.voters, sender]  # this log may lack the entry that made the candidate a voter
             if self.member not in ranking[: ranking.index(sender)]:
                 self._supporters.clear()
             self.tell(sender, "support", self.term)
