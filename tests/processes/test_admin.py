@@ -82,7 +82,7 @@ class AdminTests(SynchronousTestCase):
         page = f"127.0.0.1:{web.http_port}"
         until(
             lambda: self.doctor("--http", page) == (1, {("role_silent", page)}),
-            "only the page is missed",  # the clocks are compared after a moment
+            "only the page is missed",
             PATIENCE,
         )
         web.start()

@@ -5,7 +5,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.clocks import State
+from bulletin.core.clocks import Standing, State
 from bulletin.core.limits import FILES_ROOM, MIB
 from bulletin.core.wire.reference import NO_BROKER
 from bulletin.language import N_
@@ -225,13 +225,15 @@ def _clocks(board: Board) -> Iterator[Finding]:
     for clock in () if board.clocks is None else board.clocks.clocks:
         if clock.name not in alive:
             continue
+        # A server that has just started reports its first correction only in the next round.
+        is_new = clock.state is State.NEVER and clock.standing not in {Standing.SLOW, Standing.SILENT}
         if abs(clock.left) > CLOCK_SECONDS:
             sentence = N_(
                 "The clock of {server} is {seconds:.1f} s wrong, and is corrected slowly. To correct it at once, restart the server. Then "
                 "find out why the clock of its machine was wrong."
             )
             yield Finding("clock", clock.name, sentence, {"seconds": abs(clock.left)})
-        elif clock.state is not State.IN_STEP:
+        elif clock.state is not State.IN_STEP and not is_new:
             sentence = N_(
                 "The clock of {server} is not checked. Check the network between its machine and the reference, and read the reference's log."
             )

@@ -6,7 +6,7 @@ import attrs
 from twisted.internet.defer import Deferred, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.clocks import State
+from bulletin.core.clocks import Standing, State
 from bulletin.core.limits import MIB
 from bulletin.core.server.reference import NAME_TAKEN
 from bulletin.core.server.server import DISK_BEHIND
@@ -126,6 +126,11 @@ class FindingTests(SynchronousTestCase):
         self.assertEqual(
             self.found(servers), [("no_leader", "board"), ("server_silent", "a"), ("server_silent", "c")]
         )
+
+    def test_the_first_round_of_a_clock(self):
+        for standing, found in ((None, []), (Standing.COUNTED, []), (Standing.SLOW, [("clock", "b")])):
+            row = ClockRow("b", 1, standing=standing)
+            self.assertEqual(self.found(clocks=ClocksReply(1.7e9, 1, (row,))), found)
 
     def test_clocks(self):
         for row in (ClockRow("b", 1, state=State.FREE), ClockRow("b", 1, left=-3.0, state=State.IN_STEP)):
