@@ -152,6 +152,7 @@ export class Chat {
     this.#present();
     this.loading = this.account.load(channels);
     const [known] = await Promise.all([this.loading, this.absence.titles()]);
+    find('password').hidden = false; // it is known now whether the dialog has to ask for the old one
     if (await this.absence.isAnotherBoard(this.board.heads(known.channels, known.read))) {
       this.#startAnew();
       return;
