@@ -21,6 +21,11 @@ def run(*command, folder=ROOT, **given):
     return done.stdout.decode()
 
 
+def patiently(line):
+    """A shell's line that is tried again if it fails, for half a minute."""
+    return f"for try in $(seq 30); do ({line}) && exit; sleep 1; done; exit 1"
+
+
 def need_engine():
     """Skip the test where no engine with Compose can be had."""
     if not os.environ.get("DOCKER_HOST"):

@@ -11,7 +11,7 @@ from urllib.request import urlopen
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
-from tests.deployment.engine import ROOT, documented, need_engine, run
+from tests.deployment.engine import ROOT, documented, need_engine, patiently, run
 
 ADDRESS = "127.0.0.55"
 """For the published ports: another board of this machine may have those of 127.0.0.1."""
@@ -96,7 +96,8 @@ class BoardTests(ContainerCase):
             ["um"],
         )
         self.assertIn(b"<html", self.page(""))
-        self.sh("docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor")
+        doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"
+        self.sh(patiently(doctor))  # the last heartbeats may be from before the election
 
         self.sh("docker compose up -d --wait --scale servidor=4")  # one more, which joins
         self.sh("docker compose up -d --wait --scale servidor=3")

@@ -7,7 +7,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
-from tests.deployment.engine import ROOT, documented, need_engine, run
+from tests.deployment.engine import ROOT, documented, need_engine, patiently, run
 
 MACHINE = Path(__file__).with_name("systemd.Dockerfile")
 AS_A_MACHINE = [
@@ -122,7 +122,8 @@ class UnitTests(SynchronousTestCase):
         self.sh("systemctl start bulletin.target")
         self.sh(f"{CLIENT} create geral && {CLIENT} publish geral um")
         self.assertIn('"um"', self.sh(READ))
-        self.sh(documented("operations.md", "servers/two doctor"))
+        for line in documented("operations.md", "servers/two doctor").splitlines():
+            self.sh(patiently(line))  # the last heartbeats may be from before the election
 
         self.encrypt()
 
