@@ -1,6 +1,9 @@
 """Any server answers the same, right after a write; and readers hear who leads."""
 
+import json
+
 from bulletin.torture.board import values_of
+from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import asked, make_channel, make_user, page
@@ -63,6 +66,13 @@ class AnyServerTests(BoardTestCase):
                 self.assertEqual(reply["messages"], whole[: len(reply["messages"])])
 
     def test_a_new_leader_is_announced(self):
+        def all_reach_the_proxy():
+            """A server is ready without the proxy, and announces its election only once."""
+            found = run("bulletin-admin", "--json", "--data", self.board.folder, "doctor")
+            self.assertEqual(found.stderr, "")
+            return all(json.loads(line)["about"] != "proxy" for line in found.stdout.splitlines())
+
+        until(all_reach_the_proxy, "all servers are connected to the proxy")
         reader = self.reader("servers")
         asker = self.asker()
         channel = make_channel(asker)
