@@ -114,6 +114,12 @@ LIST_BYTES_MAX: Final = 2 * MIB
 ENTRIES_RETAINED: Final = 65_536
 """Entries that stay in a server's log for others that were away, unless the server is told otherwise."""
 
+RETAIN_SECONDS: Final = 720
+"""How long the log keeps the entries that an absent server lacks, by default: ten minutes away, and a slow restart."""
+
+LOG_BUDGET_BYTES: Final = 1024 * MIB
+"""The most that the log keeps for absent or slow servers.  On a small disk, the budget is a quarter of the available space."""
+
 OPERATIONS_REMEMBERED: Final = 131_072
 """Operations whose ids and first answers the replicated state remembers."""
 

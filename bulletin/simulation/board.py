@@ -4,7 +4,7 @@ Replies to clients are checked against the committed log, which a model of the b
 """
 
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from functools import partial
 from random import Random
 from typing import Any, Final
@@ -20,24 +20,28 @@ from bulletin.core.broker import Dispatcher, Envelope
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant, LamportClock
-from bulletin.core.errors import Refusal
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import RETAIN_SECONDS
 from bulletin.core.log.port import Entry, EntryKind, decode_batch, position_of
-from bulletin.core.raft import leader as leaders
+from bulletin.core.log.roster import FoundingDocument, Roster
+from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
 from bulletin.core.server import server as servers
 from bulletin.core.server.requests import Request
 from bulletin.core.server.server import Server as Core, ServerSettings
-from bulletin.core.store.port import Opened
+from bulletin.core.store.port import Opened, StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.publications import HEADS_TOPIC, Published, topic_of
 from bulletin.core.wire.replies import LoggedIn, Result
-from bulletin.core.wire.requests import Login, Query, Set
+from bulletin.core.wire.requests import ListChannels, Login, Query, ReadLevel, Set
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
+from bulletin.simulation.disk import SimulatedFiles
 from bulletin.simulation.load import CHANNELS, Call, Client
-from bulletin.simulation.machine import Machine, MachineFaults
+from bulletin.simulation.machine import ROUND_TRIPS, Machine, MachineFaults, ServerMachine
 from bulletin.simulation.network import Letter, Network
+from bulletin.simulation.quorum import minimal_quorum
 from bulletin.simulation.run import Run
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from bulletin.simulation.tier import Tier
@@ -55,6 +59,10 @@ WALL: Final = 1_700_000_000.0
 BROKER_TICK: Final = 0.05
 REFERENCE_TICK: Final = 1.0
 
+_OUTAGES: Final = frozenset(
+    (Code.NO_LEADER, Code.NO_SERVERS, Code.TIMED_OUT, Code.OVERLOADED, Code.DISK_FULL)
+)
+
 
 @attrs.frozen
 class Options:
@@ -67,6 +75,7 @@ class Options:
     :param loops: maximum number of pending requests of each client.
     :param pauses: maximum seconds between two of its requests; one of these is drawn.
     :param retained: entries that a server keeps in its log.
+    :param round_trip: between two servers, in seconds.
     :param skip: strikes that are left out, by their numbers.
     """
 
@@ -78,6 +87,7 @@ class Options:
     loops: int = 3
     pauses: tuple[float, ...] = (0.0, 0.05)
     retained: int = 65_536
+    round_trip: float = 0.0
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -93,6 +103,7 @@ class Options:
             clients=rng.choice((1, 3)),
             brokers=rng.choice((1, 2)),
             retained=rng.choice((1, 50, 65_536)),
+            round_trip=rng.choice(ROUND_TRIPS),
         )
 
     def __str__(self) -> str:
@@ -179,7 +190,7 @@ class WatchedCore(Core):
         super()._answer(request, result)
 
 
-class Server(Machine):
+class Server(ServerMachine):
     """A server with its disk."""
 
     _world: "Board"
@@ -194,7 +205,13 @@ class Server(Machine):
     def _begin(self) -> None:
         world = self._world
         self._reached: dict[bytes, str] = {}
-        store = Store(self.disk, self.from_disk)
+        store = self._store = Store(self.disk, self.from_disk)
+        try:
+            opened = store.open()
+        except (JournalDamaged, StoreError) as error:
+            self._replace_disk(error)
+            self._begin()
+            return
         options = world.options
         settings = ServerSettings(
             self.name,
@@ -202,20 +219,35 @@ class Server(Machine):
             options.servers,
             options.brokers,
             retained=options.retained,
+            retain_seconds=0.5 if options.retained < 65_536 else RETAIN_SECONDS,
             look_seconds=1.0,
         )
         self.core = WatchedCore(
             world,
             store,
             settings,
-            store.open(),
+            opened,
             rng=self._rng,
             soon=self._soon,
             now=world.now,
             voice=self,
             links=self,
         )
+        self._notify_peers(world.servers, is_up=True)
         self._tick()
+
+    def _replace_disk(self, reason: object) -> None:
+        """Continue as a new server without data, as the real store does after damage."""
+        assert self.log_files.is_corrupt, f"S15: a torn write is taken for damage: {reason}"
+        self._world.note("damage_found")
+        self.disk = SimulatedDisk(self._rng.randbytes(16))
+
+    @property
+    def log_files(self) -> SimulatedFiles:
+        return self.disk.files
+
+    def link_changed(self, peer: "Server", is_up: bool) -> None:
+        self.core.link_changed(peer.disk.member, is_up)
 
     def _tick(self) -> None:
         self.core.tick()
@@ -227,10 +259,11 @@ class Server(Machine):
 
     def _turn(self, turn: Callable[[], None]) -> None:
         turn()
-        self._world.turned(self)
+        if self.runs:
+            self._world.turned(self)
 
     def _ended(self) -> None:
-        pass
+        self._notify_peers(self._world.servers, is_up=False)
 
     def _lose_power(self) -> None:
         self.disk.lose_power(self._rng)
@@ -256,13 +289,15 @@ class Server(Machine):
         self._world.step(self.name, text)
 
     def malformed(self, whose: str) -> None:
-        raise AssertionError(f"a message of {whose} can't be read")
+        assert self.log_files.is_corrupt, f"a message of {whose} can't be read"
 
     def broken(self) -> None:
         raise  # noqa: PLE0704 - called while the exception is being handled
 
     def stop(self, sentence: str) -> None:
-        raise AssertionError(f"fail-stop: {self.name} stops: {sentence}")
+        assert self._store.distrusted is not None, f"fail-stop: {self.name} stops: {sentence}"
+        self.crash(power=False)
+        self._replace_disk(sentence)
 
     # What it sends
 
@@ -391,7 +426,7 @@ class Faults(MachineFaults):
         for kind, mean in self._world.options.faults:
             self._schedule(kind, mean)
 
-    def machines(self) -> Sequence[Machine]:
+    def machines(self) -> Sequence[Server]:
         return self._world.servers
 
     def leader(self) -> Server | None:
@@ -453,6 +488,8 @@ class Board(Run):
         """The digest of the board after each entry."""
         self._shown: dict[tuple[Stream, int], str] = {}
         self.faults = Faults(self, Random(draw.random()))
+        self._rng = Random(draw.random())
+        self.network.latency = lambda link: options.round_trip / 2 * (max(link) < options.servers)
 
     def now(self) -> Instant:
         """The time on all machines; :mod:`bulletin.simulation.clocks` has clocks that are wrong."""
@@ -507,21 +544,70 @@ class Board(Run):
         for machine in self.machines:
             machine.start()
         self._wait(self._is_ready, 30.0, "L1: the board does not form")
+        document = self.servers[0].core.document
         self.faults.begin()
         # If logs are short, a server that was away copies the tables.
         is_short = self.options.retained < 65_536
-        with (
-            patch.object(servers, "TRIM_SECONDS", 0.5 if is_short else servers.TRIM_SECONDS),
-            patch.object(leaders, "HELD_SECONDS", 0.5 if is_short else leaders.HELD_SECONDS),
-        ):
+        with patch.object(servers, "TRIM_SECONDS", 0.5 if is_short else servers.TRIM_SECONDS):
             self.time.run_until(self.time.now + self.options.seconds)
         self.faults.stop()
         self.network.heal()
-        for machine in self.machines:
-            machine.repair()
+        has_quorum = self._check_quorum(Roster.of(document))
         for server in self.servers:
-            server.core.measured(2**40, 0)
-        self._end()
+            if server.log_files.is_corrupt:  # a start reads the whole log
+                server.crash(power=False)
+        self._repair(self.machines)
+        if has_quorum:
+            self._end()
+        else:
+            self.note("quorum_lost")
+            self.time.run_until(self.time.now + 6.0)  # it may stop, but must lose nothing
+        self._judge(document)
+
+    def _repair(self, machines: Iterable[Machine]) -> None:
+        for machine in machines:
+            machine.repair()
+            if isinstance(machine, Server):
+                machine.core.measured(2**40, 0)
+
+    def _check_quorum(self, founders: Roster) -> bool:
+        """Check that a bare quorum of undamaged servers serves clients while the rest stay down.  False: there is no such quorum."""
+        intact = [server for server in self.servers if not server.log_files.is_corrupt]
+        running = [server.disk.member for server in intact if server.runs]
+        stopped = [server.disk.member for server in intact if not server.runs]
+        members = minimal_quorum(running, stopped, [founders], self._rng)
+        if members is None:
+            return False
+        quorum = [server for server in self.servers if server.disk.member in members]
+        for server in self.servers:
+            if server.runs and server not in quorum:
+                server.crash(power=self._rng.random() < 0.5)
+        self._repair([*quorum, *self.machines[len(self.servers) :]])
+        self.time.run_until(max(self.time.now, *(server.disk_answers for server in quorum)))
+        self._wait(partial(self._is_serving, quorum), 30.0, "L1: a quorum does not become ready")
+        for request, promise in (
+            (Login("quorum"), "L2: a quorum takes no write"),
+            (ListChannels(ReadLevel.LINEARIZABLE), "L5: a quorum answers no read"),
+        ):
+            self._wait_for_answer(request, promise)
+        return True
+
+    def _is_serving(self, servers: Collection[Server]) -> bool:
+        return any(server.leads for server in servers) and not any(one.core.impediment() for one in servers)
+
+    def _wait_for_answer(self, request: Login | ListChannels, promise: str) -> None:
+        """Repeat a request until the board answers it.  A refusal by the board's policy is an answer, too."""
+        until = self.time.now + 15.0
+        while True:
+            call = self.auditor.ask(request)
+            self._wait(partial(getattr, call, "outcome"), 15.0, promise)
+            outcome = call.outcome
+            if not (
+                isinstance(outcome, Unreachable)
+                or (isinstance(outcome, Refusal) and outcome.code in _OUTAGES)
+            ):
+                return
+            assert self.time.now < until, promise
 
     def _wait(self, condition: Callable[[], object], seconds: float, what: str) -> None:
         until = self.time.now + seconds
@@ -549,7 +635,6 @@ class Board(Run):
         assert isinstance(probe.outcome, LoggedIn), f"L2: a probe came to {probe.outcome}"
         self._wait(self._agree, 20.0, "L3: the servers do not reach the same state")
         self._wait(self._have_read, 30.0, "S14: a reader has not read to the end")
-        self._judge()
 
     def _agree(self) -> bool:
         return len({(server.core.applied, server.core.written) for server in self.servers}) == 1
@@ -572,9 +657,8 @@ class Board(Run):
 
     # The verdict
 
-    def _judge(self) -> None:
+    def _judge(self, document: FoundingDocument) -> None:
         """Check the replies to clients against the log."""
-        core = self.servers[0].core
         log = [
             (position_of(index, place), decode(command))
             for index, entry in sorted(self._entries.items())
@@ -598,7 +682,6 @@ class Board(Run):
         ]
         self.note("reads", len(reads))
         self.note("resent", sum(client.caller.resent for client in self.clients))
-        document = core.document
         anomalies = check_log_order(
             log, _writes(self.calls), reads, users_max=document.users_max, channels_max=document.channels_max
         )
@@ -643,5 +726,5 @@ BOARD_TIER: Final = Tier(
     Options.draw,
     Board,
     KINDS,
-    ("calls", "reads", "delivered", "copied", "resent"),
+    ("calls", "reads", "delivered", "copied", "resent", "damage_found"),
 )

@@ -1,4 +1,4 @@
-"""The files of a journal in memory.  A power cut loses writes that were not synced, or some of their sectors."""
+"""The files of a journal in memory.  A power cut loses writes that were not synced, or some of their sectors.  Synced sectors can go bad."""
 
 from collections.abc import Callable
 from random import Random
@@ -34,6 +34,10 @@ class SimulatedFiles:
         self._synced: dict[int, bytearray] = {}
         self._writes: list[_Write] = []
         """All changes since the last sync."""
+        self._older: dict[int, int] = {}
+        """The size of each file before the last sync."""
+        self.is_corrupt = False
+        """Whether a synced sector was ever zeroed or garbled."""
 
     def numbers(self) -> list[int]:
         """See :class:`LogFiles`, also for the following."""
@@ -76,9 +80,30 @@ class SimulatedFiles:
 
     def _settle(self, count: int) -> None:
         """The first ``count`` changes are on the disk now."""
+        if count:
+            self._older = {number: len(content) for number, content in self._synced.items()}
         for write in self._writes[:count]:
             _apply(write, self._synced)
         del self._writes[:count]
+
+    def corrupt_sector(self, rng: Random) -> None:
+        """Zero or garble a sector with synced data.
+
+        Sectors that only the last sync wrote are spared: their loss can't be told from a torn write (docs/guarantees.md).
+        """
+        sectors = [
+            (number, start)
+            for number, size in self._older.items()
+            if number in self._files and number in self._synced
+            for start in range(0, size, _SECTOR)
+            if any(self._synced[number][start : min(size, start + _SECTOR)])
+        ]
+        if sectors:
+            number, start = rng.choice(sectors if rng.random() < 0.5 else sectors[-4:])
+            data = bytes(_SECTOR) if rng.random() < 0.7 else rng.randbytes(_SECTOR)
+            for content in (self._files[number], self._synced[number]):
+                content[start : start + _SECTOR] = data[: max(0, len(content) - start)]
+            self.is_corrupt = True
 
     def after_power_cut(self) -> "SimulatedFiles":
         """The files with only what was synced: the least that a power cut would leave."""
@@ -91,7 +116,7 @@ class SimulatedFiles:
         self._files, self._synced = (
             {number: bytearray(content) for number, content in other._files.items()} for _ in range(2)
         )
-        self._writes = []
+        self._writes, self._older = [], {}
 
     def lose_power(self, rng: Random) -> None:
         """Of the changes since the last sync, keep those of names up to a random one, and each sector's up to a random one."""
@@ -115,13 +140,15 @@ class SimulatedFiles:
                     if order < lasts.setdefault((write.number, place // _SECTOR), rng.randint(0, count)):
                         content[place:after] = write.data[place - write.place : after - write.place]
                     place = after
-        self.be_like(self.after_power_cut())
+        self._files, self._writes = self.after_power_cut()._files, []
 
 
 def _apply(write: _Write, files: dict[int, bytearray]) -> None:
     if write.place is not None:
         assert write.data is not None
-        files[write.number][write.place : write.place + len(write.data)] = write.data
+        content = files[write.number]
+        content.extend(bytes(max(0, write.place - len(content))))
+        content[write.place : write.place + len(write.data)] = write.data
     elif write.data is None:
         files.pop(write.number, None)
     else:

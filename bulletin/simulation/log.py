@@ -3,7 +3,7 @@
 The checks are called S1, S2, … as in docs/simulation.md.  They look at what servers send, and at what a disk would have after a power cut.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import partial
 from hashlib import blake2b
 from random import Random
@@ -12,22 +12,25 @@ from unittest.mock import patch
 
 import attrs
 
+from bulletin.core.limits import RETAIN_SECONDS
 from bulletin.core.log.port import Entry, EntryKind, decode_batch, encode_batch
 from bulletin.core.log.roster import FOUNDING_INDEX, FOUNDING_TERM, Roster, Seat
 from bulletin.core.raft import journal as journals, leader as leaders
-from bulletin.core.raft.journal import Journal
-from bulletin.core.raft.leader import MESSAGE_BYTES
+from bulletin.core.raft.journal import Journal, JournalDamaged
+from bulletin.core.raft.leader import MESSAGE_BYTES, Leader
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.simulation.machine import SYNC_SECONDS, Machine, MachineFaults
+from bulletin.simulation.machine import ROUND_TRIPS, SYNC_SECONDS, MachineFaults, ServerMachine
 from bulletin.simulation.network import Letter, Network
+from bulletin.simulation.quorum import minimal_quorum
 from bulletin.simulation.run import Run
 from bulletin.simulation.tier import Tier
 from bulletin.simulation.weather import both_ways
+from bulletin.storage.tables import goes_on
 
 KINDS: Final = (
     *MachineFaults.KINDS,
-    *("short_reign", "rivals", "echo", "hand_over", "old_copy", "join", "vote", "leave"),
+    *("short_reign", "rivals", "echo", "hand_over", "old_copy", "sender_dies", "join", "vote", "leave"),
 )
 
 SERVERS_MORE: Final = 4
@@ -35,6 +38,9 @@ SERVERS_MORE: Final = 4
 
 RIVALS_SHARE: Final = 0.2
 """The share of runs with only the faults "rivals" and "echo".  Raft's rarest cases need several elections that no other fault disturbs."""
+
+SNAPSHOTS_SHARE: Final = 0.1
+"""The share of runs with short logs and few faults besides "sender_dies".  Under many faults, logs grow too slowly to be trimmed."""
 
 LOOKED_AT: Final = 0.05
 """The share of checks for which the disk is read."""
@@ -52,6 +58,8 @@ class Options:
     :param message_bytes: maximum size of the entries in a message.  With 1, each is sent alone.
     :param pace: how fast the servers' clocks run.  At a high pace, elections are as short as delays of the network.
     :param sync_seconds: how long the disks take during the faults.
+    :param round_trip: between two servers, in seconds of their clocks.
+    :param retain_seconds: how long the logs keep the entries that an absent server lacks.
     :param skip: strikes that are left out, by their numbers.
     """
 
@@ -63,6 +71,8 @@ class Options:
     message_bytes: int = MESSAGE_BYTES
     pace: float = 1.0
     sync_seconds: float = SYNC_SECONDS
+    round_trip: float = 0.0
+    retain_seconds: float = RETAIN_SECONDS
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -80,10 +90,27 @@ class Options:
             message_bytes=rng.choice((1, MESSAGE_BYTES)),
             pace=rng.choice((1.0, 10.0, 10.0, 10.0)),
             sync_seconds=rng.choice((SYNC_SECONDS, 0.03, 0.1, 0.1)),
+            round_trip=rng.choice(ROUND_TRIPS),
+            retain_seconds=rng.choice((0.5, 3.0, RETAIN_SECONDS)),
         )
+        if rng.random() < SNAPSHOTS_SHARE:
+            faults = (("sender_dies", 0.3), *options.faults[:1])
+            return attrs.evolve(options, faults=faults, retained=1, retain_seconds=0.5)
         if rng.random() < RIVALS_SHARE:
             faults = ("rivals", 0.1), ("echo", 1.0)
-            return attrs.evolve(options, servers=rng.choice((3, 4)), faults=faults, pace=10.0)
+            servers, sync = rng.choice((3, 4, 4)), rng.choice((SYNC_SECONDS, SYNC_SECONDS, 0.1))
+            return attrs.evolve(
+                options,
+                servers=servers,
+                faults=faults,
+                seconds=5.0,
+                pace=10.0,
+                sync_seconds=sync,
+                round_trip=0.0,
+            )
+        if options.pace == 1.0 and rng.random() < 0.5:  # long enough for several elections and long pauses
+            slower = tuple((kind, 5 * mean) for kind, mean in options.faults)
+            return attrs.evolve(options, seconds=5 * options.seconds, faults=slower)
         return options
 
     def __str__(self) -> str:
@@ -108,7 +135,7 @@ class Tables:
     digest: bytes = b""
 
 
-class Server(Machine):
+class Server(ServerMachine):
     """A server of the log, with its disk."""
 
     _world: "Cluster"
@@ -122,6 +149,11 @@ class Server(Machine):
         """The server's state, and the one that is on its disk."""
         self.node: Node
         self.scrapped = False
+        self.was_restored = self.is_quarantined = False
+        self.acknowledged = (0, 0)
+        """The term and the index of its latest acknowledgement."""
+        self.may_need_snapshot = number >= world.options.servers
+        """Whether it has ever been outside the roster, so that no log was held for it."""
         self.letters: dict[tuple[int, str], Sent] = {}
         """The last message that reached it, by sender and kind."""
         Journal(self.files).begin(FOUNDING_INDEX, FOUNDING_TERM)
@@ -130,22 +162,57 @@ class Server(Machine):
         if not self.scrapped:
             super().start()
 
+    @property
+    def log_files(self) -> SimulatedFiles:
+        return self.files
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether it is known to have lost data, so that it has to be replaced."""
+        return self.scrapped or self.node.has_lost
+
     def _begin(self) -> None:
-        world, tables = self._world, self.tables
         self._turn_due = self._copies = False
+        self._guarded(self._open)
+
+    def _open(self) -> None:
+        world, tables = self._world, self.tables
         journal = Journal(self.files)
-        assert journal.first - 1 <= tables.index <= journal.last, "S8: the log lacks what was applied"
-        tell = partial(world.send, self)
-        self.node = Node(self.seat.member, journal, tables.roster, tables.index, self._rng, self._clock, tell)
+        if not goes_on(journal, tables.index, tables.term):
+            assert self.files.is_corrupt, "S8: the log lacks what was applied"
+            raise JournalDamaged
+        tell, retain = partial(world.send, self), world.options.retain_seconds
+        self.node = Node(
+            self.seat.member, journal, tables.roster, tables.index, self._rng, self._clock, tell, retain
+        )
         world.started(self)
+        self._notify_peers(world.servers, is_up=True)
         self._tick_seconds = TICK_SECONDS / world.options.pace
         self.later(self._tick_seconds * self._rng.random(), self._tick)
+
+    def _guarded(self, action: Callable[[], object]) -> None:
+        """Call a function, and scrap this server if that finds its log damaged."""
+        try:
+            action()
+        except JournalDamaged:
+            assert self.files.is_corrupt, "S15: a torn write is taken for damage"
+            self._world.note("damage_found")
+            self.scrap()
+
+    def scrap(self) -> None:
+        """Stop this server permanently."""
+        self.scrapped = True
+        self.crash(power=False)
+
+    def link_changed(self, peer: "Server", is_up: bool) -> None:
+        self.turn(partial(self.node.link_changed, peer.seat.member, is_up))
 
     def _clock(self) -> float:
         return self._world.time.now * self._world.options.pace
 
     def _ended(self) -> None:
         self._world.ended(self)
+        self._notify_peers(self._world.servers, is_up=False)
 
     def _lose_power(self) -> None:
         self.files.lose_power(self._rng)
@@ -160,10 +227,10 @@ class Server(Machine):
 
     def turn(self, event: Callable[[], object]) -> None:
         """Handle an event.  Events that come together are answered together."""
-        event()
-        if not self._turn_due:
+        self._guarded(event)
+        if self.runs and not self._turn_due:
             self._turn_due = True
-            self.later(0.0005 * self._rng.random(), self._turn)
+            self.later(0.0005 * self._rng.random(), self._guarded, self._turn)
 
     def _turn(self) -> None:
         self._turn_due = False
@@ -177,11 +244,18 @@ class Server(Machine):
         if node.source is not None and not self._copies:
             self._copies = True
             self.later(0.2 * self._rng.random(), self._copy, node.source)
+            self._world.faults.snapshot_begun(self._world.by_member[node.source])
 
     def trim(self) -> None:
         """Sync the tables, and trim the log."""
         self.synced = self.tables
         self.node.trim(min(self.synced.index, self.node.journal.last - self._world.options.retained))
+        if self._world.options.retain_seconds == RETAIN_SECONDS and not self.may_need_snapshot:
+            for peer in self._world.servers:
+                is_held = self.node.journal.first - 1 <= peer.node.journal.last
+                assert is_held or peer.may_need_snapshot or peer.is_lost, (
+                    "L6: a peer can't catch up from the log"
+                )
 
     def _apply(self, entry: Entry) -> None:
         tables = self.tables
@@ -197,12 +271,12 @@ class Server(Machine):
         """Take over another server's tables."""
         self._copies = False
         other = self._world.by_member[source]
-        if self.node.source is not None and other.runs and other.tables.index > self.tables.index:
+        if self.node.source == source and other.runs and other.tables.index >= self.node.snapshot_index:
             self._world.note("copied")
             tables = other.tables
             self.crash(power=False)
             self.tables = self.synced = tables
-            Journal(self.files).begin(tables.index, tables.term)
+            self._guarded(lambda: Journal(self.files).begin(tables.index, tables.term))
             self.start()
 
     def roster_at(self, last: int) -> Roster:
@@ -217,13 +291,13 @@ class Server(Machine):
 
     def has_vote(self, term: int, vote: bytes) -> bool:
         """Whether it would still know whom it voted for."""
-        journal = Journal(self.files.after_power_cut())
-        return journal.term > term or (journal.term, journal.vote) == (term, vote)
+        journal = Journal(self.files.after_power_cut(), read_only=True)
+        return self.files.is_corrupt or journal.term > term or (journal.term, journal.vote) == (term, vote)
 
     def has_entry(self, index: int, term: int) -> bool:
         """Whether it would still have an entry."""
-        journal = Journal(self.files.after_power_cut())
-        return index < journal.first or (index <= journal.last and journal.term_of(index) == term)
+        journal = Journal(self.files.after_power_cut(), read_only=True)
+        return self.files.is_corrupt or index < journal.first or goes_on(journal, index, term)
 
 
 class Faults(MachineFaults):
@@ -234,7 +308,7 @@ class Faults(MachineFaults):
 
     def __init__(self, cluster: "Cluster", rng: Random) -> None:
         super().__init__(cluster, rng, lambda _number: rng)
-        self._calm_until = 0.0
+        self.calm_until = self._senders_die_until = 0.0
         self._reigns = self._rivalries = 0
         self._rift_until = self._echoes_until = 0.0
         self._rift: list[tuple[int, int]] = []
@@ -243,7 +317,7 @@ class Faults(MachineFaults):
             self._schedule(kind, mean)
 
     def _strike(self, kind: str) -> None:
-        if self._world.time.now >= self._calm_until:
+        if self._world.time.now >= self.calm_until and self.machines():
             super()._strike(kind)
 
     def machines(self) -> list[Server]:
@@ -268,7 +342,7 @@ class Faults(MachineFaults):
             self._outflank(leader)
 
     def _may_strike(self) -> bool:
-        return self._world.time.now >= self._calm_until and not self._over
+        return self._world.time.now >= self.calm_until and not self._over
 
     def _rivals(self) -> None:
         """Cut off the leader, and then the next ones in its place.  So each has entries that the others lack."""
@@ -302,7 +376,7 @@ class Faults(MachineFaults):
         self._echoes_until = self._world.time.now + 1.0
 
     def confuse(self, server: Server) -> None:
-        """Called when a server has started or was overtaken.  During the fault "echo", old messages reach it again."""
+        """Called when a server has started, has stepped down, or was overtaken.  During the fault "echo", old messages reach it again."""
         if self._world.time.now < self._echoes_until and self._may_strike():
             for letter in server.letters.values():
                 self._world.time.after(0.002 * self._rng.random(), partial(self._world.deliver, letter))
@@ -324,38 +398,51 @@ class Faults(MachineFaults):
             if server.runs:
                 server.turn(server.node.hand_over)
 
-    # A machine is restored from an old copy.  Its leader notices that, but only if it is still there: so nothing else breaks meanwhile.
+    def _sender_dies(self) -> None:
+        """Keep a server down for so long that it may need a snapshot.  The next server that sends one crashes."""
+        world, victim = self._world, self._server()
+        seconds = min(world.options.retain_seconds, 3.0) / world.options.pace + 0.5
+        if victim.runs and world.time.now >= self._senders_die_until:
+            victim.crash(power=False)
+            world.time.after(seconds, partial(self._ending, victim.start, 0.0))
+            self._senders_die_until = world.time.now + seconds + 1.0
+
+    def snapshot_begun(self, sender: Server) -> None:
+        """Called when a snapshot transfer begins.  During the fault "sender_dies", the sender crashes."""
+        if self._world.time.now < self._senders_die_until and self._may_strike():
+            sender.crash(power=False)
+            self._ending(sender.start)
+            if self._rng.random() < 0.5:  # the liveness check begins in this state
+                self.stop()
+
+    # A machine is restored from an old copy.  Only a leader that knew the server can notice that (docs/guarantees.md), so other faults
+    # pause until it has.  The server then stays among them, and must keep out of elections.
 
     def _old_copy(self) -> None:
         world, victim = self._world, self._server()
-        if world.replacing is None:
+        if not victim.files.is_corrupt and not victim.was_restored:
             copy = SimulatedFiles(victim.files.later)
             copy.be_like(victim.files.after_power_cut())
             world.calm()
-            self._calm_until = world.time.now + 5.0
+            self.calm_until = world.time.now + 4.0
             world.time.after(3.0, partial(self._restore, victim, copy, victim.synced))
 
     def _restore(self, victim: Server, files: SimulatedFiles, tables: Tables) -> None:
-        leader = self.leader()
-        if leader in {None, victim} or self._over:
+        world, leader = self._world, self.leader()
+        if leader in {None, victim} or self._over or victim.scrapped or leader.files.is_corrupt:
             return
-        roster = leader.node.roster
-        # Of two voters, none can be replaced when it is lost.
-        if len(roster.voters) > 2 and roster.find(victim.seat.member) is not None:
+        if any(each.member == victim.seat.member and each.has_data for each in leader.node.followers()):
             victim.crash(power=False)
             victim.files.be_like(files)
             victim.tables = victim.synced = tables
-            self._world.restored(victim)
+            world.restored(victim)
             victim.start()
-            self._world.time.after(1.0, partial(self._judge, victim))
+            world.time.after(1.0, partial(self._end_restoration, victim))
 
-    def _judge(self, victim: Server) -> None:
-        self._world.replacing = None
-        if victim.node.has_lost:
-            self._world.note("kept_out")
-            victim.crash(power=False)
-            victim.scrapped = True
-            self._world.replace(victim)
+    def _end_restoration(self, victim: Server) -> None:
+        self._world.is_restoring = False
+        victim.is_quarantined = victim.node.has_lost and not victim.node.journal.syncs
+        self._world.note("kept_out", victim.is_quarantined)
 
     # The servers of the board change
 
@@ -365,13 +452,15 @@ class Faults(MachineFaults):
         until = world.time.now + 0.5
 
         def ask() -> None:
+            if self._over:
+                return
             leading = [server for server in world.leading() if only in {None, server}]
             leader = self._rng.choice(leading) if leading else None
             if leader is not None and world.change(change, leader):
                 world.note(what)
                 if only is None and self._rng.random() < 0.5:
                     self._end_reign(leader)
-            elif world.time.now < until and not self._over:
+            elif world.time.now < until:
                 world.time.after(0.01, ask)
 
         ask()
@@ -388,6 +477,7 @@ class Faults(MachineFaults):
 
     def _leave(self) -> None:
         server = self._server()
+        server.may_need_snapshot = True
         self._ask_for("left", lambda roster: roster.without(server.seat.member))
 
 
@@ -408,10 +498,19 @@ class Cluster(Run):
         self.servers: list[Server] = []
         self.by_member: dict[bytes, Server] = {}
         self.founders = Roster(())
-        self.replacing: Server | None = None
-        """A server whose disk is an old copy, and whose place another one takes."""
-        self._leaders: dict[int, tuple[int, int]] = {}
+        self.network.latency = lambda _link: self.options.round_trip / 2 / self.options.pace
+        self.is_restoring = False
+        """Whether a server runs from an old copy, and may not have heard from the leader yet."""
+        self._replaces = True
+        """Whether the operator is replacing lost servers."""
+        self._spares: dict[Server, Server] = {}
+        """For each lost server, the one that takes its place."""
+        self._rosters: list[tuple[int, Roster]] = []
+        """The latest roster that was applied, and all that were proposed after it, each with its index."""
+        self._leaders: dict[int, tuple[Leader, int]] = {}
         """For each term: the leader, and its last entry."""
+        self._led: set[Server] = set()
+        """The servers that led at the end of their last turn."""
         self._votes: dict[tuple[int, int], bytes] = {}
         """Whom a server voted for in a term."""
         self._entries: dict[tuple[int, int], tuple[int, bytes]] = {}
@@ -426,6 +525,7 @@ class Cluster(Run):
         self.acknowledged: dict[bytes, int] = {}
         seats = [Server(self, number, Random(0)).seat for number in range(self.options.servers)]
         self.founders = Roster(tuple(seats))
+        self._rosters.append((FOUNDING_INDEX, self.founders))
         for _ in seats:
             self.add()
         self._rng = Random(self._draw.random())
@@ -458,10 +558,20 @@ class Cluster(Run):
         with patch.object(leaders, "MESSAGE_BYTES", self.options.message_bytes):
             for _ in range(self.options.clients):
                 self._ask()
+            self._operate()
             self.time.run_until(self.options.seconds)
-        self.faults.stop()
+            self.faults.stop()
+            self._wait(lambda: not self.is_restoring, 1.0, "a restoration does not end")
+        has_quorum = self._check_quorum()
+        for server in self.servers:
+            if server.files.is_corrupt:  # a start reads the whole log
+                server.crash(power=False)
         self.calm()
-        self._end()
+        if has_quorum:
+            self._end()
+        else:
+            self.note("quorum_lost")
+            self.time.run_until(self.time.now + 4.0 / self.options.pace)  # it may stop, but must lose nothing
 
     # Operators
 
@@ -472,29 +582,33 @@ class Cluster(Run):
             return False
         node, done = leader.node, []
         leader.turn(lambda: done.append(node.seat(change(node.roster))))
-        return done[0]
+        if not any(done):
+            return False
+        self._rosters.append((node.journal.last, node.roster))
+        return True
 
-    def replace(self, lost: Server) -> None:
-        """Give a new server the vote of a lost one, in as many steps as it takes."""
-        self.replacing, server = lost, self.add()
+    def _operate(self) -> None:
+        """Take the next step in replacing a lost server, again and again."""
+        self.time.after(0.1, self._operate)
+        leader = self.leader()
+        lost = self._lost_members()
+        if leader is None or not lost or not self._replaces:
+            return
+        roster, victim = leader.node.roster, lost[0]
+        if victim not in self._spares or self._spares[victim].is_lost:
+            self._spares[victim] = self.add()
+        spare = self._spares[victim].seat
+        if roster.find(spare.member) is None:
+            self.change(lambda roster: roster.with_server(spare))
+        elif roster.votes(victim.seat.member) and not roster.votes(spare.member):
+            self.change(lambda roster: roster.with_server(spare, votes=True))
+        elif self.change(lambda roster: roster.without(victim.seat.member)):
+            self.note("replaced")
 
-        def go_on() -> None:
-            leader = self.leader()
-            if leader is not None:
-                roster = leader.node.roster
-                if roster.find(server.seat.member) is None:
-                    self.change(lambda roster: roster.with_server(server.seat))
-                elif roster.votes(lost.seat.member) and not roster.votes(server.seat.member):
-                    self.change(lambda roster: roster.with_server(server.seat, votes=True))
-                elif roster.find(lost.seat.member) is not None:
-                    self.change(lambda roster: roster.without(lost.seat.member))
-                elif leader.node.settled:
-                    self.replacing = None
-                    self.note("replaced")
-                    return
-            self.time.after(0.1, go_on)
-
-        go_on()
+    def _lost_members(self) -> list[Server]:
+        leader = self.leader()
+        members = [self.by_member[seat.member] for seat in leader.node.roster.members] if leader else []
+        return [server for server in members if server.is_lost]
 
     # The end: everything works again
 
@@ -509,11 +623,54 @@ class Cluster(Run):
         before = len(self.acknowledged)
         self._wait(lambda: len(self.acknowledged) > before, 6.0, what)
 
+    def _check_quorum(self) -> bool:
+        """Check that a bare quorum of undamaged servers makes progress while the rest stay down.  False: there is no such quorum."""
+        self._replaces = False
+        intact = [server for server in self.servers if not (server.is_lost or server.files.is_corrupt)]
+        running = [server.seat.member for server in intact if server.runs]
+        stopped = [server.seat.member for server in intact if not server.runs]
+        quorum = minimal_quorum(running, stopped, [roster for _, roster in self._rosters], self._rng)
+        if quorum is None:
+            return False
+        self.network.heal()
+        for server in self.servers:
+            if server.seat.member in quorum:
+                server.repair()
+            elif server.runs:
+                server.crash(power=self._rng.random() < 0.5)
+        self.time.run_until(self.network.latest_arrival)
+        self._wait(self.leader, 10.0, "L1: a quorum elects no leader")
+        self._wait_for_progress("L2: a quorum acknowledges nothing")
+        self._check_reads(quorum)
+        self._replaces = True
+        return True
+
+    def _check_reads(self, members: Collection[bytes]) -> None:
+        """Check that each of these servers gets a read confirmed, if it is in the roster."""
+        self._wait(self.leader, 6.0, "L1: no leader comes")
+        leader = self.leader()
+        assert leader is not None
+        servers = [self.by_member[member] for member in members if leader.node.roster.find(member)]
+        answers: list[int] = []
+        for server in servers:
+            server.turn(partial(server.node.barrier, answers.append))
+        lives = [server.life for server in servers]
+        self._wait(
+            # Installing a snapshot drops a server's reads.
+            lambda: len(answers) >= sum(one.life == life for one, life in zip(servers, lives, strict=True)),
+            4.0,
+            "L5: a read is not answered",
+        )
+
+    def _is_repaired(self) -> bool:
+        leader = self.leader()
+        return leader is not None and leader.node.settled and not self._lost_members()
+
     def _end(self) -> None:
         self.time.run_until(self.network.latest_arrival)  # else a dead server seems to answer
         self._wait(self.leader, 6.0, "L1: no leader comes")
         self._wait_for_progress("L2: nothing is acknowledged")
-        self._wait(lambda: self.replacing is None, 10.0, "L4: a lost server is not replaced")
+        self._wait(self._is_repaired, 30.0, "L4: a lost server is not replaced")
         self._add_voter()
         self.options = attrs.evolve(self.options, clients=0)
         self.time.run_until(self.time.now + 0.1)  # a client's last request may be due
@@ -524,10 +681,13 @@ class Cluster(Run):
         leader = self.leader()
         assert leader is not None
         members = [self.by_member[seat.member] for seat in leader.node.roster.members]
-        answers: list[int] = []
-        for server in members:
-            server.turn(partial(server.node.barrier, answers.append))
-        self._wait(lambda: len(answers) == len(members), 2.0, "L5: a read is not answered")
+        self._check_reads([server.seat.member for server in members])
+        if self.options.retain_seconds < RETAIN_SECONDS:
+            self._check_trimming(members)
+
+    def _check_trimming(self, members: list[Server]) -> None:
+        # Holds for servers that have left expire, and the next heartbeat tells the followers.
+        self.time.run_until(self.time.now + (self.options.retain_seconds + 1.0) / self.options.pace)
         for server in members:
             server.trim()
             journal = server.node.journal
@@ -612,7 +772,8 @@ class Cluster(Run):
     def restored(self, server: Server) -> None:
         """A server was restored from an old copy, and may have forgotten votes."""
         self.note("restored")
-        self.replacing = server
+        self.is_restoring = server.was_restored = server.may_need_snapshot = True
+        server.acknowledged = (0, 0)
         self._votes = {place: vote for place, vote in self._votes.items() if place[0] != server.number}
 
     def started(self, server: Server) -> None:
@@ -620,6 +781,10 @@ class Cluster(Run):
         journal = server.node.journal
         vote = self._votes.get((server.number, journal.term), journal.vote)
         assert vote == journal.vote, f"S10: server {server.number} has forgotten its vote"
+        term, index = server.acknowledged
+        is_whole = journal.term > term or (journal.term == term and journal.last >= index)
+        assert is_whole, f"S6: server {server.number} starts without entries that it has acknowledged"
+        assert journal.is_stale or not server.is_quarantined, "S6: an old copy takes part after a restart"
         if server.letters:
             self.faults.confuse(server)
 
@@ -631,14 +796,19 @@ class Cluster(Run):
     def turned(self, server: Server) -> None:
         """Check a server after its turn."""
         node, journal = server.node, server.node.journal
-        if node.leads:
-            leader, last = self._leaders.get(node.term, (server.number, 0))
-            assert leader == server.number, f"S1: two leaders in term {node.term}"
+        assert server.was_restored or not node.has_lost, "S11: a server lacks what it has acknowledged"
+        if node.leading is not None:
+            self._led.add(server)
+            leader, last = self._leaders.get(node.term, (node.leading, 0))
+            assert leader is node.leading, f"S1: term {node.term} is led twice"
             assert last <= journal.last, "S2: a leader has removed entries"
             if not last:
                 self._elected(server)
                 self.faults.elected(server)
             self._leaders[node.term] = leader, journal.last
+        elif server in self._led:
+            self._led.remove(server)
+            self.faults.confuse(server)
         if node.commit > self._committed[0]:
             term_before = self._committed[1]
             self._committed = index, term = node.commit, journal.term_of(node.commit)
@@ -647,22 +817,22 @@ class Cluster(Run):
                 rosters = node.roster, server.roster_at(index)
                 is_safe = any(self._has_majority(roster, index, term) for roster in rosters)
                 assert is_safe, f"S6: the committed entry {index} is on too few disks"
-            if self.replacing is None:
+            if not self.is_restoring:
                 self._look_ahead()
             if term > term_before:
                 for overtaken in (each for each in self.leading() if each.node.term < term):
                     overtaken.later(0, self._read, overtaken)
                     self.faults.confuse(overtaken)
-        if not self._looks_away() and self.replacing is None:
+        if not self._looks_away() and not self.is_restoring:
             assert node.roster == server.roster_at(journal.last), (
                 "S12: a server counts votes by a list that is not in its log"
             )
             self._look_ahead()
 
     def _has_majority(self, roster: Roster, index: int, term: int) -> bool:
-        # A server that was restored a moment ago may have acknowledged the entry before that.
+        # A server that was restored may have acknowledged the entry before that.
         voters = [self.by_member[seat.member] for seat in roster.voters]
-        have = sum(server is self.replacing or server.has_entry(index, term) for server in voters)
+        have = sum(server.was_restored or server.has_entry(index, term) for server in voters)
         return have > len(roster.voters) // 2
 
     def _elected(self, server: Server) -> None:
@@ -679,17 +849,20 @@ class Cluster(Run):
     def _look_ahead(self) -> None:
         """Check that no server without a committed entry could be elected now, not even a dead one, as if it had only been cut off."""
         for server in self.servers:
-            if not server.scrapped and self._lacks(server):
+            if not server.is_lost and self._lacks(server):
                 journal, voters = server.node.journal, server.node.roster.voters
                 end = journal.last, journal.term_of(journal.last)
                 others = [self.by_member[seat.member] for seat in voters]
-                votes = sum(not other.scrapped and other.node._lacks_nothing(*end) for other in others)
+                votes = sum(not other.is_lost and other.node._lacks_nothing(*end) for other in others)
                 assert votes <= len(voters) // 2, "S4: a server could be elected that lacks a committed entry"
 
     def applied(self, server: Server, entry: Entry) -> None:
         """Check an entry that a server has applied."""
         state = entry.term, entry.kind, entry.body, server.tables.digest
         assert self._truth.setdefault(entry.index, state) == state, f"S5: two entries {entry.index}"
+        if entry.kind is EntryKind.ROSTER and entry.index > self._rosters[0][0]:
+            later = [each for each in self._rosters if each[0] > entry.index]
+            self._rosters = [(entry.index, server.tables.roster), *later]
         key = self._proposed.pop((server.number, entry.ticket), None)
         if key is not None:
             self.acknowledged[key] = entry.index
@@ -698,6 +871,8 @@ class Cluster(Run):
     def send(self, sender: Server, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
         """Check a server's message, and send it."""
         self.counts[kind] += 1
+        if kind == "appended":
+            sender.acknowledged = max(sender.acknowledged, (term, fields[0]))
         match kind:
             case "vote" | "candidate":
                 vote = receiver if kind == "vote" else sender.seat.member
@@ -734,7 +909,7 @@ class Cluster(Run):
 
 SOMETIMES: Final = (
     *("copied", "reads", "joined", "votes_changed", "left", "refused", "outdated", "far", "lead"),
-    *("restored", "kept_out", "replaced"),
+    *("restored", "kept_out", "replaced", "damage_found", "quorum_lost"),
 )
 """Events that must happen in a campaign of some hundred seeds."""
 

@@ -1,15 +1,22 @@
 """A machine whose process dies, stands still and starts again, and whose disk is slow or hangs; and the faults that do this to it."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from random import Random
-from typing import Any, Final
+from typing import Any, Final, Self
 
+from bulletin.simulation.disk import SimulatedFiles
 from bulletin.simulation.strikes import Struck
 from bulletin.simulation.weather import BadWeather, both_ways
 
 SYNC_SECONDS: Final = 0.004
+
+ROUND_TRIPS: Final = (0.0, 0.0, 0.0, 0.0, 0.1, 0.3, 0.5)
+"""Round trip times between servers, in seconds.  Each run draws one, which also holds for its liveness checks."""
+
+CLOSE_SECONDS: Final = 0.003
+"""The longest delay until a peer notices a closed connection."""
 
 
 class Machine(ABC):
@@ -101,6 +108,25 @@ class Machine(ABC):
         self.start()
 
 
+class ServerMachine(Machine):
+    """A machine with a server, which has a log and connections to its peers."""
+
+    @property
+    @abstractmethod
+    def log_files(self) -> SimulatedFiles:
+        """The files of its log."""
+
+    @abstractmethod
+    def link_changed(self, peer: Self, is_up: bool) -> None:
+        """Tell the server that its connection to a peer has opened or closed."""
+
+    def _notify_peers(self, peers: Iterable[Self], *, is_up: bool) -> None:
+        if is_up or self._rng.random() < 0.7:  # a machine that loses power closes no connection
+            for peer in peers:
+                if peer is not self and peer.runs:
+                    peer.later(CLOSE_SECONDS * (is_up + self._rng.random()), peer.link_changed, self, is_up)
+
+
 class MachineFaults(BadWeather[int]):
     """Faults of machines and of the network between them."""
 
@@ -116,21 +142,23 @@ class MachineFaults(BadWeather[int]):
             "duplication",
             "straggling",
         ),
-        *("slow_network", "slow_disk", "stalled_disk", "pause"),
+        *("slow_network", "slow_disk", "stalled_disk", "pause", "long_pause", "flap", "bad_sector"),
     )
 
+    _bad_sectors = 0
+
     @abstractmethod
-    def machines(self) -> Sequence[Machine]:
+    def machines(self) -> Sequence[ServerMachine]:
         """The machines that may fail."""
 
     @abstractmethod
-    def leader(self) -> Machine | None:
+    def leader(self) -> ServerMachine | None:
         """The leader, if there is one."""
 
     def _everybody(self) -> list[int]:
         return [machine.number for machine in self.machines()]
 
-    def _victim(self) -> Machine:
+    def _victim(self) -> ServerMachine:
         """Choose a machine for a fault, the leader more often than others."""
         leader = self.leader() if self._rng.random() < 0.3 else None
         return leader or self._rng.choice(self.machines())
@@ -166,3 +194,22 @@ class MachineFaults(BadWeather[int]):
 
     def _pause(self) -> None:
         self._victim().pause(self._rng.uniform(0.1, 3))
+
+    def _long_pause(self) -> None:
+        self._victim().pause(self._rng.uniform(3, 15))
+
+    def _flap(self) -> None:
+        """Close a server's connection to a running peer, and open it again."""
+        server, peer = self._rng.choice(self.machines()), self._victim()
+        if server.runs and server is not peer:
+            server.later(0, server.link_changed, peer, False)
+            server.later(0.2 * self._rng.random(), server.link_changed, peer, True)
+
+    def _bad_sector(self) -> None:
+        """Corrupt a sector of a log: while the server runs, after its crash, or after a power cut on all machines."""
+        victim, rng = self._victim(), self._rng
+        if self._bad_sectors and rng.random() > 0.1:  # else few runs would keep a quorum
+            return
+        self._bad_sectors += 1
+        rng.choice((lambda: None, partial(self._fail, victim), self._crash_all))()
+        victim.log_files.corrupt_sector(rng)

@@ -18,6 +18,7 @@ from bulletin.core.board import board as boards
 from bulletin.core.board.remembered import Remembered
 from bulletin.core.board.state import Settings
 from bulletin.core.client.reader import Reader
+from bulletin.core.log.holds import Holds
 from bulletin.core.raft import journal as journals
 from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.leader import Leader
@@ -177,8 +178,40 @@ def _count_old_votes(vote: Callable[..., None], node: Node, sender: bytes) -> No
 
 
 def _no_acknowledged(append: Callable[..., None], node: Node, *fields: Any) -> None:
-    *before, _acknowledged, records = fields
-    append(node, *before, 0, records)
+    *before, _acknowledged, unneeded, records = fields
+    append(node, *before, 0, unneeded, records)
+
+
+def _keep_votes(vote: Callable[..., None], node: Node, sender: bytes) -> None:
+    votes = node._votes
+    vote(node, sender)
+    node._votes = votes
+
+
+def _no_vote_during_snapshot(candidate: Callable[..., None], node: Node, *fields: Any) -> None:
+    if node.source is None:
+        candidate(node, *fields)
+
+
+def _renumber_retries(ask: Callable[..., None], node: Node) -> None:
+    node._question += 1
+    ask(node)
+
+
+def _forget_stale_mark(load: Callable[..., bool], journal: Journal) -> bool:
+    is_appendable = load(journal)
+    journal.is_stale = False
+    return is_appendable
+
+
+def _ignore_leader_hold(append: Callable[..., None], node: Node, *fields: Any) -> None:
+    append(node, *fields)
+    node.holds.clear()
+
+
+def _raise_watermark_early(sync: Callable[..., None], journal: Journal) -> None:
+    journal._raise_watermark(journal._position())
+    sync(journal)
 
 
 LOG: Final = (
@@ -233,13 +266,28 @@ LOG: Final = (
     Bug("24", "a machine restored from an old copy takes part", Node, "_on_append", _no_acknowledged),
     Bug("25", "a server gets a vote that is not there", Leader, "_is_there", lambda *_: True),
     Bug(
+        "26", "a hole in synced data is taken for a torn write", Journal, "_raise_watermark", lambda *_: None
+    ),
+    Bug("27", "a late vote elects a leader that has stepped down", Node, "_on_vote", _keep_votes),
+    Bug(
+        "28",
+        "a server that waits for a snapshot does not vote",
+        Node,
+        "_on_candidate",
+        _no_vote_during_snapshot,
+    ),
+    Bug("29", "the retry of a read discards the answer under way", Node, "_ask", _renumber_retries),
+    Bug("30", "a server that starts forgets that it is an old copy", Journal, "_load", _forget_stale_mark),
+    Bug("31", "the watermark is raised before the sync", Journal, "sync", _raise_watermark_early),
+    Bug(
         "T1",
         "the log is trimmed before the tables are synced",
         Node,
         "trim",
         lambda trim, node, *_: trim(node, node.journal.last),
     ),
-    Bug("T2", "the log is never trimmed", Leader, "needed", lambda *_: 0),
+    Bug("T2", "the log is never trimmed", Holds, "limit", lambda *_: 0),
+    Bug("T3", "followers trim what an absent server lacks", Node, "_on_append", _ignore_leader_hold),
 )
 
 # The board

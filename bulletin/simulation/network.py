@@ -67,6 +67,8 @@ class Network(Generic[Name, Sent]):
         self.weather = Weather()
         self.cut: set[tuple[Name, Name]] = set()
         """Links on which nothing arrives."""
+        self.latency: Callable[[tuple[Name, Name]], float] = lambda _link: 0.0
+        """The constant part of a link's delay.  Healing the network does not remove it."""
         self.lost = 0
         self.latest_arrival = 0.0
         """When the last message that is under way arrives."""
@@ -90,13 +92,13 @@ class Network(Generic[Name, Sent]):
         self.latest_arrival = max(self.latest_arrival, self._time.now + delay)
         self._time.after(delay, partial(self._arrive, letter))
 
-    def _delay(self, _link: tuple[Name, Name]) -> float:
+    def _delay(self, link: tuple[Name, Name]) -> float:
         """Seconds that the next letter on a link is under way."""
         weather, rng = self.weather, self._rng
         delay = weather.delay_min + (weather.delay_max - weather.delay_min) * rng.random()
         if weather.straggling > 0 and rng.random() < weather.straggling:
             delay += weather.straggling_delay_max * rng.random()
-        return delay
+        return delay + self.latency(link)
 
     def _arrive(self, letter: Sent) -> None:
         if letter.link in self.cut:

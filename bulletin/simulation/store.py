@@ -85,6 +85,7 @@ class SimulatedStore:
         self._call: Final = call_from_thread
         self._has_journal: Final = has_journal
         self._numbers: dict[str, int] = {}
+        self._journal: Journal | None = None
         self._copy: Piece | None = None
         """A copy of the tables, for other servers."""
         self._copied = bytearray()
@@ -103,12 +104,14 @@ class SimulatedStore:
         self._numbers = {stream.name: stream.number for stream in board.streams}
         journal = None
         if self._has_journal:
-            journal = Journal(disk.files)
+            journal = self._journal = Journal(disk.files)
             if not tables.goes_on(journal, index, term):
                 if not tables.is_anew(database):
                     raise StoreError("the log lacks what the tables have")
                 journal.begin(index, term)
-        tables.set_anew(database, anew=False)
+        if tables.is_anew(database):
+            tables.set_anew(database, anew=False)
+            disk.sync()
         return Opened(disk.member, document, board, journal, term)
 
     def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
@@ -116,6 +119,9 @@ class SimulatedStore:
         self._begin_anew(done)
 
     def install(self, done: Callable[[Opened], object]) -> None:
+        if self._journal is not None:
+            self._journal.close()
+        self._copy = None
         self.disk.database.deserialize("main", bytes(self._copied))
         tables.set_anew(self.disk.database, anew=True)
         self._begin_anew(done)
@@ -161,14 +167,15 @@ class SimulatedStore:
         posts.sort(key=attrgetter("clock"), reverse=True)
         self._call(done, page_of(iter(posts), query))
 
-    def copy(self, offset: int, done: Callable[[Piece | None], object]) -> None:
-        if offset == 0 or self._copy is None:
+    def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
+        if self._copy is None or self._copy.index < min_index:
             content = self.disk.database.serialize("main")
             hash_ = hashlib.sha256(content).digest()
             applied = tables.read_marks(self.disk.database).applied
             self._copy = Piece(hash_[:ID_BYTES], applied, len(content), hash_, 0, content)
+        offset = offset if offset < self._copy.size else 0
         data = self._copy.data[offset : offset + PIECE_BYTES]
-        self._call(done, attrs.evolve(self._copy, offset=offset, data=data) if data else None)
+        self._call(done, attrs.evolve(self._copy, offset=offset, data=data))
 
     def _write_piece(self, data: bytes, offset: int) -> None:
         self._copied[offset:] = data

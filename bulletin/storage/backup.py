@@ -53,13 +53,11 @@ from bulletin.storage.server_directory import DATABASE, JOURNALS, ServerDirector
 from bulletin.storage.tables import (
     check,
     read_document,
-    read_last,
     read_marks,
-    read_member,
     set_anew,
     transaction,
 )
-from bulletin.storage.upgrade import upgrade
+from bulletin.storage.upgrade import last_entry, member_of, upgrade
 
 APPLICATION_ID: Final = 0x42756C4B
 """``BulK``, in the file's header.  Since a server's database has another id, no server opens a backup."""
@@ -192,7 +190,7 @@ def _opened(file: Path) -> Iterator[Remains]:
             document = read_document(connection)
             if document is None:
                 raise Damaged("the founding document")
-            remains = Remains(connection, document, read_last(connection))
+            remains = Remains(connection, document, last_entry(connection))
     with closing(connection):
         yield remains
 
@@ -271,11 +269,10 @@ def _put(connection: apsw.Connection, document: FoundingDocument) -> None:
     (member,) = document.members
     marks = attrs.evolve(read_marks(connection), roster=b"")
     with transaction(connection):
-        connection.execute("UPDATE meta SET value = ? WHERE key = 'name'", (member.name,))
+        database.set_identity(connection, member.member, member.name)
         connection.executemany(
             "UPDATE state SET body = ? WHERE key = ?",
             (
-                (database.seal_member(member.member), "member"),
                 (encode_founding(document), "founding"),
                 (encode_marks(marks), "board"),
             ),
@@ -309,7 +306,7 @@ class Disk:
     :param document: the board's founding document.
     :param end: term and index of the last entry in the server's log.
     :param contents: of the board, with all entries of the log applied.
-    :param lacks: number of damaged entries at the end of the log, which can't be read.
+    :param lacks: minimum number of damaged entries at the end of the log, which can't be read.
     :param member: the server's id.
     :param roster: the servers of its board, as it knows them.
     """
@@ -351,7 +348,7 @@ def look(directory: Path) -> Disk:
             (term, index),
             contents_of(board),
             remains.lacks,
-            read_member(remains.connection),
+            member_of(remains.connection),
             Roster.at(remains.document, board.marks().roster),
         )
 

@@ -17,15 +17,20 @@ from bulletin.storage import database
 from bulletin.storage.files import Files, OpenFile
 from bulletin.storage.machine import Machine
 from bulletin.storage.server_directory import JOURNALS, ServerDirectory
-from bulletin.storage.tables import CREATE, check, read_marks, set_anew, transaction
+from bulletin.storage.tables import check, read_marks, set_anew, transaction
 
 OUTGOING: Final = "copy.sqlite"
 INCOMING: Final = "incoming.sqlite"
+COMMITTED: Final = "snapshot.sqlite"
+"""A received snapshot that is complete and synced.  It replaces the database, at the latest at the next start."""
 
 KEPT_SECONDS: Final = 60.0
 """A copy is removed after this many seconds without a request."""
 
 _PAGES_AT_ONCE: Final = 256
+
+_SYNC_BYTES: Final = 4 * MIB
+"""A receiver syncs after this many bytes, so that dirty pages don't pile up in memory."""
 
 
 def remove_copies(directory: ServerDirectory) -> None:
@@ -37,6 +42,19 @@ def remove_copies(directory: ServerDirectory) -> None:
         _remove(directory.path / name, directory.files)
 
 
+def finish_install(directory: ServerDirectory) -> None:
+    """Replace the database by the committed snapshot, if there is one.  The database must be closed.
+
+    :raises OSError: it is not replaced yet.
+    """
+    files, snapshot = directory.files, directory.path / COMMITTED
+    if files.exists(snapshot):
+        _remove(directory.database, files)
+        files.sync(directory.path)  # SQLite would apply the old write-ahead log to the new database
+        files.rename(snapshot, directory.database)
+        files.sync(directory.path)
+
+
 def _remove(path: Path, files: Files) -> None:
     for suffix in ("", "-journal", *JOURNALS):
         with contextlib.suppress(FileNotFoundError):
@@ -46,36 +64,34 @@ def _remove(path: Path, files: Files) -> None:
 class Copier:
     """Makes a copy of the tables, and reads pieces of it for other servers.  Runs in its own thread.
 
-    :param first: returns the log's first index.  A copy that ends before it is useless, since the log cannot continue it.
+    :param spare_bytes: free space that a copy must leave, besides the directory's reserve.
     :param window: number of operations that the board remembers.
     """
 
-    def __init__(
-        self, directory: ServerDirectory, machine: Machine, first: Callable[[], int], window: int
-    ) -> None:
+    def __init__(self, directory: ServerDirectory, machine: Machine, spare_bytes: int, window: int) -> None:
         self._directory: Final = directory
         self._path: Final = directory.path / OUTGOING
         self._machine: Final = machine
-        self._first: Final = first
+        self._spare_bytes: Final = spare_bytes
         self._window: Final = window
         self._used_at = 0.0
         self._file: OpenFile | None = None
         self._whole = Piece(b"", 0, 0, b"", 0, b"")
         """Describes the copy: a piece without data."""
 
-    def piece(self, offset: int) -> Piece | None:
-        """Read a piece; None if there is no room for a copy, or no such piece.
+    def piece(self, offset: int, min_index: int) -> Piece | None:
+        """See :meth:`bulletin.core.store.port.Store.copy`.
 
         :raises Damaged: the tables are damaged.
         """
-        if self._file is None or (offset == 0 and self._whole.index + 1 < self._first()):
+        if self._file is None or self._whole.index < min_index:
             self.close()
             if not self._make():
                 return None
         assert self._file is not None
         self._used_at = self._machine.monotonic()
-        data = self._file.read(PIECE_BYTES, offset)
-        return attrs.evolve(self._whole, offset=offset, data=data) if data else None
+        offset = offset if offset < self._whole.size else 0
+        return attrs.evolve(self._whole, offset=offset, data=self._file.read(PIECE_BYTES, offset))
 
     def _make(self) -> bool:
         """Make a copy, and check it; False if there is no room."""
@@ -83,7 +99,8 @@ class Copier:
         source = database.open_reader(self._directory.database, files)
         with contextlib.closing(source), transaction(source):
             index = read_marks(source).applied
-            if not self._directory.can_spare(source.pragma("page_count") * source.pragma("page_size")):
+            size = source.pragma("page_count") * source.pragma("page_size")
+            if not self._directory.can_spare(size + self._spare_bytes):
                 return False
             copy_tables(source, self._path, files)
         with contextlib.closing(database.open_reader(self._path, files)) as copy:
@@ -146,19 +163,17 @@ def copy_tables(
 
 
 class IncomingCopy:
-    """Receives another server's tables, and puts them in place of this server's.
+    """Receives a snapshot of another server's tables into a file."""
 
-    :param connection: writes to the tables.
-    """
-
-    def __init__(self, connection: apsw.Connection, directory: ServerDirectory) -> None:
-        self._connection: Final = connection
+    def __init__(self, directory: ServerDirectory) -> None:
         self._path: Final = directory.path / INCOMING
         self._files: Final = directory.files
         self._incoming: Final = Incoming(self._write)
 
     def take(self, piece: Piece | None) -> int | None:
         """See :meth:`bulletin.core.store.copies.Incoming.take`."""
+        if piece is None:
+            _remove(self._path, self._files)
         wanted = self._incoming.take(piece)
         if wanted is None and piece is not None and not self._is_at(piece.index):
             return 0
@@ -179,23 +194,22 @@ class IncomingCopy:
         file = self._files.open(self._path, os.O_RDWR | os.O_CREAT)
         try:
             file.write(data, offset)
+            if (offset + len(data)) % _SYNC_BYTES < len(data):
+                file.sync()
         finally:
             file.close()
 
-    def install(self) -> None:
-        """Put the copy in place of the tables, in one transaction.  The server keeps its id and its name."""
-        connection = self._connection
-        connection.execute("ATTACH ? AS incoming", (str(self._path),))
-        try:
+    def commit(self, member: bytes, name: str) -> None:
+        """Give the complete snapshot this server's id and name, and commit it for :func:`finish_install`."""
+        files = self._files
+        connection = apsw.Connection(str(self._path), vfs=files.vfs)
+        with database.closed_on_failure(connection):
             with transaction(connection):
-                for table in (statement.split()[2] for statement in CREATE):
-                    if table not in {"meta", "state"}:
-                        connection.execute(f"DELETE FROM {table}")
-                        connection.execute(f"INSERT INTO {table} SELECT * FROM incoming.{table}")
-                connection.execute(
-                    "INSERT OR REPLACE INTO state SELECT * FROM incoming.state WHERE key <> 'member'"
-                )
+                database.set_identity(connection, member, name)
                 set_anew(connection, anew=True)
-        finally:
-            connection.execute("DETACH incoming")
-        _remove(self._path, self._files)
+            connection.pragma("journal_mode", "wal")
+        connection.close()
+        files.sync(self._path)
+        files.sync(self._path.parent)  # SQLite has removed its rollback journal
+        files.rename(self._path, self._path.with_name(COMMITTED))
+        files.sync(self._path.parent)

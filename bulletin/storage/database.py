@@ -80,6 +80,12 @@ def seal_member(member: bytes) -> bytes:
     return seal("state", "member", (member,))
 
 
+def set_identity(connection: apsw.Connection, member: bytes, name: str) -> None:
+    """Replace the server's id and name in a copy of another server's database."""
+    connection.execute("UPDATE meta SET value = ? WHERE key = 'name'", (name,))
+    connection.execute("UPDATE state SET body = ? WHERE key = 'member'", (seal_member(member),))
+
+
 def open_writer(path: Path, files: Files = SYSTEM_FILES) -> apsw.Connection:
     """Open the connection that writes, if this version of the server may open the file.
 

@@ -43,7 +43,7 @@ class SystemLogFiles:
         self._open: Final[dict[int, int]] = {}
         self._changed: dict[int, None] = {}
         """Files that have something to sync, in order."""
-        self._has_new_names = False
+        self._has_new_names = True  # a killed process may have left names that are not synced
         self._syncs: Final[SimpleQueue[tuple[list[int], bool, Callable[[], object]] | None]] = SimpleQueue()
         self._thread: Thread | None = None
         self.syncs = 0
@@ -89,6 +89,7 @@ class SystemLogFiles:
         os.close(self._open.pop(number))
         self._changed.pop(number, None)
         self._path(number).unlink()
+        self._has_new_names = True
 
     def sync(self, done: Callable[[], object]) -> None:
         if self._thread is None:

@@ -19,8 +19,6 @@ from typing import Final
 import attrs
 import msgpack
 
-from bulletin.core.store.records import Damaged
-
 HARD_STATE: Final = "hard-state"
 
 _HEAD: Final = struct.Struct(">III")
@@ -39,7 +37,7 @@ class OldLog:
 
     :param commit: number of the last record.
     :param last: the last index.
-    :param is_whole: False if the server knew that its disk had lost something.
+    :param is_whole: False if the log's end is missing, or if the server knew that its disk had lost something.
     """
 
     commit: int = 0
@@ -67,7 +65,6 @@ def read_old_log(read: Callable[[str], bytes], names: list[str]) -> OldLog:
 
     :param read: reads a file, by its name.
     :param names: of the files in the directory.
-    :raises Damaged: the log's end is missing, or the server had noted a loss.
     """
     log = OldLog()
     numbers = [name.removeprefix("journal.") for name in names if name.startswith("journal.")]
@@ -76,8 +73,8 @@ def read_old_log(read: Callable[[str], bytes], names: list[str]) -> OldLog:
     data = read(HARD_STATE)
     slots = [_slot(data[at : at + _SLOT_BYTES]) for at in range(0, len(data), _SLOT_BYTES)]
     latest = max((slot for slot in slots if slot is not None), key=lambda slot: slot.commit, default=None)
-    if latest is None or latest.commit > log.commit or not (latest.is_whole and log.is_whole):
-        raise Damaged("the end of the log")
+    if latest is None or latest.commit > log.commit or not latest.is_whole:
+        log.is_whole = False
     return log
 
 

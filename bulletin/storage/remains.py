@@ -8,10 +8,11 @@ The log of a stopped server may have entries that the tables lack.  It is unknow
 
 import errno
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
+from itertools import takewhile
 from pathlib import Path
-from typing import Final
+from typing import Final, cast
 
 import apsw
 import attrs
@@ -21,15 +22,17 @@ from bulletin.core.board.outcome import Outcome, StreamKind
 from bulletin.core.limits import MIB, OPERATIONS_REMEMBERED
 from bulletin.core.log.port import Entry, EntryKind, decode_batch, position_of
 from bulletin.core.log.roster import FoundingDocument
-from bulletin.core.raft.journal import HEAD_BYTES, Journal, JournalDamaged, check, unchecked_at
+from bulletin.core.raft.journal import Journal, LogFiles
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.language import N_, Complaint
 from bulletin.storage import database
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.files import SYSTEM_FILES
 from bulletin.storage.log_files import log_paths
-from bulletin.storage.server_directory import DAMAGED, DATABASE, is_full
-from bulletin.storage.tables import VERSION, goes_on, read_board, read_document, read_last, read_marks, write
+from bulletin.storage.old_log import OldLog
+from bulletin.storage.server_directory import DAMAGED, DATABASE, ServerDirectory, is_full
+from bulletin.storage.tables import goes_on, read_board, read_document, read_marks, write
+from bulletin.storage.upgrade import last_entry, old_log
 
 PATIENCE: Final = 2.0
 """Seconds to wait, at most, for the tables of a running server.  Without a leader, they never catch up with the log."""
@@ -99,13 +102,13 @@ def usable(place: Path) -> Iterator[None]:
 
 @attrs.frozen
 class Remains:
-    """The data of a server, or of a backup.
+    """The data of a server, or of a backup, in any released format.
 
     :param connection: reads the tables in one transaction.
     :param document: the founding document.
     :param last: index and term of the last entry that is in the tables.
     :param entries: the later entries, which only the log of a stopped server has.
-    :param lacks: number of damaged entries after those, which can't be read.
+    :param lacks: minimum number of damaged entries after those, which can't be read.
     :param runs: whether the server is running.
     """
 
@@ -136,9 +139,10 @@ def newest_server(directory: Path) -> Path:
         with usable(server), whole(server, DAMAGED_SERVER):
             connection = database.open_reader(server / DATABASE, SYSTEM_FILES)
             with closing(connection):
-                index, term = (0, 0) if read_document(connection) is None else read_last(connection)
-            log, _ = read_log(server)
-            found.append((max((term, index), (log.term_of(log.last), log.last)), server))
+                connection.set_busy_timeout(_BUSY_MS)
+                database.check_version(connection, server / DATABASE)
+                index, term = (0, 0) if read_document(connection) is None else last_entry(connection)
+                found.append((max((term, index), _log_end(server, connection)), server))
     if not found:
         raise nothing_in(directory)
     return max(found)[1]
@@ -188,108 +192,90 @@ def _look(directory: Path, *, runs: bool) -> Remains:
     connection = database.open_reader(path, SYSTEM_FILES)
     with database.closed_on_failure(connection):
         connection.set_busy_timeout(_BUSY_MS)
-        if database.check_version(connection, path) < VERSION:
-            sentence = N_(
-                "The data in {directory} is of an earlier version. Start the server once with this version."
-            )
-            raise Complaint(sentence, directory=directory)
-        if runs:
+        database.check_version(connection, path)
+        if runs and read_document(connection) is not None:
             _wait(directory, connection)
         connection.execute("BEGIN")
         document = read_document(connection)
         if document is None:
             sentence = N_("The server in {directory} has no data yet. Choose another --data.")
             raise Complaint(sentence, directory=directory)
-        remains = Remains(connection, document, read_last(connection), runs=runs)
+        remains = Remains(connection, document, last_entry(connection), runs=runs)
         return remains if runs else _with_log(directory, remains)
+
+
+def _read_old_log(directory: Path, connection: apsw.Connection) -> OldLog | None:
+    """Read a log of format 4 to 7, up to any damage; None if the log is of a later format."""
+    return old_log(connection, ServerDirectory(directory, SYSTEM_FILES), salvage=True)
+
+
+def _log_end(directory: Path, connection: apsw.Connection) -> tuple[int, int]:
+    """Term and index of the last entry in a log of any format; zeros if the log has none."""
+    old = _read_old_log(directory, connection)
+    if old is not None:
+        return (old.entries[old.last][0], old.last) if old.last in old.entries else (0, 0)
+    log = read_log(directory)
+    return (log.term_of(log.last), log.last) if log.last > 0 else (0, 0)
 
 
 def _with_log(directory: Path, remains: Remains) -> Remains:
     """Add the entries that only the log has."""
-    log, lacks = read_log(directory)
-    index, term = remains.last
-    if not goes_on(log, index, term):
-        return remains
-    entries = [entry_of(log, index) for index in range(index + 1, log.last + 1)]
-    return attrs.evolve(remains, entries=entries, lacks=lacks)
+    applied, term = remains.last
+    old = _read_old_log(directory, remains.connection)
+    if old is not None:
+        indexes = takewhile(old.entries.__contains__, range(applied + 1, old.last + 1))
+        entries = [_entry(index, *old.entries[index]) for index in indexes]
+        lacks = max(old.last - applied - len(entries), int(not old.is_whole))
+        return attrs.evolve(remains, entries=entries, lacks=lacks)
+    log = read_log(directory)
+    if not goes_on(log, applied, term):
+        return attrs.evolve(
+            remains, lacks=max(0, log.last + log.unreadable - applied) if log.unreadable else 0
+        )
+    entries = [entry_of(log, index) for index in range(applied + 1, log.last + 1)]
+    return attrs.evolve(remains, entries=entries, lacks=log.unreadable)
+
+
+def _entry(index: int, term: int, data: bytes) -> Entry:
+    return Entry(index, term, EntryKind(data[0]), data[1:])
 
 
 def entry_of(log: Journal, index: int) -> Entry:
     """An entry of a log."""
-    data = log.data(index)
-    return Entry(index, log.term_of(index), EntryKind(data[0]), data[1:])
+    return _entry(index, log.term_of(index), log.data(index))
 
 
-class _CopiedFiles:
-    """A log's files in memory, since opening a log may change its files.  Implements :class:`bulletin.core.raft.journal.LogFiles`."""
-
-    file_bytes = syncs = 0
-    seconds = 0.0
+class _ReadOnlyFiles:
+    """The reading half of :class:`bulletin.core.raft.journal.LogFiles`."""
 
     def __init__(self, directory: Path) -> None:
-        self.files: Final = {number: path.read_bytes() for number, path in log_paths(directory).items()}
-        self.lost = 0
-        """Number of entries that :meth:`cut_off` has left out."""
-
-    def cut_off(self) -> None:
-        """Leave out everything from the first damaged record on."""
-        damaged = False
-        for number, content in sorted(self.files.items()):
-            place = end = 0
-            while place + HEAD_BYTES <= len(content) and any(content[place : place + HEAD_BYTES]):
-                index, record = unchecked_at(content, place)
-                try:
-                    check(record)
-                except JournalDamaged:
-                    damaged = True
-                place += len(record)
-                if not damaged:
-                    end = place
-                elif index:
-                    self.lost += 1
-            self.files[number] = content[:end]
+        self._paths: Final = log_paths(directory)
 
     def numbers(self) -> list[int]:
-        return sorted(self.files)
+        return sorted(self._paths)
 
     def content(self, number: int) -> bytes:
-        return self.files[number]
-
-    def create(self, number: int, size: int) -> None:
-        self.files[number] = bytes(size)
+        return self.read(number, 0, -1)
 
     def read(self, number: int, place: int, size: int) -> bytes:
-        return self.files[number][place : place + size]
-
-    def write(self, number: int, place: int, data: bytes) -> None:
-        content = self.files[number]
-        self.files[number] = content[:place] + data + content[place + len(data) :]
-
-    def remove(self, number: int) -> None:
-        del self.files[number]
-
-    def sync(self, done: Callable[[], object]) -> None:
-        done()
-
-    def sync_now(self) -> None:
-        """Nothing is written."""
+        try:
+            with self._paths[number].open("rb") as file:
+                file.seek(place)
+                return file.read(size)
+        except FileNotFoundError:  # a running server has trimmed its log
+            return b""
 
 
-def read_log(directory: Path) -> tuple[Journal, int]:
-    """A server's log, and how many entries at its end are damaged."""
-    files = _CopiedFiles(directory)
-    try:
-        return Journal(files), 0
-    except JournalDamaged:
-        files.cut_off()
-        return Journal(files), files.lost
+def read_log(directory: Path) -> Journal:
+    """Read a server's log of format 8 or later, up to any damage."""
+    return Journal(cast("LogFiles", _ReadOnlyFiles(directory)), read_only=True)
 
 
 def _wait(directory: Path, connection: apsw.Connection) -> None:
     """Wait until the tables have what the log has now."""
-    log, _ = read_log(directory)
     end = time.monotonic() + PATIENCE
-    while time.monotonic() < end and read_last(connection)[0] < log.last:
+    last = _log_end(directory, connection)[1]
+    while time.monotonic() < end and last_entry(connection)[0] < last:
         time.sleep(_LOOK_AGAIN)
 
 

@@ -254,12 +254,9 @@ class Searcher:
 
     # In the reactor's thread
 
-    def begin(self, board: bytes, *, anew: bool = False) -> None:
-        """Begin to index a board's tables.
-
-        :param anew: whether the tables were replaced, so that a new index is needed.
-        """
-        self.worker.do(partial(self._begin, board, anew=anew))
+    def begin(self, board: bytes) -> None:
+        """Begin to index a board's tables.  An index of an earlier state of the same board is brought up to date."""
+        self.worker.do(partial(self._begin, board))
 
     def stored(self, applied: Applied) -> None:
         """Note rows that were written to the tables."""
@@ -274,12 +271,7 @@ class Searcher:
 
     # In the thread
 
-    def _begin(self, board: bytes, *, anew: bool) -> None:
-        if anew or board != self._board:
-            self._close_index()
-        if anew:
-            with contextlib.suppress(OSError):  # then it cannot be opened either
-                remove(self._path, self._directory.files)
+    def _begin(self, board: bytes) -> None:
         self._board = board
         self._look_at_all()
         self._due = 0.0

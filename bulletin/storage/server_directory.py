@@ -6,6 +6,7 @@
     log.1, log.2, …    the log
     board.sqlite       the tables, with SQLite's files beside it
     search.sqlite      the full-text index
+    copy.sqlite        a snapshot for another server; incoming.sqlite and snapshot.sqlite: one from another server
     damage             exists if the data was found to be damaged, and says why
     damaged            a folder with the data that was moved there because it was damaged
 """

@@ -13,6 +13,7 @@ A power cut may take the last transactions.  The log has their entries, and is t
 import contextlib
 from collections import deque
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -29,7 +30,7 @@ from bulletin.core.store.copies import Piece
 from bulletin.core.store.port import Opened, StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.records import Damaged
 from bulletin.storage import database
-from bulletin.storage.copies import Copier, IncomingCopy, remove_copies
+from bulletin.storage.copies import Copier, IncomingCopy, finish_install, remove_copies
 from bulletin.storage.history import read_page
 from bulletin.storage.machine import CallFromThread, ClosingLogFiles, Machine
 from bulletin.storage.remains import read_log
@@ -123,6 +124,10 @@ class Store:
         """When to remove deleted texts from the write-ahead log."""
         self._look_at = 0.0
         self._copier: Copier | None = None
+        self._threads: list[tuple[Worker, Callable[[], Any]]] = []
+        """The running workers in the order of their start, each with a function that closes its files."""
+        self._is_installing = False
+        self._close_after_install: Callable[[], object] | None = None
 
     # The start
 
@@ -132,6 +137,7 @@ class Store:
         directory.acquire()
         try:
             directory.finish_putting_aside()
+            finish_install(directory)
             remove_copies(directory)
             directory.remove_obsolete()
             why = directory.damage()
@@ -197,7 +203,8 @@ class Store:
             directory.note_database()
             on_failure.pop_all()
         self._connection = connection
-        self._incoming = IncomingCopy(connection, directory)
+        self._member = opened.member
+        self._incoming = IncomingCopy(directory)
         self._reads, *search = readers
         self._writer = self._worker("bulletin-tables", self._idle)
         self._reader = self._worker("bulletin-reader", self._look)
@@ -206,6 +213,9 @@ class Store:
             if search
             else None
         )
+        self._threads = [(self._writer, self._close_tables), (self._reader, self._reads.close)]
+        if self._searcher is not None:
+            self._threads.append((self._searcher.worker, self._searcher.close))
         self._begin(opened)
         return opened
 
@@ -215,7 +225,7 @@ class Store:
             return
         marks = opened.board.marks
         if Roster.at(opened.document, marks.roster).voters:
-            log, _ = read_log(self._directory.path)
+            log = read_log(self._directory.path)
             if log.last > marks.applied:
                 raise StoreError(
                     "The latest posts are only in this server's own log. To move the board to etcd, make a backup, restore it on one server,"
@@ -234,15 +244,21 @@ class Store:
             return journal
         if old is not None:
             take_over(old, connection, journal)
-            files.sync_now()
+            journal.sync_now()
             return journal
         index, term = read_last(connection)
         if not goes_on(journal, index, term):
             if not is_anew(connection):
                 raise Damaged("the log lacks what the tables have")
             journal.begin(index, term)
-        set_anew(connection, anew=False)  # a log that is lost later is damage
+        if is_anew(connection):
+            self._require_journal(connection)
         return journal
+
+    def _require_journal(self, connection: apsw.Connection) -> None:
+        """Store that the journal exists, so that its loss counts as damage."""
+        set_anew(connection, anew=False)
+        self._sync()
 
     def _worker(self, name: str, idle: Callable[[], float | None]) -> Worker:
         return Worker(name, self._machine, self._call_from_thread, self._report, idle)
@@ -257,12 +273,12 @@ class Store:
         board = read_board(connection, document, read_marks(connection), self._tuning.window)
         return attrs.evolve(opened, document=document, board=board, term=term, journal=self._journal)
 
-    def _begin(self, opened: Opened, *, anew: bool = False) -> None:
+    def _begin(self, opened: Opened) -> None:
         if opened.board is not None and opened.document is not None:
             self._numbers.clear()
             self._numbers.update((stream.name, stream.number) for stream in opened.board.streams)
             if self._searcher is not None:
-                self._searcher.begin(opened.document.cluster, anew=anew)
+                self._searcher.begin(opened.document.cluster)
 
     # Failures
 
@@ -303,31 +319,20 @@ class Store:
     # Writing
 
     def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
-        self._begin_anew(lambda: found(self._connection, document), done)
-
-    def install(self, done: Callable[[Opened], object]) -> None:
-        self._begin_anew(self._incoming.install, done)
-
-    def _begin_anew(self, change: Callable[[], object], done: Callable[[Opened], object]) -> None:
-        """Replace the tables, sync them, and begin a new journal after them.
-
-        If the power fails before the journal exists, the next start begins it, since the tables are marked (``anew``).
-        """
-
         def run() -> Opened:
-            connection = self._connection
-            change()
+            # If the power fails before the journal exists, the next start begins it, since the tables are marked (``anew``).
+            found(self._connection, document)
             self._sync()
             if self._journal is not None:
-                self._journal.begin(*read_last(connection))
-            set_anew(connection, anew=False)
-            return self._read(connection)
+                self._journal.begin(*read_last(self._connection))
+            self._require_journal(self._connection)
+            return self._read(self._connection)
 
-        def begun(opened: Opened) -> None:
-            self._begin(opened, anew=True)
+        def founded(opened: Opened) -> None:
+            self._begin(opened)
             done(opened)
 
-        self._writer.do(run, begun)
+        self._writer.do(run, founded)
 
     def write(self, applied: Applied, term: int, done: Callable[[], object]) -> None:
         size = ROW_BYTES * len(applied.rows)
@@ -414,36 +419,62 @@ class Store:
 
     # Copies
 
-    def copy(self, offset: int, done: Callable[[Piece | None], object]) -> None:
+    def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
         if self._copier is None:
-            self._copier = Copier(self._directory, self._machine, self._first_entry, self._tuning.window)
+            spare = 4 * self._tuning.reserve  # with less, the server would refuse writes
+            self._copier = Copier(self._directory, self._machine, spare, self._tuning.window)
             self._copying = self._worker("bulletin-copier", self._copier.idle)
-        copier = self._copier
-        self._copying.do(lambda: copier.piece(offset), done)
+            self._threads.append((self._copying, self._copier.close))
+        self._copying.do(partial(self._copier.piece, offset, min_index), done)
 
     def take(self, piece: Piece | None, done: Callable[[int | None], object]) -> None:
         self._writer.do(lambda: self._incoming.take(piece), done)
 
-    def _first_entry(self) -> int:
-        return 0 if self._journal is None else self._journal.first
+    def install(self, done: Callable[[Opened], object]) -> None:
+        """Stop all threads, replace the database's file, and open the store again.  No row is copied, whatever the size."""
+        self._is_installing = True
+        if self._journal is not None:
+            self._journal.close()
+        results: list[Opened] = []
+
+        def reopen() -> Opened:
+            self._incoming.commit(self._member, self._name)
+            finish_install(self._directory)
+            return self._open()
+
+        def stopped() -> None:
+            installer = self._worker("bulletin-installer", lambda: None)
+            installer.do(reopen, results.append)
+            self._stop([(installer, lambda: None)], ended)
+
+        def ended() -> None:
+            self._is_installing = False
+            if self._close_after_install is not None:
+                self.close(self._close_after_install)
+            elif results:  # else the installer has reported its failure
+                done(results[0])
+
+        self._stop_threads(stopped)
 
     # The end
 
     def close(self, done: Callable[[], object]) -> None:
-        ends: list[tuple[Worker, Callable[[], Any]]] = [
-            (self._reader, self._reads.close),
-            (self._writer, self._close_tables),
-        ]
-        if self._searcher is not None:
-            ends.insert(0, (self._searcher.worker, self._searcher.close))
-        if self._copier is not None:
-            ends.insert(0, (self._copying, self._copier.close))
-        self._stop(ends, done)
+        def stopped() -> None:
+            self._directory.release()
+            done()
+
+        if self._is_installing:
+            self._close_after_install = done
+        else:
+            self._stop_threads(stopped)
+
+    def _stop_threads(self, done: Callable[[], object]) -> None:
+        threads, self._threads, self._copier = self._threads, [], None
+        self._stop(threads[::-1], done)
 
     def _stop(self, ends: list[tuple[Worker, Callable[[], Any]]], done: Callable[[], object]) -> None:
         """Stop one thread after the other; the writer is the last."""
         if not ends:
-            self._directory.release()
             done()
             return
         (worker, close), *others = ends

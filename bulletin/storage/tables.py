@@ -80,11 +80,11 @@ from bulletin.core.store.records import (
     unseal,
 )
 
-VERSION: Final = 8
-"""Version of the tables, in the file's header (``user_version``).  Raise it with each change of the tables, and add a step to
+VERSION: Final = 9
+"""Version of the tables, in the file's header (``user_version``).  Raise it with each change of the tables or the log, and add a step to
 :mod:`bulletin.storage.upgrade`."""
 
-COMPATIBLE: Final = 8
+COMPATIBLE: Final = 9
 """The oldest version of the software that can read these tables."""
 
 CREATE: Final = (
@@ -333,7 +333,8 @@ def read_board(
     except ValueError:
         raise Damaged("the rows of table operations") from None
     sessions = tuple(decode_sessions(key, body) for key, body in _rows(connection, "sessions"))
-    settings = tuple(decode_setting(key, body) for key, body in _rows(connection, "settings"))
+    has_settings = connection.pragma("user_version") != 4  # commands read old formats without upgrading them
+    settings = tuple(decode_setting(*row) for row in _rows(connection, "settings")) if has_settings else ()
     return RestoredBoard(
         marks, document.users_max, document.channels_max, streams, operations, sessions, settings
     )

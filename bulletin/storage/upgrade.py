@@ -2,8 +2,8 @@
 
 ::
 
-    version   4                 6, 7                       8
-    log       in the database   journal.*, hard-state      log.*
+    version   4                 6, 7                       8        9
+    log       in the database   journal.*, hard-state      log.*    log.*, with a watermark in each new file
     posts     a hash of each post stays for ever; new texts of edited posts are in ``amendments`` (6, 7)        posts change in place
 
 First the log is copied to the new files, and synced.  Then the tables are changed, in one transaction.  Finally, the old files are removed.
@@ -32,13 +32,12 @@ from bulletin.core.store.records import (
     encode_last,
     encode_marks,
     post_key,
-    seal,
     unseal,
 )
-from bulletin.storage.database import OLDEST
+from bulletin.storage.database import OLDEST, seal_member
 from bulletin.storage.old_log import HARD_STATE, OldLog, entry_of, hard_state, read_old_log
 from bulletin.storage.server_directory import ServerDirectory
-from bulletin.storage.tables import COMPATIBLE, CREATE, VERSION, remove_posts, transaction
+from bulletin.storage.tables import COMPATIBLE, CREATE, VERSION, read_member, remove_posts, transaction
 
 _NEW: Final = {6: ("settings",), 8: ("removed", "changed")}
 """New tables, by the version that introduced them."""
@@ -46,9 +45,12 @@ _NEW: Final = {6: ("settings",), 8: ("removed", "changed")}
 _READ_BYTES: Final = 16 * MIB
 
 
-def old_log(connection: apsw.Connection, directory: ServerDirectory) -> OldLog | None:
+def old_log(
+    connection: apsw.Connection, directory: ServerDirectory, *, salvage: bool = False
+) -> OldLog | None:
     """The log as an earlier version stored it; None if there is no such log.
 
+    :param salvage: return what is left of a log whose end is missing.
     :raises Damaged: the log is damaged, or its end is missing.
     """
     if connection.pragma("user_version") == OLDEST:
@@ -69,7 +71,10 @@ def old_log(connection: apsw.Connection, directory: ServerDirectory) -> OldLog |
             file.close()
         return data
 
-    return read_old_log(read, names)
+    log = read_old_log(read, names)
+    if not (log.is_whole or salvage):
+        raise Damaged("the end of the log")
+    return log
 
 
 def take_over(log: OldLog, connection: apsw.Connection, journal: Journal) -> None:
@@ -110,6 +115,14 @@ def last_entry(connection: apsw.Connection) -> tuple[int, int]:
     return applied, term
 
 
+def member_of(connection: apsw.Connection) -> bytes:
+    """The server's id in a database of any version."""
+    if connection.pragma("user_version") != OLDEST:
+        return read_member(connection)
+    (hard,) = unseal("state", "hard", _state(connection, "hard"))
+    return bytes(msgpack.unpackb(hard)[0])
+
+
 def upgrade(connection: apsw.Connection) -> None:
     """Upgrade a database, or a copy of one, such as a backup.
 
@@ -125,8 +138,7 @@ def upgrade(connection: apsw.Connection) -> None:
             rows = ("anchor", encode_last(index, term)), ("board", encode_marks(marks))
             connection.executemany("INSERT OR REPLACE INTO state VALUES (?, ?)", rows)
         if version == OLDEST:
-            (hard,) = unseal("state", "hard", _state(connection, "hard"))
-            member = seal("state", "member", (msgpack.unpackb(hard)[0],))
+            member = seal_member(member_of(connection))
             connection.execute("INSERT INTO state VALUES ('member', ?)", (member,))
             connection.execute("DELETE FROM state WHERE key = 'hard'")
             for table in ("log", "terms", "incarnations"):
@@ -136,7 +148,8 @@ def upgrade(connection: apsw.Connection) -> None:
                 for statement in CREATE:
                     if statement.split()[2] in tables:
                         connection.execute(statement)
-        _change_in_place(connection, amended=version >= min(_NEW))
+        if version < 8:
+            _change_in_place(connection, amended=version >= min(_NEW))
         connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (COMPATIBLE,))
         connection.pragma("user_version", VERSION)
 

@@ -86,7 +86,7 @@ def read(directory: Path, name: str) -> Shelf:
     connection = apsw.Connection(str(directory / "board.sqlite"))
     connection.config(apsw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
     try:
-        log, lost = read_log(directory)
+        log = read_log(directory)
         marks, document = read_marks(connection), read_document(connection)
         if document is None:
             raise Damaged("row founding of table state")
@@ -95,7 +95,7 @@ def read(directory: Path, name: str) -> Shelf:
         shelf = Shelf(name, marks.applied, remembered, marks.ordinal > OPERATIONS_REMEMBERED)
         shelf.settings = {setting_key(row): row for row in board.settings}
         _read_posts(connection, board.streams, shelf)
-        if lost or not (log.last < log.first or goes_on(log, *read_last(connection))):
+        if log.unreadable or not (log.last < log.first or goes_on(log, *read_last(connection))):
             raise Damaged("the log")
         _note_log(log, shelf)
         _read_all(connection, shelf)

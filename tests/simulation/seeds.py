@@ -19,7 +19,7 @@ def run_test(make_run, seed: int, options, done: Callable[..., object], why: str
 
     :param make_run: the tier's world.
     :param options: what the seed draws, or something in its place.
-    :param done: gets the run at its end: how much came about in it, which must not be nothing.
+    :param done: gets the run at its end: how much came about in it, which must not be nothing, unless most disks were corrupted.
     :param why: what is said of it.
     """
 
@@ -30,7 +30,7 @@ def run_test(make_run, seed: int, options, done: Callable[..., object], why: str
         except Exception as error:
             steps = "\n".join(run.last_steps)
             raise self.failureException(f"{error!r}\nseed {seed} ({run.options})\n{steps}") from error
-        self.assertGreater(done(run), 0)
+        self.assertTrue(done(run) or run.counts["quorum_lost"])
 
     test.__doc__ = why or "Every promise holds under the faults of this seed."
     return test

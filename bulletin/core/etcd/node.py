@@ -24,7 +24,8 @@ from bulletin.core.etcd.keys import (
 )
 from bulletin.core.etcd.line import Line, Unanswered
 from bulletin.core.etcd.presence import COPIES, Presence
-from bulletin.core.limits import MIB
+from bulletin.core.limits import LOG_BUDGET_BYTES, MIB, RETAIN_SECONDS
+from bulletin.core.log.holds import Holds
 from bulletin.core.log.port import Entry, EntryKind, Follower, LogLost, Status, is_full
 from bulletin.core.log.roster import FoundingDocument, Roster
 
@@ -37,8 +38,14 @@ UNTAKEN_BYTES: Final = 32 * MIB
 WRITES_MAX: Final = 8
 """Batches that are written at once."""
 
-HELD: Final = 65_536
-"""Entries that stay in etcd at most because some server still needs them.  If its disk is stalled, more would fill etcd one day."""
+BUDGET_BYTES: Final = 64 * MIB
+"""The most that etcd keeps for absent or slow servers.  Its default quota is 2 GiB, old versions of keys included."""
+
+KEY_BYTES: Final = 128
+"""Approximate overhead of an entry in etcd."""
+
+TRIM_ENTRIES_MAX: Final = 16_384
+"""Entries that one request removes from etcd, which serves no writes meanwhile."""
 
 SILENT_SECONDS: Final = 0.6
 """If the leader is silent for this long, the next server takes its place; …"""
@@ -85,6 +92,7 @@ class EtcdNode:
     :param applied: the last entry in the tables, and
     :param term: its term.
     :param tell: sends a message to a server.  It may get lost.
+    :param retain_seconds: how long etcd keeps the entries that an absent server lacks.
     """
 
     has_lost = False
@@ -100,12 +108,15 @@ class EtcdNode:
         applied: int,
         term: int,
         tell: Callable[..., object],
+        retain_seconds: float = RETAIN_SECONDS,
     ) -> None:
         self.commit = applied
         """The last entry that was read."""
         self.term = self._last_term = term
         self.leader: bytes | None = None
         self.source: bytes | None = None
+        self.snapshot_index = 0
+        self.holds: Final = Holds(retain_seconds)
         self._line, self._presence, self._tell = line, presence, tell
         self._member, self._document = member, document
         self._had_log = roster.voters
@@ -136,8 +147,10 @@ class EtcdNode:
         """The last entry that this server no longer needs, and the last one that it has removed from etcd."""
         self._synced_at = line.now
         self._sizes: deque[int] = deque()
-        """Bytes of each entry after ``_trimmed`` that was read since the start."""
+        """Bytes of the latest entries, as far as they were read since the start and may still be in etcd."""
         self._size = 0
+        self._over_budget = 0
+        """The last entry that is to be removed from etcd even if a server needs it."""
         line.run(self._read())
 
     @property
@@ -178,6 +191,8 @@ class EtcdNode:
     def tick(self) -> None:
         self._look_for_leader()
         self._presence.trimmed = COPIES if self._lacks else self._trimmed
+        for member, trimmed in self._others():
+            self.holds.hold(member, trimmed, self._line.now)
         if self._lacks:
             self.source = next((member for member, trimmed in self._others() if trimmed != COPIES), None)
         elif self._is_current:
@@ -186,6 +201,9 @@ class EtcdNode:
                 self._trim_etcd()
                 if self.status().stalled:
                     self.hand_over()
+
+    def link_changed(self, peer: bytes, is_up: bool) -> None:
+        """Ignore the hint: without a pre-vote, one flapping link would depose the leader."""
 
     def _look_for_leader(self) -> None:
         """Become the leader if the board has none.  The server that has been there for longest comes first.
@@ -309,7 +327,7 @@ class EtcdNode:
             if beginning is None or revision_of(answer) < self._certain:
                 return  # such reads may be stale: see `Keys.barrier`
             if self.commit < beginning.index:
-                self._lacks = True
+                self._lacks, self.snapshot_index = True, beginning.index
                 return
             batches = list(batches_of(kvs_of(answer, 1)))
             if (last or self.commit > beginning.index) and [each.revision for each in batches[:1]] != [last]:
@@ -335,9 +353,9 @@ class EtcdNode:
                 self.commit, self._last_term = self.commit + 1, base + batch.revision
                 entry = Entry(self.commit, self._last_term, batch.kind, batch.body, batch.ticket)
                 self._untaken.append(entry)
-                self._sizes.append(len(batch.body))
+                self._sizes.append(len(batch.body) + KEY_BYTES)
                 self._untaken_bytes += len(batch.body)
-                self._size += len(batch.body)
+                self._size += self._sizes[-1]
 
     def _check(self) -> None:
         """Begin to read anew if the watch lacks batches, the log is gone, or too much waits to be applied."""
@@ -353,18 +371,25 @@ class EtcdNode:
 
     # Trimming
 
-    def trim(self, index: int, erased: int = 0) -> None:
-        del erased  # etcd keeps single batches, not files
+    def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
+        del erased, budget  # etcd keeps single batches, not files, and not on this server's disk
         self._synced_at = self._line.now
         self._trimmed = max(self._trimmed, index)
-        while len(self._sizes) > self.commit - self._trimmed:
+        unneeded = self.holds.limit(self._trimmed, self._line.now)
+        while self._sizes and (oldest := self.commit - len(self._sizes) + 1) <= self._trimmed:
+            if self._size > BUDGET_BYTES:
+                self._over_budget = oldest
+            elif oldest > unneeded:
+                break
             self._size -= self._sizes.popleft()
 
     def _trim_etcd(self) -> None:
-        """Remove entries that all servers have in their tables, and those before the last :data:`HELD`."""
+        """Remove the entries that no server needs, and those that exceed :data:`BUDGET_BYTES`."""
         beginning = self._presence.beginning
-        needed = min([self._trimmed, *(trimmed for _, trimmed in self._others())])
-        index = max(needed, self._trimmed - HELD)
-        if beginning is not None and index > max(beginning.index, self._removed):
+        if beginning is None:
+            return
+        index = max(self.holds.limit(self._trimmed, self._line.now), self._over_budget)
+        index = min(index, beginning.index + TRIM_ENTRIES_MAX)
+        if index > max(beginning.index, self._removed):
             self._removed = index
             self._line.ask(TXN, self._line.keys.trim(beginning, index))

@@ -10,6 +10,8 @@ from typing import Any, Final, Protocol
 
 import msgpack
 
+from bulletin.core.limits import LOG_BUDGET_BYTES
+from bulletin.core.log.holds import Holds
 from bulletin.core.log.roster import Roster
 from bulletin.core.value import value
 
@@ -103,8 +105,16 @@ class Log(Protocol):
     """The last entry that is known to be committed, and on this server's disk."""
     source: bytes | None
     """The server to copy the tables from, if the log no longer has the entries that this server needs next."""
-    has_lost: bool
-    """Whether this server's disk lacks entries that this server had acknowledged."""
+    snapshot_index: int
+    """While there is a :attr:`source`: the entry that a snapshot must contain, so that the log can continue from it."""
+
+    @property
+    def holds(self) -> Holds:
+        """The entries that peers still need."""
+
+    @property
+    def has_lost(self) -> bool:
+        """Whether this server's disk lacks entries that this server had acknowledged."""
 
     @property
     def term(self) -> int:
@@ -136,6 +146,9 @@ class Log(Protocol):
     def received(self, sender: bytes, kind: str, *fields: Any) -> None:
         """Handle a server's message about the log."""
 
+    def link_changed(self, peer: bytes, is_up: bool) -> None:
+        """Handle the opening or closing of the connection to a peer."""
+
     def turn_ended(self) -> None:
         """Do the work that the events of this turn have left, such as sending messages."""
 
@@ -157,10 +170,11 @@ class Log(Protocol):
     def hand_over(self, unfit: frozenset[bytes] = frozenset()) -> bool:
         """Give the lead to a server that is not among ``unfit``.  False: no server can take it."""
 
-    def trim(self, index: int, erased: int = 0) -> None:
+    def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
         """Forget entries up to this one that no other server needs.  The synced tables have them.
 
         :param erased: the last entry that removed a text.  It is to go soon, with those before it.
+        :param budget: the most bytes of entries to keep for other servers.
         """
 
     def followers(self) -> Iterable[Follower]:

@@ -4,8 +4,15 @@
 
     record    CRC-32 of the rest 4 | bytes of data 4 | the same again 4 | index 8 | term 8 | data
 
+    file      watermark | state | entries and later states
+
 A record with an index is an entry, which replaces all entries from its index on.  A record with index 0 is the server's state: its term and
-its vote.  Each file begins with one, which also names the entry after which the file goes on.  So the oldest files can be removed.
+its vote.  The first one in a file also names the entry after which the file goes on.  So the oldest files can be removed.
+
+A torn write and a lost sector both leave zeros.  The *watermark*, a record with index 0 and term 0, tells them apart: it says how far the
+log is synced, so a log that ends before it is corrupt.  It is overwritten after each sync and reaches the disk with the next one, at no
+cost of a sync of its own.  The watermark of a full file points into a later file, so a file that lost its first sector is noticed, too.
+Files of format 8 have no watermark.
 
 Entries travel between servers as records.  So the checksum covers the whole way from the leader's memory to each disk.
 """
@@ -14,17 +21,23 @@ import zlib
 from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from operator import attrgetter
 from struct import Struct
-from typing import Final, Protocol
+from typing import Final, NamedTuple, Protocol
 
 import attrs
 
 _HEAD: Final = Struct(">IIIQQ")
 HEAD_BYTES: Final = _HEAD.size
-_STATE: Final = Struct(">QQ?")
-"""After which entry the file goes on, the term of that entry, and whether the log begins anew there.  The vote follows."""
+_STATE: Final = Struct(">QQB")
+"""After which entry the file goes on, the term of that entry, and flags.  The vote follows."""
+_RESET: Final = 1
+"""Flag of a state: the log restarts with this file, and earlier files are obsolete."""
+_STALE: Final = 2
+"""Flag of a state: see :attr:`Journal.is_stale`."""
+_WATERMARK: Final = Struct(">QQQ")
 _SECTOR: Final = 512
 
 
@@ -80,6 +93,17 @@ class _File:
     after: int
 
 
+class _Watermark(NamedTuple):
+    """A position in the log: a file's number, an offset in that file, and the last entry before it."""
+
+    number: int = 0
+    offset: int = 0
+    last: int = 0
+
+    def record(self) -> bytes:
+        return pack(0, 0, _WATERMARK.pack(*self))
+
+
 def pack(index: int, term: int, data: bytes) -> bytes:
     """Make a record."""
     rest = _HEAD.pack(0, len(data), len(data), index, term)[4:] + data
@@ -106,13 +130,18 @@ def data_in(record: bytes) -> bytes:
 class Journal:
     """The log of one server, its term and its vote.  A new journal is empty until :meth:`begin`.
 
-    :raises JournalDamaged: a file is not what was written.
+    :param read_only: change no file, and load a damaged log up to the damage; see :attr:`unreadable`.
+    :raises JournalDamaged: a file is not what was written.  The files are unchanged then.
     """
 
-    def __init__(self, files: LogFiles) -> None:
+    def __init__(self, files: LogFiles, *, read_only: bool = False) -> None:
         self.term = 0
         self.vote = b""
         """The server that has this one's vote in this term; empty: none."""
+        self.is_stale = False
+        """Whether this log is known to lack entries that the server had acknowledged."""
+        self.unreadable = 0
+        """The minimum number of entries that a read-only journal lacks because of damage."""
         self.first = 1
         self.syncs = False
         """Whether a sync is running."""
@@ -128,42 +157,82 @@ class Journal:
         self._waiting: list[Callable[[], object]] = []
         self.come: Callable[..., object] = lambda function, *arguments: function(*arguments)
         """Calls a function as an event of this server when a sync has ended."""
-        self._load()
+        self._unsealed: list[int] = []
+        """Numbers of the files whose watermark does not point into a later file yet."""
+        self._is_closed = False
+        try:
+            is_appendable = self._load()
+        except JournalDamaged:
+            if not read_only:
+                raise
+            self.unreadable = max(1, self._read_watermark().last - self.last)
+        else:
+            if self._used and not read_only:
+                self._recover(is_appendable=is_appendable)
 
     # At a start
 
-    def _load(self) -> None:
-        torn = False
+    def _load(self) -> bool:
+        """Read all files, and return whether new records may go into the last one."""
+        is_appendable, synced = False, _Watermark()
+        headless: list[int] = []
         for number in self.files.numbers():
             content = self.files.content(number)
-            state = _record_at(content, 0)
-            if state is None or not self._follows(state):
-                # The power failed before the previous file was synced to its end.  No server was promised anything in this file.
-                self.files.remove(number)
-                continue
-            after, _, _ = _STATE.unpack_from(state, HEAD_BYTES)
-            self._used.append(_File(number, self._end, after))
-            self._cut(
-                after
-            )  # also if the power failed before the entry that replaces the later ones was written
-            place = 0
-            while record := _record_at(content, place):
-                self._note(record)
-                place += len(record)
-            torn = any(content[place:])
-        if torn:
-            self._next_file(self.last)  # what is left of the torn record must not follow a new one
+            watermark = _watermark_in(content)
+            start = 0 if watermark is None else HEAD_BYTES + _WATERMARK.size
+            synced = max(synced, watermark or synced)
+            state = _record_at(content, start)
+            if state is None:
+                headless.append(number)
+            elif self._follows(state):
+                end = self._load_file(number, content, start)
+                # The remains of a torn record must not follow a new one.
+                is_appendable = watermark is not None and content.count(0, end) == len(content) - end
+                if watermark is not None and watermark.number <= number:
+                    self._unsealed.append(number)
+        # Anything unreadable beyond the watermark is a torn write, on which no acknowledgement depends.
+        if self._position()[:2] < synced[:2] or any(number < synced.number for number in headless):
+            raise JournalDamaged("a synced part of the log is missing")
+        return is_appendable
+
+    def _load_file(self, number: int, content: bytes, offset: int) -> int:
+        """Load a file's records from its first state on, and return the offset after the last readable one."""
+        after, _, _ = _STATE.unpack_from(content, offset + HEAD_BYTES)
+        self._used.append(_File(number, self._end, after))
+        self._end += offset
+        self._cut(
+            after
+        )  # the power may have failed before the entry that replaces the later ones was written
+        while record := _record_at(content, offset):
+            self._note(record)
+            offset += len(record)
+        return offset
 
     def _follows(self, state: bytes) -> bool:
         """Whether a file that begins with this state goes on from the entries before it."""
-        after, term, is_anew = _STATE.unpack_from(state, HEAD_BYTES)
+        after, term, flags = _STATE.unpack_from(state, HEAD_BYTES)
         # If it goes on from an entry that is gone, the power failed while the files before it were removed.
-        if is_anew or not self._used or after + 1 < self.first:
-            while self._used:
-                self.files.remove(self._used.pop().number)
+        if flags & _RESET or not self._used or after + 1 < self.first:
+            self._used, self._unsealed = [], []
             self._forget(after, term)
             return True
         return bool(self.first <= after + 1 <= self.last + 1 and self.term_of(after) == term)
+
+    def _read_watermark(self) -> _Watermark:
+        """The highest watermark that is readable in a damaged log."""
+        highest = _Watermark()
+        for number in self.files.numbers():
+            with suppress(JournalDamaged):  # another file may have a readable one
+                start = self.files.read(number, 0, HEAD_BYTES + _WATERMARK.size)
+                highest = max(highest, _watermark_in(start) or highest)
+        return highest
+
+    def _recover(self, *, is_appendable: bool) -> None:
+        """Remove torn and obsolete files, and sync the rest: the server is about to acknowledge it."""
+        self._remove_unused()
+        if not is_appendable:
+            self._next_file(self.last)
+        self.sync_now()
 
     def _forget(self, index: int, term: int) -> None:
         """Forget all entries.  The log goes on after this one."""
@@ -195,6 +264,10 @@ class Journal:
         place = max(index + 2 - self.first, 1)
         return self._end - self._places[place] if place < len(self._places) else 0
 
+    def oldest_within(self, size: int) -> int:
+        """The lowest index after which the entries have at most ``size`` bytes."""
+        return self.first - 2 + bisect_left(self._places, self._end - size, 1)
+
     def record(self, index: int) -> bytes:
         """The record of an entry.
 
@@ -220,14 +293,21 @@ class Journal:
 
     def save_vote(self, term: int, vote: bytes) -> None:
         """Store a term, and this server's vote in it."""
-        self._write(pack(0, term, _STATE.pack(0, 0, False) + vote), self.last)
+        self._write(pack(0, term, _STATE.pack(0, 0, _STALE * self.is_stale) + vote), self.last)
+
+    def mark_stale(self) -> None:
+        """Store that this log lacks entries that the server had acknowledged.  The mark is permanent."""
+        self.is_stale = True
+        self.save_vote(self.term, self.vote)
+        self.when_synced(lambda: None)  # requests a sync
 
     def begin(self, index: int, term: int) -> None:
         """Begin anew with an empty log, which goes on after this entry.  Waits for the disk."""
         self.term = max(self.term, term)
+        self._remove_unused()
         self._forget(index, term)
-        self._next_file(index, is_anew=True)
-        self.files.sync_now()
+        self._next_file(index, _RESET)
+        self.sync_now()
         *old, file = self._used
         self._used = [file]
         self._remove(old)
@@ -237,7 +317,9 @@ class Journal:
 
         :param erased: an entry that is to be removed soon, so later ones go into another file.
         """
-        if self._used[-1].after < erased <= self.last:
+        # Each file takes its full size on the disk, so a log that can't be trimmed must not get a new one for each deletion.
+        is_held = len(self._used) > 1 and self._used[-2].after > index
+        if self._used[-1].after < erased <= self.last and not is_held:
             self._next_file(self.last)
         # A file may replace entries of earlier files.  So the log can begin with a file only if no later one goes on after a lower entry.
         lowest = self.last
@@ -256,22 +338,32 @@ class Journal:
         for file in files:
             self.files.remove(file.number)
 
+    def _remove_unused(self) -> None:
+        used = {file.number for file in self._used}
+        for number in self.files.numbers():
+            if number not in used:
+                self.files.remove(number)
+
     def _write(self, record: bytes, after: int) -> None:
         file = self._used[-1]
         if after < file.after or self._end + len(record) > file.begin + self.files.file_bytes:
-            self._next_file(after, len(record))
+            self._next_file(after, size=len(record))
             file = self._used[-1]
         self.files.write(file.number, self._end - file.begin, record)
         self._changed = True
         self._note(record)
 
-    def _next_file(self, after: int, size: int = 0, *, is_anew: bool = False) -> None:
-        state = pack(0, self.term, _STATE.pack(after, self.term_of(after), is_anew) + self.vote)
+    def _next_file(self, after: int, flags: int = 0, size: int = 0) -> None:
+        flags |= _STALE * self.is_stale
+        state = pack(0, self.term, _STATE.pack(after, self.term_of(after), flags) + self.vote)
+        watermark = _Watermark().record()
         number = self._used[-1].number + 1 if self._used else 1
-        self.files.create(number, max(self.files.file_bytes, len(state) + size))
+        self.files.create(number, max(self.files.file_bytes, len(watermark) + len(state) + size))
         self._used.append(_File(number, self._end, after))
-        self.files.write(number, 0, state)
+        self._unsealed.append(number)
+        self.files.write(number, 0, watermark + state)
         self._changed = True
+        self._end += len(watermark)
         self._note(state)
 
     def _note(self, record: bytes) -> None:
@@ -282,6 +374,7 @@ class Journal:
             self._places.append(self._end)
             self._sizes.append(len(record))
         else:
+            self.is_stale = bool(_STATE.unpack_from(record, HEAD_BYTES)[2] & _STALE)
             self.vote = record[HEAD_BYTES + _STATE.size :]
         self.term = max(self.term, term)
         self._end += len(record)
@@ -298,32 +391,64 @@ class Journal:
             calls, self._waiting = self._waiting, []
             if self._changed:
                 self._changed, self.syncs = False, True
-                self.files.sync(partial(self.come, self._end_sync, calls))
+                self.files.sync(partial(self.come, self._end_sync, calls, self._position()))
             else:
-                self._end_sync(calls)
+                self._end_sync(calls, None)
 
-    def _end_sync(self, calls: list[Callable[[], object]]) -> None:
+    def sync_now(self) -> None:
+        """Sync everything, the watermark included.  Blocks until that is done."""
+        self.files.sync_now()
+        self._raise_watermark(self._position())
+        self.files.sync_now()
+        self._changed = False
+
+    def close(self) -> None:
+        """Drop the calls that wait for a sync, so that nothing uses the files any more."""
+        self._is_closed = True
+
+    def _end_sync(self, calls: list[Callable[[], object]], synced: _Watermark | None) -> None:
+        if self._is_closed:
+            return
         self.syncs = False
         self.synced += 1
+        if synced is not None:
+            self._raise_watermark(synced)
         for call in calls:
             call()
 
+    def _position(self) -> _Watermark:
+        """The end of the log."""
+        if not self._used:
+            return _Watermark()
+        file = self._used[-1]
+        return _Watermark(file.number, self._end - file.begin, self.last)
 
-def unchecked_at(content: bytes, place: int) -> tuple[int, bytes]:
-    """The index and the bytes of what should be a record at a place.  The content must have a whole header there."""
-    _, size, again, index, _ = _HEAD.unpack_from(content, place)
-    # If damage has raised a size, the record would end in the file's unused zeros, and seem to be torn by a power cut.
-    return index, content[place : place + HEAD_BYTES + min(size, again)]
+    def _raise_watermark(self, synced: _Watermark) -> None:
+        record = synced.record()
+        for number in self._unsealed:
+            if number <= synced.number:
+                self.files.write(number, 0, record)
+        self._unsealed = [number for number in self._unsealed if number >= synced.number]
+
+
+def _watermark_in(content: bytes) -> _Watermark | None:
+    """The watermark of a file; None if its first sector is missing, or if it is of format 8."""
+    record = _record_at(content, 0)
+    if record is None or check(record) != (0, 0):
+        return None
+    return _Watermark(*_WATERMARK.unpack(data_in(record)))
 
 
 def _record_at(content: bytes, place: int) -> bytes | None:
-    """The record at a place, or None: nothing was written there, or not all of it.
+    """The record at a place, or None if a sector of it is missing.
 
     :raises JournalDamaged: the whole record was written, and has changed since.
     """
     if len(content) < place + HEAD_BYTES:
         return None
-    _, record = unchecked_at(content, place)
+    _, size, again, _, _ = _HEAD.unpack_from(content, place)
+    # With a garbled size, the record would end in the file's unused zeros, and pass for a torn one.
+    record = content[place : place + HEAD_BYTES + (size if size == again else 0)]
     try:
         check(record)
     except JournalDamaged:

@@ -26,12 +26,6 @@ UNCOMMITTED_BYTES: Final = 16 * MIB
 THERE_SECONDS: Final = 0.5
 """A follower that answered within this time counts as reachable."""
 
-HELD_SECONDS: Final = 60.0
-"""The log keeps the entries that a follower lacks for this long after its last answer, …"""
-
-HELD_BYTES: Final = 256 * MIB
-"""… up to this size."""
-
 HAND_OVER_SECONDS: Final = 0.5
 """If the successor has not taken over after this long, the leader goes on."""
 
@@ -75,6 +69,8 @@ class Leader:
         """The round that shows whether this server still leads, the server that asks, and the question's number."""
         self._has_news = False
         """Whether a question came in this turn."""
+        self._unneeded = 0
+        """The last entry that no follower needs.  Followers keep the later ones, too."""
         self._configure()
         # Older entries are committed only together with one of this term.
         self._first_of_term = self._append(EntryKind.NOOP, b"")
@@ -93,6 +89,7 @@ class Leader:
         }
         everybody = {**self.followers, self._node.member: self._own}
         self._voters = [everybody[seat.member] for seat in roster.voters]
+        self._renew_holds()
 
     # Proposals
 
@@ -141,6 +138,7 @@ class Leader:
         if self._successor is None and able:
             self._successor = max(able, key=lambda each: each.match)
             self._hand_over_until = self._node.now + HAND_OVER_SECONDS
+            self._node.events["transfers_begun"] += 1
         return self._successor is not None
 
     # Time
@@ -161,19 +159,15 @@ class Leader:
             self.followers.values(), key=lambda each: (now > each.heard + THERE_SECONDS, -each.match)
         )
         self.followers = {each.member: each for each in order}
+        self._renew_holds()
 
-    def needed(self) -> int:
-        """The last entry that no follower needs any more.  A follower that has not answered yet may need all that are there."""
-        journal, now = self._journal, self._node.now
-        before = journal.first - 1
-        matches = [
-            each.match or before for each in self.followers.values() if now < each.heard + HELD_SECONDS
-        ]
-        # A follower that lacks more copies the tables.
-        return min(
-            (match for match in matches if match >= before and journal.bytes_after(match) <= HELD_BYTES),
-            default=journal.last,
-        )
+    def _renew_holds(self) -> None:
+        """Hold the entries that followers lack.  A follower that has not answered yet may need all that are there."""
+        node, journal = self._node, self._journal
+        for follower in self.followers.values():
+            if follower.next >= journal.first:  # else its requests for a snapshot renew its hold
+                node.holds.hold(follower.member, follower.match, follower.heard)
+        self._unneeded = node.holds.limit(journal.last, node.now)
 
     def turn_ended(self) -> None:
         """Send new entries.
@@ -202,7 +196,9 @@ class Leader:
         node, journal = self._node, self._journal
         before = follower.next - 1
         if before < journal.first - 1:
-            node.tell(follower.member, "far", node.term, journal.first - 1)
+            node.tell(
+                follower.member, "far", node.term, journal.first - 1, journal.term_of(journal.first - 1)
+            )
             return
         records: list[bytes] = []
         room = min(
@@ -213,7 +209,7 @@ class Leader:
             room -= len(records[-1])
             follower.next += 1
         if records or self._ticked:
-            what = before, journal.term_of(before), node.commit, follower.match, records
+            what = before, journal.term_of(before), node.commit, follower.match, self._unneeded, records
             node.tell(follower.member, "append", node.term, *what)
 
     def appended(self, sender: bytes, match: int) -> None:

@@ -6,10 +6,13 @@ servers, a slow disk looks like a slow network, which Raft's proof allows.
 Handlers of events only note the work to do.  :meth:`Node.turn_ended` does it, once for all events of a turn.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
+from bulletin.core.limits import LOG_BUDGET_BYTES, RETAIN_SECONDS
+from bulletin.core.log.holds import Holds
 from bulletin.core.log.port import Entry, EntryKind, Follower, Status
 from bulletin.core.log.roster import FOUNDING_TERM, Roster
 from bulletin.core.raft import journal as journals
@@ -37,6 +40,9 @@ SILENT_SECONDS: Final = 2.0
 STALL_SECONDS: Final = 1.0
 """A disk that has not answered for longer is stalled, and its server steps down as the leader.  An SD card syncs in up to 0.2 s."""
 
+_LEADER_HOLD: Final = b""
+"""The key of a follower's hold for all that the leader keeps, since the follower may be the next leader."""
+
 Tell = Callable[..., object]
 """Sends a message, which may get lost.  Takes the receiver's id, then the message's kind, term and fields."""
 
@@ -52,6 +58,8 @@ class Node:
     :param roster: of the board, when entry ``applied`` was applied.
     :param applied: the last entry that was applied.
     :param clock: monotonic seconds.
+    :param retain_seconds: how long the log keeps the entries that an absent peer lacks.
+    :param events: counts elections and other events, by name.
     """
 
     def __init__(
@@ -63,6 +71,8 @@ class Node:
         rng: "Random",
         clock: Callable[[], float],
         tell: Tell,
+        retain_seconds: float = RETAIN_SECONDS,
+        events: Counter[str] | None = None,
     ) -> None:
         self.member: Final = member
         self.journal: Final = journal
@@ -75,8 +85,10 @@ class Node:
         """The last entry that is known to be committed, and on this server's disk."""
         self.source: bytes | None = None
         """The leader, if its log begins after the end of this one: this server has to copy the tables."""
-        self.has_lost = False
-        """Whether this disk lacks entries that this server had acknowledged, as after the restoration of an old copy."""
+        self.snapshot_index = 0
+        self.holds: Final = Holds(retain_seconds)
+        self.holds.hold(_LEADER_HOLD, 0, self.now)
+        self.events: Final[Counter[str]] = Counter() if events is None else events
         self._rng: Final = rng
         self._clock: Final = clock
         self._rosters: list[tuple[int, Roster]] = [(applied, roster)]
@@ -88,6 +100,12 @@ class Node:
         self._patience = 0.0
         self._supporters: set[bytes] = set()
         self._votes: set[bytes] = set()
+        self._pre_vote_requests: dict[bytes, tuple[float, int, int]] = {}
+        """Requests that can't be granted yet, by sender: the arrival time, the sender's last index, and its term."""
+        self._disconnected: set[bytes] = set()
+        self._term_leader: bytes | None = None
+        """The peer that leads the present term.  Unlike :attr:`leader`, it is not forgotten after a timeout."""
+        self._is_failover_due = False
         self._taken = applied
         self._stored = 0
         """The last entry on this disk up to which this log is known to be the same as the leader's."""
@@ -96,6 +114,7 @@ class Node:
         self._waiting: list[Callable[[int], object]] = []
         self._asked: list[Callable[[int], object]] = []
         self._question = 0
+        self._asked_leader: bytes | None = None
         for index in range(applied + 1, journal.last + 1):
             self._note_roster(index, journal.data(index))
         self._wait_anew(by_rank=True)
@@ -121,6 +140,11 @@ class Node:
     def proven(self) -> bool:
         """Whether the leader has committed something in its term."""
         return self.leader is not None and self.journal.term_of(self.commit) == self.term
+
+    @property
+    def has_lost(self) -> bool:
+        """Whether this disk lacks entries that this server had acknowledged, as after the restoration of an old copy."""
+        return self.journal.is_stale
 
     @property
     def is_stalled(self) -> bool:
@@ -161,9 +185,12 @@ class Node:
         """Give the lead to a server that is not among ``unfit``.  False: no server can take it."""
         return self.leading is not None and self.leading.hand_over(unfit)
 
-    def trim(self, index: int, erased: int = 0) -> None:
-        """Forget entries up to this one that no other server needs any more."""
-        self.journal.trim(index if self.leading is None else min(index, self.leading.needed()), erased)
+    def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
+        """Forget entries up to this one that no other server needs, or that exceed the budget."""
+        journal, first = self.journal, self.journal.first
+        unneeded = max(self.holds.limit(index, self.now), journal.oldest_within(budget))
+        journal.trim(min(index, unneeded), erased)
+        self.events["log_trimmed"] += journal.first > first
 
     def followers(self) -> list[Follower]:
         """All other servers, if this one leads."""
@@ -199,13 +226,34 @@ class Node:
             self._syncs, self._disk_heard = journal.synced, now
         if self._asked:  # the question or its answer may be lost
             self._ask()
+        requests = self._pre_vote_requests.items()
+        self._pre_vote_requests = {sender: one for sender, one in requests if now < one[0] + TICK_SECONDS}
         if self.leading is not None:
             if self.is_stalled or now > SILENT_SECONDS + self.leading.followed_at():
+                self.events["stepped_down_by_disk" if self.is_stalled else "stepped_down_by_quorum"] += 1
                 self._follow(None)
             else:
                 self.leading.tick()
-        elif now > max(self._heard, self._canvassed) + self._patience and self._is_fit():
+        elif now > max(self._heard, self._canvassed) + self._patience:
+            self._time_out()
+
+    def _time_out(self) -> None:
+        self.leader = None
+        if self._is_fit():
             self._canvass()
+
+    def link_changed(self, peer: bytes, is_up: bool) -> None:
+        """Start a pre-vote at once if the connection to the leader closes, as it does when that process dies.
+
+        This is only a hint.  The pre-vote fails unless a quorum has lost the leader, so one flapping link deposes nobody.
+        """
+        self.now = self._clock()
+        if is_up:
+            self._disconnected.discard(peer)
+        else:
+            self._disconnected.add(peer)
+        if peer == self._term_leader:
+            self._is_failover_due = not is_up
 
     def received(self, sender: bytes, kind: str, term: int, *fields: Any) -> None:
         """Handle a message of another server, or of this one to itself.
@@ -222,8 +270,16 @@ class Node:
 
     def turn_ended(self) -> None:
         """Send the messages that the events of this turn require, and sync the disk if any of them waits for it."""
+        if self._pre_vote_requests:
+            self._grant_pre_votes()
+        if self._is_failover_due and self._is_fit():
+            self._canvass()
         if self._waiting and not self._asked and self.leader is not None:
             self._asked, self._waiting = self._waiting, []
+            # An answer for earlier reads must not match.  Retries keep the number, since the answer may be under way.
+            self._question = self._rng.getrandbits(62)
+            self._ask()
+        elif self._asked and self.leader != self._asked_leader:
             self._ask()
         if self.leading is not None:
             self.leading.turn_ended()
@@ -242,7 +298,7 @@ class Node:
 
     def _is_whole(self) -> bool:
         """Whether this server's disk has everything that this server ever acknowledged, and no sync is running."""
-        return not (self.has_lost or self.source or self.journal.syncs)
+        return not (self.has_lost or self.journal.syncs)
 
     def _is_fit(self) -> bool:
         """Whether this server may lead.
@@ -251,7 +307,8 @@ class Node:
         """
         while len(self._rosters) > 1 and self._rosters[1][0] <= self.commit:
             del self._rosters[0]
-        return self._is_whole() and any(roster.votes(self.member) for _, roster in self._rosters)
+        votes = any(roster.votes(self.member) for _, roster in self._rosters)
+        return votes and self._is_whole() and self.source is None
 
     def _wait_anew(self, *, by_rank: bool) -> None:
         """Choose the election timeout.
@@ -268,7 +325,8 @@ class Node:
     def _canvass(self) -> None:
         """Ask for support before an election (Raft's PreVote).  So a server that merely can't hear the leader causes no election."""
         journal = self.journal
-        self.leader, self._canvassed = None, self.now
+        self.events["pre_campaigns"] += 1
+        self.leader, self._canvassed, self._is_failover_due = None, self.now, False
         self._supporters.clear()
         self._wait_anew(by_rank=False)
         for voter in self.voters:
@@ -277,16 +335,36 @@ class Node:
         self._on_support(self.member)
 
     def _on_canvass(self, sender: bytes, last: int, last_term: int) -> None:
+        # The request is kept for a moment: this server may be about to finish a sync, or to notice that the leader is dead.
+        self._pre_vote_requests[sender] = self.now, last, last_term
+        self._grant_pre_votes()
+
+    def _grant_pre_votes(self) -> None:
         is_new = self.leader is None and self.term == FOUNDING_TERM  # nobody leads a new board yet
-        misses_leader = not self.leads and (is_new or self.now > self._heard + MISSING_SECONDS)
-        # The candidate's log says who votes: this server may not know yet that it has a vote.
-        if misses_leader and self._is_whole() and self._lacks_nothing(last, last_term):
-            # If both ask at the same time, the one of lower rank drops the support that it has, its own included.  It may still get
-            # enough from others, and its next attempt is not delayed: the candidate may be one that can't win.
+        has_timed_out = is_new or self.now > self._heard + MISSING_SECONDS
+        misses_leader = has_timed_out or self._term_leader in self._disconnected
+        if self.leads or not misses_leader or not self._is_whole():
+            return
+        requests, self._pre_vote_requests = self._pre_vote_requests, {}
+        for sender, (_, last, last_term) in requests.items():
+            # The candidate's log says who votes: this server may not know yet that it has a vote.
+            if not self._lacks_nothing(last, last_term):
+                continue
             ranking = [*self.voters, sender]  # this log may lack the entry that made the candidate a voter
             if self.member not in ranking[: ranking.index(sender)]:
+                # If both ask at the same time, the one of lower rank drops the support that it has, its own included.  It may still get
+                # enough from others, and its next attempt is not delayed: the candidate may be one that can't win.
                 self._supporters.clear()
+            elif not has_timed_out and self._is_rival(last, last_term):
+                continue  # all followers notice a closed connection together, and would split the vote
+            self._is_failover_due = False
             self.tell(sender, "support", self.term)
+
+    def _is_rival(self, last: int, last_term: int) -> bool:
+        """Whether this server is in a pre-vote itself, with the same log as another candidate."""
+        journal = self.journal
+        is_equal = (last, last_term) == (journal.last, journal.term_of(journal.last))
+        return is_equal and self.member in self._supporters
 
     def _lacks_nothing(self, last: int, last_term: int) -> bool:
         journal = self.journal
@@ -294,7 +372,9 @@ class Node:
 
     def _on_support(self, sender: bytes) -> None:
         self._supporters.add(sender)
-        if self.leader is None and self._is_majority(self._supporters):
+        # The last messages of a dead leader may be read after its connection has closed.
+        is_leaderless = self.leader is None or self.leader in self._disconnected
+        if is_leaderless and self._is_majority(self._supporters):
             self._stand()
 
     def _is_majority(self, members: set[bytes]) -> bool:
@@ -303,6 +383,7 @@ class Node:
 
     def _stand(self) -> None:
         journal = self.journal
+        self.events["campaigns"] += 1
         self._enter_term(self.term + 1, vote=self.member)
         for voter in self.voters:
             if voter != self.member:
@@ -312,7 +393,7 @@ class Node:
     def _on_candidate(self, sender: bytes, last: int, last_term: int) -> None:
         journal = self.journal
         has_vote = journal.vote in {b"", sender} and self.leader is None
-        if has_vote and not self.has_lost and not self.source and self._lacks_nothing(last, last_term):
+        if has_vote and not self.has_lost and self._lacks_nothing(last, last_term):
             self._heard = self.now
             journal.save_vote(self.term, sender)
             self.vouch(sender, "vote")
@@ -324,22 +405,28 @@ class Node:
         stands = self.member in self._votes
         if stands and self.leader is None and self._is_majority(self._votes):
             self.leader = self.member
+            self._votes = set()  # a late vote must not elect it again after it has stepped down
+            self.holds.clear()
             self.leading = Leader(self)
 
     def _on_lead(self, sender: bytes) -> None:
         """The leader asks this server to take over."""
         if sender == self.leader and self._is_fit():
+            self.events["transfers_taken"] += 1
             self._stand()
 
     def _enter_term(self, term: int, vote: bytes = b"") -> None:
         self._follow(None)
         self._stored = 0
-        self._supporters, self._votes = set(), set()
+        self._supporters, self._votes, self._pre_vote_requests = set(), set(), {}
+        self._term_leader, self._is_failover_due = None, False
         self.journal.save_vote(term, vote)
 
     def _follow(self, leader: bytes | None) -> None:
         if self.leading is not None:
             self._heard = self.now
+            self.holds.clear()
+            self.holds.hold(_LEADER_HOLD, 0, self.now)
         self.leader, self.leading = leader, None
         self._wait_anew(by_rank=leader is not None)
 
@@ -350,7 +437,7 @@ class Node:
             raise Diverged(f"two servers lead in term {self.term}")
         if self.leader != leader:
             self._follow(leader)
-        self._heard = self.now
+        self._heard, self._term_leader = self.now, leader
 
     def _on_append(
         self,
@@ -359,21 +446,25 @@ class Node:
         term_before: int,
         commit: int,
         acknowledged: int,
+        unneeded: int,
         records: list[bytes],
     ) -> None:
         journal = self.journal
         self._hear(sender)
-        self.has_lost = self.has_lost or journal.last < acknowledged
+        self.holds.hold(_LEADER_HOLD, unneeded, self.now)
         if self.has_lost:
+            return
+        if journal.last < acknowledged:
+            journal.mark_stale()
             return
         known = journal.first - 1 - before
         if known > 0:  # the tables have them
             records = records[known:]
             before, term_before = journal.first - 1, journal.term_of(journal.first - 1)
         if before > journal.last or journal.term_of(before) != term_before:
-            self.has_lost = (
-                before <= acknowledged
-            )  # an old copy may be long enough, with entries of an earlier leader
+            if before <= acknowledged:  # an old copy may be long enough, with entries of an earlier leader
+                journal.mark_stale()
+            self.events["append_rejected"] += 1
             agreed = journal.last
             if before <= journal.last:
                 agreed = journal.first_of(journal.term_of(before)) - 1
@@ -385,6 +476,7 @@ class Node:
             if index > journal.last or journal.term_of(index) != term:
                 if index <= self.commit:
                     raise Diverged(f"the leader contradicts the committed entry {index}")
+                self.events["truncations"] += index <= journal.last
                 self.add(record)
         match = before + len(records)
         self.vouch(self.member, "appended", match)
@@ -420,19 +512,25 @@ class Node:
         if self.leading is not None:
             self.leading.refused(sender, agreed)
 
-    def _on_far(self, sender: bytes, begin: int) -> None:
-        """The leader no longer has the entries that this server needs next."""
+    def _on_far(self, sender: bytes, before: int, term_before: int) -> None:
+        """The leader's log begins after the entry ``before``, and the leader believes that this server lacks that entry."""
+        journal = self.journal
         self._hear(sender)
-        if self.commit >= begin:  # the tables were copied meanwhile
-            self.vouch(sender, "appended", self.commit)
+        if self.has_lost:
+            return
+        if before < journal.first or (before <= journal.last and journal.term_of(before) == term_before):
+            # A snapshot would discard the later entries, and a commit may depend on them.
+            self.source = None
+            self.vouch(sender, "appended", before)
         else:
-            self.source = sender
+            self.source, self.snapshot_index = sender, before
+            self.tell(sender, "refused", self.term, self.commit)  # counts for the leader's quorum check
 
     # Linearizable reads
 
     def _ask(self) -> None:
         """Ask the leader up to which entry this server must apply the log before it answers the reads that wait."""
-        self._question = self._rng.getrandbits(62)  # an answer to an earlier question must not fit
+        self._asked_leader = self.leader
         if self.leader is not None:
             self.say(self.leader, "question", self.term, self._question)
 

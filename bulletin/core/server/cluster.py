@@ -17,8 +17,6 @@ from bulletin.core.clocks import Instant
 from bulletin.core.log.port import Log
 from bulletin.core.log.roster import Roster, Seat
 from bulletin.core.server.outlets import Notices, Reach
-from bulletin.core.store.copies import Piece
-from bulletin.core.store.port import Store
 from bulletin.core.wire.peers import Frame, Message
 from bulletin.core.wire.reference import ListedServer
 
@@ -244,97 +242,3 @@ class Cluster:
                 if found[1]:
                     break
         return found
-
-
-ASK_AGAIN_SECONDS: Final = 3.0
-"""A piece that has not come after this long is asked for again.  The other server may have to make the copy first."""
-
-GOES_ON_SECONDS: Final = 60.0
-"""The log keeps the entries after a copy for this long after its last piece was asked for: the other server still has to install it."""
-
-
-class Copying:
-    """Copies the tables, from another server or to it.
-
-    :param tell: sends another server a message.
-    :param come: calls a function as an event of this server.
-    :param complete: called once the copy is there.
-    """
-
-    def __init__(
-        self,
-        store: Store,
-        tell: Callable[..., object],
-        come: Callable[..., object],
-        complete: Callable[[], object],
-    ) -> None:
-        self._store: Final = store
-        self._tell: Final = tell
-        self._come: Final = come
-        self._complete: Final = complete
-        self.sent = 0
-        """Bytes that other servers were given."""
-        self._source: bytes | None = None
-        self._wanted = 0
-        """Where the next piece begins."""
-        self._asked_at = 0.0
-        self._takes = False
-        """Whether a piece is being written."""
-        self._copied = 0
-        """The last entry in the copy that others get."""
-        self._needed_until = float("-inf")
-
-    def tick(self, source: bytes | None, now: Instant) -> None:
-        """Handle a timer tick.
-
-        :param source: the server to copy from; None: this one needs no copy.
-        """
-        if source != self._source:
-            self._source, self._wanted = source, 0
-        elif now.monotonic - self._asked_at < ASK_AGAIN_SECONDS or self._takes:
-            return
-        if source is not None:
-            self._asked_at = now.monotonic
-            self._tell(source, "copy", self._wanted)
-
-    def asked(self, sender: bytes, offset: int, written: int, now: Instant) -> None:
-        """Another server wants a piece.
-
-        :param written: the last entry in the tables.  If the copy is only made now, it ends there.
-        """
-        if now.monotonic >= self._needed_until:
-            self._copied = written
-        self._needed_until = now.monotonic + GOES_ON_SECONDS
-
-        def read(piece: Piece | None) -> None:
-            if piece is not None:
-                self._copied = piece.index
-                self.sent += len(piece.data)
-                self._tell(sender, "piece", piece.encode())
-
-        def done(piece: Any) -> None:
-            self._come(read, piece)
-
-        self._store.copy(offset, done)
-
-    def not_needed(self, index: int, now: Instant) -> int:
-        """The last entry, up to this one, that no server will need after it has installed its copy."""
-        return min(index, self._copied) if now.monotonic < self._needed_until else index
-
-    def received(self, sender: bytes, encoded: bytes) -> None:
-        piece = Piece.of(encoded)
-        if sender == self._source and piece is not None and piece.offset == self._wanted and not self._takes:
-            self._takes = True
-            self._store.take(piece, lambda wanted: self._come(self._took, wanted))
-
-    def _took(self, wanted: int | None) -> None:
-        """A piece is written.
-
-        :param wanted: where the next one begins; None: it was the last one.
-        """
-        self._takes = False
-        if wanted is None:
-            self._complete()
-        elif self._source is not None:
-            self._wanted = wanted
-            self._tell(self._source, "copy", wanted)

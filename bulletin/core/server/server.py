@@ -11,8 +11,10 @@ The path of a post::
     the leader   _conclude     prepares the answer and the publication; the end of the turn sends both
 """
 
+from collections import Counter
 from collections.abc import Callable, Hashable, Sequence
 from functools import partial
+from math import inf
 from typing import TYPE_CHECKING, Any, Final
 
 import attrs
@@ -24,7 +26,15 @@ from bulletin.core.board.outcome import Amended, Applied, Outcome, StreamKind
 from bulletin.core.board.rights import is_secret
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.core.limits import ENTRIES_RETAINED, FILES_ROOM, KIB, MIB, OPERATIONS_REMEMBERED
+from bulletin.core.limits import (
+    ENTRIES_RETAINED,
+    FILES_ROOM,
+    KIB,
+    LOG_BUDGET_BYTES,
+    MIB,
+    OPERATIONS_REMEMBERED,
+    RETAIN_SECONDS,
+)
 from bulletin.core.log.port import (
     Entry,
     EntryKind,
@@ -37,9 +47,8 @@ from bulletin.core.log.port import (
 )
 from bulletin.core.log.roster import Roster, Seat
 from bulletin.core.raft.journal import JournalDamaged
-from bulletin.core.raft.leader import HELD_BYTES
 from bulletin.core.raft.node import Diverged, Node
-from bulletin.core.server.cluster import COMPARED, Addresses, Cluster, Copying
+from bulletin.core.server.cluster import COMPARED, Addresses, Cluster
 from bulletin.core.server.deriving import Keys
 from bulletin.core.server.membership import Answer, Membership, Outcome as Verdict, Question, VoteSet, changes
 from bulletin.core.server.outlets import PATIENCE, Brokers, Notices, Outlets, Publisher, Voice
@@ -48,6 +57,7 @@ from bulletin.core.server.reads import Reads
 from bulletin.core.server.reference import Formation, Timekeeping
 from bulletin.core.server.requests import Derive, Propose, Read, Request, Requests, suggesting
 from bulletin.core.server.retention import LOOK_SECONDS, Retention
+from bulletin.core.server.snapshot_transfer import INSTALLING, Context, SnapshotReceiver, SnapshotSender
 from bulletin.core.store.port import Opened, Store, StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import BrokerHeartbeat
@@ -130,7 +140,15 @@ TRIM_SECONDS: Final = 10.0
 """How often the log is trimmed."""
 
 RETAINED_BYTES: Final = 64 * MIB
-"""If the log is larger, it keeps no entries for servers that were away: uploaded files would fill the disk, or etcd."""
+"""If the log is larger, it keeps only the entries that a peer is known to need."""
+
+LOG_EVENTS: Final = (
+    *("pre_campaigns", "campaigns", "elected", "stepped_down_by_disk", "stepped_down_by_quorum"),
+    *("transfers_begun", "transfers_taken", "append_rejected", "truncations", "log_trimmed"),
+    *("snapshots_begun", "snapshots_abandoned", "snapshots_installed"),
+    *("snapshot_parts_sent", "snapshot_parts_received"),
+)
+"""The labels of the metric ``bulletin_log_events_total``."""
 
 Soon = Callable[[Callable[[], None]], Callable[[], object]]
 """Schedules a function for the shell's next turn, and returns a function that cancels it."""
@@ -147,6 +165,7 @@ class ServerSettings:
     :param clock_offset: seconds that its clock is wrong by, and
     :param clock_drift_ppm: by how much that grows, for trying the synchronisation.
     :param retained: entries that stay in the log for servers that were away.
+    :param retain_seconds: how long the log keeps the entries that an absent server lacks.
     :param low_room: free bytes on the disk below which the server takes no writes.
     :param version: of the program, for the reference's list.
     :param window: operations remembered.  Every server has to have the same; smaller ones are for simulations.
@@ -161,6 +180,7 @@ class ServerSettings:
     clock_offset: float = 0.0
     clock_drift_ppm: float = 0.0
     retained: int = ENTRIES_RETAINED
+    retain_seconds: float = RETAIN_SECONDS
     low_room: int = 64 * MIB
     version: str = ""
     window: int = OPERATIONS_REMEMBERED
@@ -174,11 +194,13 @@ class Counters:
     :param malformed: messages that could not be read, by their sender.
     :param dropped: messages that were not for this server, or not for it any more.
     :param rows: rows that the tables were given.
+    :param events: events of the replication, by their names in :data:`LOG_EVENTS`.
     """
 
     malformed: dict[str, int] = attrs.Factory(lambda: dict.fromkeys(("peers", "brokers", "reference"), 0))
     dropped: dict[str, int] = attrs.Factory(lambda: dict.fromkeys(("peer_frames", "requests"), 0))
     rows: int = 0
+    events: Counter[str] = attrs.Factory(lambda: Counter(dict.fromkeys(LOG_EVENTS, 0)))
 
 
 class Server:
@@ -258,7 +280,9 @@ class Server:
         self.reads: Reads
         self.cluster: Cluster
         self.membership: Membership
-        self.copying: Copying
+        self.snapshot_sender: SnapshotSender
+        self._snapshot_receiver: SnapshotReceiver
+        self._is_installing = False
         if opened.board is not None:
             self._begin(opened)
 
@@ -273,20 +297,23 @@ class Server:
         self.applied = self.written = tables.marks.applied
         """The last entry that the board has applied, and the last one that is in the tables."""
         clock = lambda: self._now().monotonic  # noqa: E731
+        tell, events, retain = self.cluster.tell, self.counters.events, self.settings.retain_seconds
         if self._etcd is None:
             assert opened.journal is not None
             opened.journal.come = self._input
             self.log = Node(
-                self.member, opened.journal, self.roster, self.applied, self._rng, clock, self.cluster.tell
+                self.member, opened.journal, self.roster, self.applied, self._rng, clock, tell, retain, events
             )
         else:
             self.log = self._etcd.node(
-                self.member, document, self.roster, self.applied, opened.term, self.cluster.tell
+                self.member, document, self.roster, self.applied, opened.term, tell, retain
             )
         self.board = self.requests.board = Board(tables, self.settings.window)
         self.reads = Reads(self.log, self.board, self._finished)
         self.membership = Membership(self.log, self.member, self.cluster, self._rng)
-        self.copying = Copying(self._store, self.cluster.tell, self._input, self._install)
+        context = Context(self.log, self._store, tell, self._input, events)
+        self.snapshot_sender = SnapshotSender(context, self._report_no_room_for_snapshot)
+        self._snapshot_receiver = SnapshotReceiver(context, self._room_for_snapshot, self._install)
         self._unwritten: list[Outcome] = []
         self._unwritten_bytes = 0
         self._unwritten_since: float | None = None
@@ -304,7 +331,7 @@ class Server:
         self.is_caught_up = False
         """Whether this server has applied all entries that were committed before its start."""
         self._target: int | None = None
-        self.is_empty = False
+        self.is_empty = self._is_installing = False
         self.lamport.restore(tables.marks.clock)
         self.timekeeping.joined(self.now)
         self.log.barrier(partial(setattr, self, "_target"))
@@ -443,6 +470,11 @@ class Server:
         else:
             self._input(self._hear_peer, frame)
 
+    def link_changed(self, peer: bytes, is_up: bool) -> None:
+        """Handle the opening or closing of the connection to a peer."""
+        if not self.is_empty:
+            self._input(self.log.link_changed, peer, is_up)
+
     def _hear_peer(self, frame: peer_wire.Frame) -> None:
         if self.is_empty:
             self.counters.dropped["peer_frames"] += 1
@@ -464,9 +496,9 @@ class Server:
                 for reply in fields[0]:
                     self.brokers.reply(broker_wire.Reply._make(reply))
             case "copy":
-                self.copying.asked(sender, fields[0], self.written, self.now)
+                self._send_snapshot(sender, *fields)
             case "piece":
-                self.copying.received(sender, *fields)
+                self._snapshot_receiver.received(sender, fields[0], self.now)
             case "ordered":
                 if self.log.leads:
                     self._ask(fields[1], partial(self.cluster.tell, sender, "told", fields[0]))
@@ -476,6 +508,10 @@ class Server:
                 self.membership.told(*fields)
             case _:
                 self.log.received(sender, kind, *fields)
+
+    def _send_snapshot(self, peer: bytes, offset: int, min_index: int) -> None:
+        if min_index <= self.written:  # with etcd, this server may be behind, too
+            self.snapshot_sender.requested(peer, offset, min_index, self.now)
 
     def _take_all(self, sender: bytes, requests: list[Any]) -> None:
         """Begin with requests that another server has passed on."""
@@ -861,6 +897,7 @@ class Server:
                 self.notices.say(f"Server {name} is the leader now (term {log.term}).")
         if log.leads and log.proven and log.term != self._announced_term:
             self._announced_term = log.term
+            self.counters.events["elected"] += 1
             # Brokers send their open requests again when they hear of the term, so it must not wait for the next tick.
             self.brokers.accept(self.brokers.accepting, log.term)
             self.publisher.elected(self.settings.name, now)
@@ -893,7 +930,7 @@ class Server:
         log.tick()
         self.membership.tick(now)
         self.cluster.report_silence(log, now)
-        self.copying.tick(log.source, now)
+        self._snapshot_receiver.tick(now)
         self._expire()
         if log.has_lost:
             self.notices.remind("old copy", OLD_COPY, now, urgent=True)
@@ -928,14 +965,16 @@ class Server:
 
         The latest ones stay until the next time: if this server leads a moment later, the others may still lack them.
         """
+        if self.is_empty:  # a snapshot is being installed
+            return
         index, self._in_tables = self._in_tables, index
         status, erased = self.log.status(), self.board.marks().erased
-        keeps_none = status.first <= erased or status.size > RETAINED_BYTES
+        free, _ = self._space
+        budget = LOG_BUDGET_BYTES if free is None else min(LOG_BUDGET_BYTES, (free + status.size) // 4)
+        keeps_none = status.first <= erased or status.size > min(RETAINED_BYTES, budget)
         if not keeps_none:
             index = min(index, status.last - self.settings.retained)
-        if status.size <= HELD_BYTES:
-            index = self.copying.not_needed(index, self.now)
-        self.log.trim(index, erased)
+        self.log.trim(index, erased, budget)
 
     def _hand_over(self) -> None:
         if self.now.monotonic - self._handed_over_at >= HAND_OVER_AGAIN:
@@ -960,7 +999,7 @@ class Server:
     def _ask_reference(self) -> None:
         now, formation = self.now, self.formation
         condition = Condition(self.settings.version, self.unready(), *self._space)
-        if not self.is_empty:
+        if not self.is_empty or self._is_installing:
             status = self.log.status()
             state = LogState(self.log.term, status.last, status.commit, self.leader)
             request = formation.tick(now, state, condition, self.roster if self.log.leads else None)
@@ -988,11 +1027,17 @@ class Server:
         else:
             self.notices.say(f"This server joins the board that was created by {names}.")
 
+    def _room_for_snapshot(self) -> float:
+        free, _ = self._space
+        return inf if free is None else free - self.settings.low_room // 4  # a restart needs that much
+
+    def _report_no_room_for_snapshot(self) -> None:
+        message = "Another server needs a snapshot, but this disk has no room to make one. Free as much space as the database takes."
+        self.notices.remind("no room for a snapshot", message, self.now, urgent=True)
+
     def _install(self) -> None:
-        """The copy of another server's tables is complete.  Until it is installed, this server takes no part."""
-        if self.log.source is None:
-            return  # the log has caught up without the copy, and may have more
-        self.is_empty = True
+        """Install the snapshot that was received.  Until that is done, this server ignores its peers."""
+        self.is_empty = self._is_installing = True
         self._lose_leadership()
         self.reads.abandon()
         self.membership.give_up()
@@ -1000,6 +1045,7 @@ class Server:
 
     def _installed(self, opened: Opened) -> None:
         self._begin(opened)
+        self.counters.events["snapshots_installed"] += 1
         self.notices.say(
             f"This server was away for a long time. It has copied all data, up to entry {self.applied}, from another one."
         )
@@ -1072,17 +1118,15 @@ class Server:
 
     def impediment(self) -> str | None:
         """Why this server takes no requests, in one sentence, or None: it does."""
+        if self._is_installing:
+            return INSTALLING
         if self.is_empty:
             return self.trouble or N_("The server is empty and waits until the board is created.")
         status = self.log.status()
         for holds, sentence in (
             (self._draining_since is not None, N_("The server is stopping.")),
             (self.log.has_lost, OLD_COPY),
-            (
-                self.log.source is not None,
-                self.trouble
-                or N_("The server was away for a long time. It copies all data from another one."),
-            ),
+            (self.log.source is not None, self.trouble or self._snapshot_receiver.progress()),
             (not self.is_caught_up, self.trouble or CATCHING_UP),
             (
                 not self.timekeeping.settled,

@@ -77,17 +77,24 @@ class Store(Protocol):
     def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
         """Find posts by their words, newest first.  Posts that are not indexed yet are missing."""
 
-    def copy(self, offset: int, done: Callable[[Piece | None], object]) -> None:
-        """Read a piece of a copy of the tables, for another server; None if there is no room for a copy."""
+    def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
+        """Read a piece of a snapshot of the tables, for another server; None if there is no room for a snapshot.
+
+        :param offset: beyond the end of the snapshot, it stands for 0.
+        :param min_index: a snapshot without this entry is replaced by a new one.
+        """
 
     def take(self, piece: Piece | None, done: Callable[[int | None], object]) -> None:
-        """Take a piece of another server's tables; None: begin anew.
+        """Take a piece of another server's tables; None: discard the pieces so far.
 
         ``done`` gets the offset of the piece that is needed next, or None: the copy is complete.
         """
 
     def install(self, done: Callable[[Opened], object]) -> None:
-        """Put the complete copy in place of the tables, synced.  The log goes on from it.  Nothing may be written until it is done."""
+        """Put the complete copy in place of the tables, synced.  The log goes on from it.
+
+        The present journal is closed.  Until ``done`` is called, only :meth:`close` may be used.
+        """
 
     def distrust(self, why: str) -> None:
         """Mark the data as damaged, so that the next start moves it into the folder ``damaged``."""

@@ -22,11 +22,16 @@ KINDS: Final[dict[str, tuple[type, ...]]] = {
     "support": (int,),  # Pre-vote granted
     "candidate": (int, int, int),  # Vote request: the sender's last entry, and its term
     "vote": (int,),  # Vote granted
-    "append": (int, int, int, int, int, list),
-    # The entry before the new ones, its term; the last committed one; the receiver's last acknowledged one; the new entries, as records
+    "append": (int, int, int, int, int, int, list),
+    # The entry before the new ones, its term; the last committed one; the receiver's last acknowledged one; the last one that no server
+    # needs; the new entries, as records
     "appended": (int, int),  # The sender's disk has the leader's log up to this entry
     "refused": (int, int),  # The sender lacks the entry before. The last entry that may match
-    "far": (int, int),  # The leader's log begins after this entry. Who lacks it must copy the tables
+    "far": (
+        int,
+        int,
+        int,
+    ),  # The entry after which the leader's log begins, and its term. Lacking it takes a snapshot
     "lead": (int,),  # The receiver shall become the leader
     "outdated": (int,),  # The receiver's term is outdated
     "question": (int, int),  # Up to which entry must a read that begins now see? A number for the answer
@@ -37,8 +42,8 @@ KINDS: Final[dict[str, tuple[type, ...]]] = {
     "requests": (list,),
     # Replies to them, if the leader does not hear the broker: each the broker's id, the attempt, the result, and the bytes for the client
     "replies": (list,),
-    # Copies of tables: the offset of the piece that is wanted; a piece
-    "copy": (int,),
+    # Snapshots: the offset of the piece that is wanted, and an entry that the snapshot must contain; a piece
+    "copy": (int, int),
     "piece": (bytes,),
     # Administrators' questions about the servers, and their requests, for the leader: a number, and the question or the answer
     "asked": (int, bytes),

@@ -20,7 +20,7 @@ from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.reference import SILENCE, ClocksReply, MemberRow
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSettings, Write, write
-from bulletin.language import N_, Complaint
+from bulletin.language import N_, Complaint, Language
 from bulletin.roles import keys
 from bulletin.roles.admin.program import Admin, NoAnswer
 from bulletin.roles.client.names import near
@@ -143,6 +143,12 @@ def _server(seen: Mapping[str, Any], here: list[State], rows: Iterable[MemberRow
             found |= {"problem": None if state["ready"] else state["reason"], "version": state["version"]}
             found["answers"] = found["answers"] is not False
     return ServerRow(**found)
+
+
+def translate_problem(problem: str, language: Language) -> str:
+    """Translate the reason why a role is not ready, if it has a translation.  Figures may follow it in parentheses."""
+    message, separator, figures = problem.partition(". (")
+    return f"{language.say(f'{message}.')} ({figures}" if separator else language.say(problem)
 
 
 # The servers on this machine

@@ -9,7 +9,16 @@ from bulletin.core.clocks import Standing, State
 from bulletin.core.limits import FILES_ROOM, MIB
 from bulletin.core.wire.reference import NO_BROKER
 from bulletin.language import N_
-from bulletin.roles.admin.board import NO_REFERENCE, WRONG_KEYS, Board, Page, ServerRow, look, open_pages
+from bulletin.roles.admin.board import (
+    NO_REFERENCE,
+    WRONG_KEYS,
+    Board,
+    Page,
+    ServerRow,
+    look,
+    open_pages,
+    translate_problem,
+)
 from bulletin.roles.admin.program import Admin, command
 from bulletin.roles.client.command import DONE, REFUSED
 from bulletin.roles.client.link import NO_BOARD
@@ -69,8 +78,8 @@ async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
             "command": admin.command(*finding.command),
             **finding.values,
         }
-        if problem := values.get("problem"):  # some have a translation
-            values["problem"] = show.language.say(problem)
+        if problem := values.get("problem"):
+            values["problem"] = translate_problem(problem, show.language)
         sentence = harmless(show.language.say(finding.sentence, **values))
         show.record(code=finding.code, about=about, description=sentence)
         show.line(f"- {sentence}")

@@ -125,7 +125,7 @@ def _compare(admin: Admin, disks: list[Disk], best: Disk) -> None:
             N_("{directory} has {contents}."), directory=directory, contents=_in_words(admin, contents)
         )
         if lacks:
-            admin.item(N_("The end of its log is damaged: {number} entries are lost."), number=lacks)
+            admin.item(N_("The end of its log is damaged: at least {number} entries are lost."), number=lacks)
         fields = _fields_of(contents)
         admin.show.record(directory=directory, best=disk is best, lacks_entries=lacks, **fields)
     members = len(best.roster.voters)

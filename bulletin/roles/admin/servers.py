@@ -11,7 +11,7 @@ from twisted.internet.task import deferLater
 
 from bulletin.core.server.membership import Outcome
 from bulletin.language import N_, Complaint
-from bulletin.roles.admin.board import NO_REFERENCE, Board, ServerRow, look, set_vote
+from bulletin.roles.admin.board import NO_REFERENCE, Board, ServerRow, look, set_vote, translate_problem
 from bulletin.roles.admin.program import Admin, NoAnswer, command
 from bulletin.roles.client.command import Argument
 from bulletin.transport.endpoints import TCP
@@ -47,7 +47,8 @@ async def servers(admin: Admin) -> None:
     admin.table(headings, rows)
     for server in board.servers:
         if server.problem is not None:
-            admin.item(N_("{server}: {problem}"), server=server.name, problem=say(server.problem))
+            problem = translate_problem(server.problem, admin.show.language)
+            admin.item(N_("{server}: {problem}"), server=server.name, problem=problem)
     if board.clocks is None:
         admin.show.notice(NO_REFERENCE, address=board.reference)
 

@@ -87,6 +87,7 @@ class Links:
                         self._role.transport,
                         connect=[endpoint],
                         received=self._server.unexpected,
+                        linked=partial(self._server.link_changed, fellow.member),
                         max_backlog=0,
                     )
                 except EndpointError as error:

@@ -53,7 +53,11 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
             "Always 0. Earlier versions limited the bytes of requests in progress.",
         ),
         ("server_queries", 0 if is_empty else len(server.reads), "Read requests in progress."),
-        ("server_empty", is_empty, "1 while the server waits until its board is created."),
+        (
+            "server_empty",
+            is_empty,
+            "1 while the server waits until its board is created, or installs a snapshot.",
+        ),
         ("server_clock", server.lamport.value, "The server's Lamport clock."),
         (
             "server_reference_heard",
@@ -65,7 +69,7 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
         ("server_disk_rows_total", counters.rows, "Rows written to the tables."),
         (
             "server_snapshot_bytes_sent_total",
-            0 if is_empty else server.copying.sent,
+            0 if is_empty else server.snapshot_sender.sent_bytes,
             "Bytes copied to servers that were long away.",
         ),
         ("server_disk_backlog_bytes", store.backlog, "Bytes that wait to be written."),
@@ -86,6 +90,7 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
             "Requests answered with an error, by error code.",
         ),
         ("server_later_total", "code", counts.later, "Requests handed back to the broker, by reason."),
+        ("log_events_total", "event", counters.events, "Events of the replication, by name."),
         ("server_dropped_total", "what", counters.dropped, "Messages for others or for earlier sessions."),
         (
             "server_malformed_total",

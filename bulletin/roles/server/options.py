@@ -10,7 +10,7 @@ from urllib.parse import parse_qsl, unquote
 import attrs
 from twisted.internet.error import VerifyError
 
-from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, MEMBERS_MAX, MIB
+from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, MEMBERS_MAX, MIB, RETAIN_SECONDS
 from bulletin.core.store.port import StoreError
 from bulletin.roles.keys import KEYS
 from bulletin.roles.options import (
@@ -167,6 +167,12 @@ class Options(RoleOptions):
         Option("expect", integer(1, MEMBERS_MAX), "how many servers a new board has; the same at each", "3"),
         Option(
             "retain", integer(1, 10**9), "log entries kept for servers that are away", str(ENTRIES_RETAINED)
+        ),
+        Option(
+            "retain-seconds",
+            integer(1, 10**6),
+            "how long the log keeps all that an absent server lacks, deleted texts included",
+            str(RETAIN_SECONDS),
         ),
         Option(
             "ballast",

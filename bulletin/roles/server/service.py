@@ -171,6 +171,7 @@ class Server(Role):
             clock_offset=options["clock-offset"],
             clock_drift_ppm=options["clock-drift"],
             retained=options["retain"],
+            retain_seconds=options["retain-seconds"],
             low_room=ROOM * options["ballast"] * MIB,
             version=version(),
         )

@@ -6,7 +6,6 @@ from random import Random
 from threading import Event
 from typing import ClassVar, Final
 
-from bulletin.core.raft.leader import HELD_SECONDS
 from bulletin.core.server.server import TRIM_SECONDS
 from bulletin.torture.board import STOP_SECONDS, RoleProcess
 from bulletin.torture.faults.fault import Fault, Scene
@@ -14,6 +13,10 @@ from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe
 
 LIFE_SECONDS: Final = (0.2, 1.5)
 """Time after which a server is killed while it starts, which takes about a second."""
+
+
+RETAIN_SECONDS: Final = 20
+"""The servers' ``--retain-seconds``.  With the default, no server would be away long enough to need a snapshot."""
 
 
 class Kill(Fault):
@@ -55,7 +58,7 @@ class Behind(Kill):
 
     kind = "behind"
     weight = 1
-    seconds = (HELD_SECONDS + 2 * TRIM_SECONDS, HELD_SECONDS + 3 * TRIM_SECONDS)
+    seconds = (RETAIN_SECONDS + 2 * TRIM_SECONDS, RETAIN_SECONDS + 3 * TRIM_SECONDS)
 
 
 class Pause(Fault):

@@ -108,7 +108,7 @@ class FailureTests(LogCase):
         """Its server leads no more, holds no more than it can, and does not fill etcd."""
         self.trim_often()
         self.patch(node, "STALL_SECONDS", 2.0)
-        self.patch(node, "HELD", 64)
+        self.patch(node, "BUDGET_BYTES", 64 * 200)
         self.patch(node, "UNTAKEN_BYTES", 4000)
         cluster = self.cluster(retained=16)
         victim = cluster.leader

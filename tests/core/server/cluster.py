@@ -14,6 +14,8 @@ import msgpack
 
 from bulletin.core.broker import Dispatcher, Envelope
 from bulletin.core.clocks import Instant, LamportClock
+from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
@@ -23,6 +25,7 @@ from bulletin.core.wire import broker as broker_wire, peers as peer_wire, refere
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 
 TICK = 0.05
+"""Seconds between two ticks of the broker and the reference."""
 WALL = 1_700_000_000.0
 
 
@@ -66,7 +69,13 @@ class Server:
         self.events.extend(opened.notes)
         self.reached = {}
         self.replica = Replica(
-            ServerSettings(self.name, self.endpoint, expect, retained=self.cluster.retained),
+            ServerSettings(
+                self.name,
+                self.endpoint,
+                expect,
+                retained=self.cluster.retained,
+                retain_seconds=self.cluster.retain_seconds,
+            ),
             self.store,
             opened,
             rng=Random(self.cluster.rng.getrandbits(64)),
@@ -139,7 +148,7 @@ class Server:
             return
         if not self.paused:
             self.input(self.replica.tick)
-        self.cluster.after(TICK, self._tick, life)
+        self.cluster.after(TICK_SECONDS, self._tick, life)
 
     def _soon(self, life: int, turn: Callable[[], None]) -> Callable[[], object]:
         """The turn comes after all that arrives at this moment."""
@@ -228,6 +237,7 @@ class Cluster:
     """
 
     make_server: type[Server] = Server
+    retain_seconds: float = RETAIN_SECONDS
 
     def __init__(
         self,

@@ -1,6 +1,5 @@
 """Servers that were away for longer than the log reaches back: whole boards in memory, with logs of a few entries."""
 
-from bulletin.core.raft import leader
 from bulletin.core.server import server as module
 from bulletin.core.server.membership import Answer, ListServers
 from bulletin.simulation import store
@@ -12,7 +11,7 @@ class BehindTests(BoardTestCase):
     retained = 8
 
     def setUp(self) -> None:
-        self.patch(leader, "HELD_SECONDS", 0.0)
+        self.patch(Cluster, "retain_seconds", 0.6)
         self.patch(module, "TRIM_SECONDS", 0.5)
 
     def publish(self, cluster: Cluster, count: int, tag: str) -> None:

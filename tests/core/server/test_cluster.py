@@ -77,6 +77,9 @@ class FormationTests(SynchronousTestCase):
         cluster.until(lambda: not cluster.unready())
         self.assertEqual(cluster.ask("channels")["channels"], ["geral"])
 
+        moved = {server.endpoint for server in cluster.servers}
+        cluster.until(lambda: {seat.endpoint for seat in cluster.leader.replica.roster.members} == moved)
+        cluster.settle()
         cluster.reference_up = False
         for server in cluster.servers:
             server.kill()

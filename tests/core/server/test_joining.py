@@ -27,6 +27,7 @@ class Joining(BoardTestCase):
         return outcome
 
     def voters(self) -> set[str]:
+        self.board.settle()
         (names,) = {
             tuple(voter.name for voter in server.replica.roster.voters) for server in self.board.alive
         }

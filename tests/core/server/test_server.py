@@ -149,17 +149,17 @@ class ServerTests(SynchronousTestCase):
 
     def test_a_congested_disk_turns_requests_away_until_it_is_better(self) -> None:
         self.congest(BACKLOG_BYTES + 1)
-        self.cluster.run(0.2)
+        self.cluster.run(0.3)
         self.assertIn(False, self.accepts())
         self.deliver(self.request(), self.request(attempt=2))
-        self.cluster.run(0.2)
+        self.cluster.run(0.3)
         first, second = self.replies()
         self.assertEqual((first.result, self.code(first)), (LATER, ("sem_servidores", True)))
         self.assertEqual((second.result, self.code(second)), (LATER, ("sem_servidores", False)))
         self.assertIn("disk", self.replica.unready() or "")
         self.congest(0)
         self.told.clear()
-        self.cluster.run(0.2)
+        self.cluster.run(0.3)
         self.assertIn(True, self.accepts())
 
     def test_draining(self) -> None:

@@ -1,0 +1,156 @@
+"""Snapshot transfer, for a server that needs entries which the log no longer has.
+
+The receiver requests one piece at a time.  Each request renews its hold on the sender's log, so the log can continue from the snapshot
+however long the transfer takes.
+"""
+
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from math import inf
+from typing import Final
+
+import attrs
+
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import N_
+from bulletin.core.limits import MIB
+from bulletin.core.log.port import Log
+from bulletin.core.store.copies import Piece
+from bulletin.core.store.port import Store
+
+RETRY_SECONDS: Final = 3.0
+"""Timeout of a request for a piece.  The sender may have to make the snapshot first."""
+
+WAITING: Final = N_(
+    "The server is too far behind, and waits for another one to make a snapshot of the data. If that takes long, read the leader's log."
+)
+RECEIVING: Final = N_("The server is receiving a snapshot of the data. Wait until it is complete.")
+NO_ROOM: Final = N_(
+    "The server needs a snapshot of the data, but its disk is too full. Free this much space."
+)
+INSTALLING: Final = N_("The server is installing a snapshot of the data. Wait a moment.")
+
+
+@attrs.frozen
+class Context:
+    """The parts of a server that a snapshot transfer uses.
+
+    :param send: sends a message to a peer.
+    :param dispatch: calls a function as an event of the server.
+    :param events: counts events by name, for metrics.
+    """
+
+    log: Log
+    store: Store
+    send: Callable[..., object]
+    dispatch: Callable[..., object]
+    events: Counter[str]
+
+
+class SnapshotSender:
+    """Answers requests for pieces of a snapshot.
+
+    :param no_room: called if the disk has no room for a snapshot.
+    """
+
+    def __init__(self, context: Context, no_room: Callable[[], object]) -> None:
+        self._context: Final = context
+        self._no_room: Final = no_room
+        self._pending: Final[set[bytes]] = set()
+        """Peers whose piece is being read.  Their retries must not pile up while a large snapshot is made."""
+        self.sent_bytes = 0
+
+    def requested(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
+        """Send the piece at ``offset`` of a snapshot that contains the entry ``min_index``."""
+        context = self._context
+        if peer not in self._pending:
+            self._pending.add(peer)
+            context.store.copy(offset, partial(context.dispatch, self._send, peer), min_index)
+        context.log.holds.hold(peer, 0, now.monotonic)
+
+    def _send(self, peer: bytes, piece: Piece | None) -> None:
+        self._pending.discard(peer)
+        if piece is None:
+            self._no_room()
+            return
+        self.sent_bytes += len(piece.data)
+        self._context.events["snapshot_parts_sent"] += 1
+        self._context.send(peer, "piece", piece.encode())
+
+
+class SnapshotReceiver:
+    """Fetches a snapshot from the log's source.
+
+    :param room: returns the bytes that a snapshot may take on the disk.
+    :param install: called when a snapshot is complete and still needed.
+    """
+
+    def __init__(self, context: Context, room: Callable[[], float], install: Callable[[], object]) -> None:
+        self._context: Final = context
+        self._room: Final = room
+        self._install: Final = install
+        self._source: bytes | None = None
+        self._snapshot = b""
+        """The id of the snapshot in transfer."""
+        self._offset = self._size = 0
+        self._requested_at = -inf
+        self._is_writing = False
+
+    def progress(self) -> str:
+        """Describe the transfer for an operator.  Figures follow the message in parentheses, so that it can be translated."""
+        if self._missing_room():
+            return f"{NO_ROOM} ({self._missing_room() // MIB + 1} MiB)"
+        if not self._offset:
+            return WAITING
+        return f"{RECEIVING} ({self._offset // MIB} / {self._size // MIB + 1} MiB)"
+
+    def _missing_room(self) -> int:
+        return 0 if self._offset else int(max(0, self._size - self._room()))
+
+    def tick(self, now: Instant) -> None:
+        """Start or abandon a transfer, or retry a request that has timed out."""
+        if self._is_writing:
+            return
+        source = self._context.log.source
+        if source != self._source:
+            self._discard()
+            self._source, self._size, self._requested_at = source, 0, -inf
+            self._context.events["snapshots_begun"] += source is not None
+        if now.monotonic - self._requested_at >= RETRY_SECONDS:
+            self._request(now)
+
+    def _discard(self) -> None:
+        if self._snapshot:
+            self._context.events["snapshots_abandoned"] += 1
+            self._context.store.take(None, lambda _: None)
+        self._snapshot, self._offset = b"", 0
+
+    def _request(self, now: Instant) -> None:
+        if self._source is not None and not self._missing_room():
+            self._requested_at = now.monotonic
+            self._context.send(self._source, "copy", self._offset, self._context.log.snapshot_index)
+
+    def received(self, peer: bytes, encoded: bytes, now: Instant) -> None:
+        """Write a piece, if it is the next one."""
+        piece, context = Piece.of(encoded), self._context
+        if piece is None or peer != self._source or self._is_writing:
+            return
+        if piece.copy != self._snapshot:
+            self._discard()
+            self._size = piece.size
+        if piece.offset == self._offset and not self._missing_room():
+            self._snapshot, self._is_writing = piece.copy, True
+            context.events["snapshot_parts_received"] += 1
+            context.store.take(piece, partial(context.dispatch, self._written, piece.index, now))
+
+    def _written(self, index: int, now: Instant, next_offset: int | None) -> None:
+        self._is_writing = False
+        log = self._context.log
+        if next_offset is not None:
+            self._offset = next_offset
+            self._request(now)
+        elif log.source is not None and index >= log.snapshot_index:
+            self._install()
+        else:  # the log has moved on meanwhile, and may have acknowledged entries that the snapshot lacks
+            self._discard()
