@@ -72,6 +72,7 @@ class Leader:
         self._unneeded = 0
         """The last entry that no follower needs.  Followers keep the later ones, too."""
         self._configure()
+        self.sort_followers()
         # Older entries are committed only together with one of this term.
         self._first_of_term = self._append(EntryKind.NOOP, b"")
 
@@ -149,17 +150,26 @@ class Leader:
 
     def tick(self) -> None:
         """Handle a timer tick."""
-        now = self._node.now
         self._ticked = True
-        if now > self._hand_over_until:
+        if self._node.now > self._hand_over_until:
             self._successor = None
         for follower in self.followers.values():
             follower.agreed = self._journal.last
+        self.sort_followers()
+        self._renew_holds()
+
+    def sort_followers(self) -> None:
+        """Put the followers first that are likely to acknowledge new entries soonest."""
+        node = self._node
         order = sorted(
-            self.followers.values(), key=lambda each: (now > each.heard + THERE_SECONDS, -each.match)
+            self.followers.values(),
+            key=lambda each: (
+                each.member in node.disconnected,
+                node.now > each.heard + THERE_SECONDS,
+                -each.match,
+            ),
         )
         self.followers = {each.member: each for each in order}
-        self._renew_holds()
 
     def _renew_holds(self) -> None:
         """Hold the entries that followers lack.  A follower that has not answered yet may need all that are there."""

@@ -102,7 +102,8 @@ class Node:
         self._votes: set[bytes] = set()
         self._pre_vote_requests: dict[bytes, tuple[float, int, int]] = {}
         """Requests that can't be granted yet, by sender: the arrival time, the sender's last index, and its term."""
-        self._disconnected: set[bytes] = set()
+        self.disconnected: set[bytes] = set()
+        """Peers to which this server's connection has closed."""
         self._term_leader: bytes | None = None
         """The peer that leads the present term.  Unlike :attr:`leader`, it is not forgotten after a timeout."""
         self._is_failover_due = False
@@ -249,11 +250,13 @@ class Node:
         """
         self.now = self._clock()
         if is_up:
-            self._disconnected.discard(peer)
+            self.disconnected.discard(peer)
         else:
-            self._disconnected.add(peer)
+            self.disconnected.add(peer)
         if peer == self._term_leader:
             self._is_failover_due = not is_up
+        if self.leading is not None:
+            self.leading.sort_followers()
 
     def received(self, sender: bytes, kind: str, term: int, *fields: Any) -> None:
         """Handle a message of another server, or of this one to itself.
@@ -342,7 +345,7 @@ class Node:
     def _grant_pre_votes(self) -> None:
         is_new = self.leader is None and self.term == FOUNDING_TERM  # nobody leads a new board yet
         has_timed_out = is_new or self.now > self._heard + MISSING_SECONDS
-        misses_leader = has_timed_out or self._term_leader in self._disconnected
+        misses_leader = has_timed_out or self._term_leader in self.disconnected
         if self.leads or not misses_leader or not self._is_whole():
             return
         requests, self._pre_vote_requests = self._pre_vote_requests, {}
@@ -373,7 +376,7 @@ class Node:
     def _on_support(self, sender: bytes) -> None:
         self._supporters.add(sender)
         # The last messages of a dead leader may be read after its connection has closed.
-        is_leaderless = self.leader is None or self.leader in self._disconnected
+        is_leaderless = self.leader is None or self.leader in self.disconnected
         if is_leaderless and self._is_majority(self._supporters):
             self._stand()
 
