@@ -12,6 +12,7 @@ from tests.recorded.opening import Opened
 from tests.recorded.stored import without_news
 
 RECORDINGS = Path(__file__).parent
+VERSIONS = ("2834dba", "format-8", "format-9")
 
 
 class StoredTests(SynchronousTestCase):
@@ -34,7 +35,7 @@ class StoredTests(SynchronousTestCase):
         why = terminal.missing()
         if why is not None:
             raise SkipTest(why)
-        for version in ("2834dba", "format-8"):
+        for version in VERSIONS:
             self.check("board", version)
 
     def test_a_log_in_etcd(self):
@@ -43,5 +44,5 @@ class StoredTests(SynchronousTestCase):
         self.check("etcd", "2834dba")
 
     def test_a_backup(self):
-        for version in ("2834dba", "format-8"):
+        for version in VERSIONS:
             self.check("backup", version)

@@ -1,0 +1,67 @@
+"""Commands that read a data directory work on every released format, before any server has upgraded it."""
+
+import tarfile
+import tempfile
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.storage.backup import back_up, best_of, look, rescue, restore
+from bulletin.storage.directory import DirectoryLock
+from bulletin.storage.remains import newest_server, servers_in
+from tests.recorded.stored import LATEST, LATEST_POSTS
+
+RECORDED = Path(__file__).parent
+BOARDS = sorted(RECORDED.glob("*/board.tar.xz"))
+"""The servers were killed right after the last post.  Those of ``93ae7fd`` (format 4) and ``6b43ca79`` (7) have only one channel's posts."""
+ETCD = RECORDED / "2834dba" / "etcd.tar.xz"
+
+
+def no_progress(_step, _done, _total):
+    pass
+
+
+def stored_bytes(directory):
+    paths = [path for path in directory.rglob("*") if path.is_file()]
+    return {path: path.read_bytes() for path in paths if not path.name.endswith(("lock", "-shm"))}
+
+
+class OfflineCommandTests(SynchronousTestCase):
+    def unpack(self, archive):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-offline-")
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        with tarfile.open(archive) as packed:
+            packed.extractall(self.folder / "data", filter="data")
+        return self.folder / "data"
+
+    def test_backup_restore_and_rescue_agree(self):
+        for archive in (*BOARDS, ETCD):
+            with self.subTest(archive):
+                data = self.unpack(archive)
+                before = stored_bytes(data)
+                saved = back_up(newest_server(data), self.folder / "backup", no_progress)
+                self.assertGreater(saved.posts, 10)
+                self.assertEqual(
+                    restore(self.folder / "backup", self.folder / "new", "one", no_progress), saved
+                )
+                best = best_of([look(server) for server in servers_in(data)])
+                self.assertEqual((best.contents, best.lacks), (saved, 0))
+                self.assertEqual(stored_bytes(data), before, "an older version must still open it")
+                rescue(best, self.folder / "rescued", "one", self.folder / "empty", no_progress)
+                self.assertEqual(look(self.folder / "rescued").contents, saved)
+
+    def test_a_backup_has_the_posts_that_only_the_log_has(self):
+        for archive in BOARDS:
+            with self.subTest(archive):
+                back_up(newest_server(self.unpack(archive)), self.folder / "backup", no_progress)
+                self.assertTrue(
+                    f"{LATEST} {LATEST_POSTS - 1}".encode() in (self.folder / "backup").read_bytes()
+                )
+
+    def test_a_server_of_an_earlier_version_may_still_run(self):
+        server = newest_server(self.unpack(RECORDED / "2834dba" / "board.tar.xz"))
+        lock = DirectoryLock(server)
+        lock.acquire()
+        self.addCleanup(lock.release)
+        self.assertGreater(back_up(server, self.folder / "backup", no_progress).posts, 10)
