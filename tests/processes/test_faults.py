@@ -66,6 +66,36 @@ class FaultCase(SynchronousTestCase):
 
 
 class DirectoryTests(FaultCase):
+    def test_a_zeroed_sector_loses_no_acknowledged_post(self):
+        """One follower is behind, the other one loses a sector, and both start before the leader."""
+        board = self.board_of()
+        board.start()
+        caller = self.caller(board.broker_endpoint)
+        self.succeed(caller, "cadastrar canal", canal="geral")
+        leader = self.until(board.leader, "a leader")
+        lagging, damaged = (server for server in board.servers if server is not leader)
+        lagging.kill()
+        for number in range(7):
+            self.succeed(
+                caller, "publicar mensagem", canal="geral", user="ana", message=f"post {number} " * 99
+            )
+        damaged.kill()
+        leader.kill()
+        log = board.data(damaged) / "log.1"
+        content = bytearray(log.read_bytes())
+        start = content.index(b"post 2") // 512 * 512 + 512
+        content[start : start + 512] = bytes(512)
+        log.write_bytes(content)
+
+        lagging.start()
+        damaged.start()
+        evidence = board.data(damaged) / "damaged" / "log.1"
+        self.until(evidence.exists, "the damage is noticed")
+        self.assertTrue(evidence.read_bytes() == content)
+        leader.start()
+        board.wait_ready()
+        self.assertEqual(len(whole_history(caller, channels("geral"))), 7)
+
     def test_directories_that_are_not_what_they_should_be(self):
         board = self.board_of()
         board.start()

@@ -5,7 +5,16 @@ from bulletin.transport.bounds import Counters, Full
 
 class Socket:
     def __init__(
-        self, transport, *, received=None, listen=(), connect=(), turn_ended=None, bounds=None, max_backlog=0
+        self,
+        transport,
+        *,
+        received=None,
+        listen=(),
+        connect=(),
+        turn_ended=None,
+        linked=None,
+        bounds=None,
+        max_backlog=0,
     ):
         self.listen, self.connect = tuple(listen), tuple(connect)
         self.bound = tuple(endpoint.replace(":0", ":40001") for endpoint in self.listen)

@@ -281,6 +281,19 @@ class TrimmingTests(LogCase):
         self.agree(cluster, 200)
         self.assertEqual(newcomer.installs, 1)
 
+    def test_a_server_that_was_away_during_a_deletion_needs_no_snapshot(self) -> None:
+        cluster = self.cluster()
+        absent = next(server for server in cluster.servers if not server.leads)
+        absent.kill()
+        seq = cluster.ask("publish", user="ana", canal="geral", message="x", segredo="s")["seq"]
+        self.assertEqual(cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")["seq"], seq)
+        cluster.run(60.0)
+        cluster.leader.kill()
+        cluster.run(60.0)
+        absent.start()
+        cluster.settle()
+        self.assertEqual(absent.installs, 0)
+
     def test_large_posts(self) -> None:
         """Files would fill etcd long before as many entries have come as usually stay."""
         self.trim_often()

@@ -149,3 +149,24 @@ class NodesTests(SynchronousTestCase):
         ana.received(question[0], *question[2])
         ana.turn_ended()
         self.assertEqual(passed, [], "ana does not know what was acknowledged")
+
+    def test_a_late_vote_does_not_elect_a_leader_that_has_stepped_down(self) -> None:
+        self.begin(ANA, BIA, CAIO)
+        self.run_for(1.0)
+        ana = self.nodes[ANA]
+        term, self.cut = ana.term, ANA
+        self.run_for(3.0)
+        self.assertEqual((ana.leads, ana.term), (False, term))
+        ana.received(CAIO, "vote", term)
+        self.assertFalse(ana.leads)
+
+    def test_a_follower_that_has_the_leader_s_first_entry_needs_no_snapshot(self) -> None:
+        """A snapshot would discard its later entries, although it has acknowledged them."""
+        self.begin(ANA, BIA, CAIO)
+        bia = self.nodes[BIA]
+        records = [pack(index, 2, bytes([EntryKind.NOOP])) for index in range(2, 10)]
+        bia.received(ANA, "append", 2, 1, 1, 1, 0, 0, records)
+        bia.received(CAIO, "far", 3, 5, 2)
+        self.assertIsNone(bia.source)
+        bia.received(CAIO, "far", 3, 9, 3)
+        self.assertEqual(bia.source, CAIO)

@@ -31,7 +31,7 @@ class FrameTests(SynchronousTestCase):
             ("vote", b"1"),
             ("requests", [b"an entry"]),
             ("requests", [[b"id", 1, b"body"]]),
-            ("append", 1, 1, 1, 1, 1, [5]),
+            ("append", 1, 1, 1, 1, 1, 1, [5]),
             (),
         ]
         for message in wrong:

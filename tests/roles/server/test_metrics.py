@@ -23,3 +23,14 @@ class FollowerTests(SynchronousTestCase):
                 else set()
             )
             self.assertEqual((set(found), len(found)), (wanted, len(wanted)))
+
+
+class EventTests(SynchronousTestCase):
+    def test_events_start_at_zero_and_count_elections(self):
+        cluster = Cluster(3)
+        cluster.form()
+        for server in cluster.servers:
+            samples = samples_of(server.replica, server.store)
+            events = {each.labels["event"]: each.value for each in samples if each.name == "log_events_total"}
+            self.assertEqual((events["elected"], events["snapshots_installed"]), (server.leads, 0))
+            self.assertGreaterEqual(events["campaigns"], events["elected"])

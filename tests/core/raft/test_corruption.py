@@ -1,0 +1,97 @@
+"""A journal tells a lost sector of synced data from a torn write."""
+
+from random import Random
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.raft.journal import Journal, JournalDamaged, pack
+from bulletin.simulation.disk import SimulatedFiles
+
+SECTOR = 512
+
+
+def copy_of(files):
+    copy = SimulatedFiles(lambda done: done(), files.file_bytes)
+    copy.be_like(files)
+    return copy
+
+
+def contents(files):
+    return {number: files.content(number) for number in files.numbers()}
+
+
+class CorruptionTests(SynchronousTestCase):
+    def setUp(self):
+        self.files = SimulatedFiles(lambda done: done(), file_bytes=8 * SECTOR)
+        self.journal = Journal(self.files)
+        self.journal.begin(1, 1)
+
+    def append(self, size):
+        self.journal.append(pack(self.journal.last + 1, 2, b"x" * size))
+
+    def append_and_sync(self, *sizes):
+        for size in sizes:
+            self.append(size)
+            self.journal.when_synced(lambda: None)
+            self.journal.sync()
+
+    def corrupted_copies(self, fill):
+        """The files after ``kill -9``, once with each of their sectors overwritten."""
+        for number, content in contents(self.files).items():
+            for start in range(0, len(content), SECTOR):
+                files = copy_of(self.files)
+                files.write(number, start, fill)
+                yield files
+
+    def test_any_zeroed_or_garbled_sector_is_damage_and_the_files_stay_unchanged(self):
+        self.append_and_sync(*[20, 700, 100] * 12)
+        self.assertGreater(len(self.files.numbers()), 2)
+        for fill in (bytes(SECTOR), Random(1).randbytes(SECTOR)):
+            for files in self.corrupted_copies(fill):
+                before = contents(files)
+                self.assertRaises(JournalDamaged, Journal, files)
+                self.assertEqual(contents(files), before)
+
+    def test_a_missing_last_file_is_damage(self):
+        self.append_and_sync(*[700] * 10)
+        self.files.remove(self.files.numbers()[-1])
+        self.assertRaises(JournalDamaged, Journal, self.files)
+
+    def test_a_power_cut_leaves_only_the_last_sync_unprotected(self):
+        self.append_and_sync(700, 700, 700)
+        files = copy_of(self.files.after_power_cut())
+        files.write(1, 2 * SECTOR, bytes(SECTOR))  # in the second entry
+        self.assertRaises(JournalDamaged, Journal, files)
+
+    def test_entries_that_a_restart_finds_are_protected(self):
+        """They were never synced before the restart, but the server acknowledges them afterwards."""
+        self.append(2000)
+        Journal(self.files)
+        files = copy_of(self.files.after_power_cut())
+        files.write(1, SECTOR, bytes(SECTOR))
+        self.assertRaises(JournalDamaged, Journal, files)
+
+    def test_a_hole_in_unsynced_entries_is_a_torn_write(self):
+        self.append_and_sync(100)
+        for _ in range(3):
+            self.append(700)
+        self.files.write(1, SECTOR, bytes(SECTOR))
+        self.assertEqual(Journal(self.files).last, 2)
+
+    def test_a_read_only_journal_has_the_entries_before_the_damage(self):
+        self.append_and_sync(*[700] * 10)
+        self.files.write(1, 2 * SECTOR, bytes(SECTOR))
+        before = contents(self.files)
+        journal = Journal(self.files, read_only=True)
+        self.assertEqual((journal.last, journal.unreadable), (2, 9))
+        self.assertEqual(contents(self.files), before)
+
+    def test_the_stale_mark_survives_new_files_and_a_power_cut(self):
+        self.journal.mark_stale()
+        self.journal.sync()
+        self.assertTrue(Journal(copy_of(self.files.after_power_cut())).is_stale)
+        self.append_and_sync(*[700] * 10)
+        self.journal.save_vote(3, b"")
+        self.journal.trim(self.journal.last)
+        self.journal.sync()
+        self.assertTrue(Journal(self.files).is_stale)
