@@ -784,7 +784,7 @@ class Cluster(Run):
         term, index = server.acknowledged
         is_whole = journal.term > term or (journal.term == term and journal.last >= index)
         assert is_whole, f"S6: server {server.number} starts without entries that it has acknowledged"
-        assert journal.is_stale or not server.is_quarantined, "S6: an old copy takes part after a restart"
+        assert journal.has_lost or not server.is_quarantined, "S6: an old copy takes part after a restart"
         if server.letters:
             self.faults.confuse(server)
 

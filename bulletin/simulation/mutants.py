@@ -198,9 +198,9 @@ def _renumber_retries(ask: Callable[..., None], node: Node) -> None:
     ask(node)
 
 
-def _forget_stale_mark(load: Callable[..., bool], journal: Journal) -> bool:
+def _forget_loss(load: Callable[..., bool], journal: Journal) -> bool:
     is_appendable = load(journal)
-    journal.is_stale = False
+    journal.has_lost = False
     return is_appendable
 
 
@@ -277,7 +277,7 @@ LOG: Final = (
         _no_vote_during_snapshot,
     ),
     Bug("29", "the retry of a read discards the answer under way", Node, "_ask", _renumber_retries),
-    Bug("30", "a server that starts forgets that it is an old copy", Journal, "_load", _forget_stale_mark),
+    Bug("30", "a server that starts forgets that it is an old copy", Journal, "_load", _forget_loss),
     Bug("31", "the watermark is raised before the sync", Journal, "sync", _raise_watermark_early),
     Bug(
         "T1",

@@ -21,7 +21,7 @@ from bulletin.storage.tables import check, read_marks, set_anew, transaction
 
 OUTGOING: Final = "copy.sqlite"
 INCOMING: Final = "incoming.sqlite"
-COMMITTED: Final = "snapshot.sqlite"
+STAGED: Final = "snapshot.sqlite"
 """A received snapshot that is complete and synced.  It replaces the database, at the latest at the next start."""
 
 KEPT_SECONDS: Final = 60.0
@@ -43,11 +43,11 @@ def remove_copies(directory: ServerDirectory) -> None:
 
 
 def finish_install(directory: ServerDirectory) -> None:
-    """Replace the database by the committed snapshot, if there is one.  The database must be closed.
+    """Replace the database by the staged snapshot, if there is one.  The database must be closed.
 
     :raises OSError: it is not replaced yet.
     """
-    files, snapshot = directory.files, directory.path / COMMITTED
+    files, snapshot = directory.files, directory.path / STAGED
     if files.exists(snapshot):
         _remove(directory.database, files)
         files.sync(directory.path)  # SQLite would apply the old write-ahead log to the new database
@@ -199,8 +199,8 @@ class IncomingCopy:
         finally:
             file.close()
 
-    def commit(self, member: bytes, name: str) -> None:
-        """Give the complete snapshot this server's id and name, and commit it for :func:`finish_install`."""
+    def stage(self, member: bytes, name: str) -> None:
+        """Give the complete snapshot this server's id and name, and stage it for :func:`finish_install`."""
         files = self._files
         connection = apsw.Connection(str(self._path), vfs=files.vfs)
         with database.closed_on_failure(connection):
@@ -211,5 +211,5 @@ class IncomingCopy:
         connection.close()
         files.sync(self._path)
         files.sync(self._path.parent)  # SQLite has removed its rollback journal
-        files.rename(self._path, self._path.with_name(COMMITTED))
+        files.rename(self._path, self._path.with_name(STAGED))
         files.sync(self._path.parent)

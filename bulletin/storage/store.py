@@ -438,7 +438,7 @@ class Store:
         results: list[Opened] = []
 
         def reopen() -> Opened:
-            self._incoming.commit(self._member, self._name)
+            self._incoming.stage(self._member, self._name)
             finish_install(self._directory)
             return self._open()
 

@@ -19,7 +19,7 @@ from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.faults import KINDS
 from bulletin.torture.faults.changes import DRIFTS, OFFSETS, set_option
 from bulletin.torture.faults.fault import Scene, copy_directory
-from bulletin.torture.faults.processes import RETAIN_SECONDS
+from bulletin.torture.faults.processes import SHORT_RETAIN_SECONDS
 from bulletin.torture.load import JOIN_SECONDS, Load, LoadError
 from bulletin.torture.network import Network
 from bulletin.torture.pulse import Pulse
@@ -120,7 +120,7 @@ class Campaign:
         if plan.abilities.disk_orders is None:
             compile_library(library)
         for server in self.board.servers:
-            set_option(server, "--retain-seconds", str(RETAIN_SECONDS))
+            set_option(server, "--retain-seconds", str(SHORT_RETAIN_SECONDS))
             if retained is not None:
                 set_option(server, "--retain", str(retained))
             if "clock" in plan.kinds:

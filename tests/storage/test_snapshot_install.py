@@ -38,10 +38,13 @@ class InstallTests(SynchronousTestCase):
 
     def test_a_trim_that_waits_for_a_sync_does_not_touch_the_new_log(self):
         self.receive()
-        journal = self.disk.journal
+        journal, late = self.disk.journal, []
+        journal.come = lambda *call: late.append(call)
         journal.trim(journal.last, erased=journal.last)
         journal.sync()
         installed = self.disk.ask(self.disk.store.install)
+        ((function, *arguments),) = late
+        function(*arguments)
         self.disk.stop()
         self.assertEqual(self.disk.failures, [])
         reopened = self.disk.start()

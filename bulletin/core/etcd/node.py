@@ -47,6 +47,9 @@ KEY_BYTES: Final = 128
 TRIM_ENTRIES_MAX: Final = 16_384
 """Entries that one request removes from etcd, which serves no writes meanwhile."""
 
+TRIM_RETRY_SECONDS: Final = 1.0
+"""Pause between two such requests.  One may get lost, and its effect is seen only at the next poll."""
+
 SILENT_SECONDS: Final = 0.6
 """If the leader is silent for this long, the next server takes its place; …"""
 
@@ -143,8 +146,9 @@ class EtcdNode:
         self._asked: list[Callable[[int], object]] = []
         self._head = inf
         """The barriers in ``_asked`` wait until this server has read up to this revision."""
-        self._trimmed = self._removed = 0
-        """The last entry that this server no longer needs, and the last one that it has removed from etcd."""
+        self._trimmed = 0
+        """The last entry that this server no longer needs."""
+        self._removed_at = -inf
         self._synced_at = line.now
         self._sizes: deque[int] = deque()
         """Bytes of the latest entries, as far as they were read since the start and may still be in etcd."""
@@ -390,6 +394,6 @@ class EtcdNode:
             return
         index = max(self.holds.limit(self._trimmed, self._line.now), self._over_budget)
         index = min(index, beginning.index + TRIM_ENTRIES_MAX)
-        if index > max(beginning.index, self._removed):
-            self._removed = index
+        if index > beginning.index and self._line.now - self._removed_at >= TRIM_RETRY_SECONDS:
+            self._removed_at = self._line.now
             self._line.ask(TXN, self._line.keys.trim(beginning, index))

@@ -16,6 +16,9 @@ class Holds:
         """Keep the entries after ``index`` for a peer.  This replaces the peer's earlier hold."""
         self._holds[peer] = index, active_at + self._seconds
 
+    def release(self, peer: bytes) -> None:
+        self._holds.pop(peer, None)
+
     def clear(self) -> None:
         self._holds.clear()
 

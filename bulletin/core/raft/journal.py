@@ -35,8 +35,8 @@ _STATE: Final = Struct(">QQB")
 """After which entry the file goes on, the term of that entry, and flags.  The vote follows."""
 _RESET: Final = 1
 """Flag of a state: the log restarts with this file, and earlier files are obsolete."""
-_STALE: Final = 2
-"""Flag of a state: see :attr:`Journal.is_stale`."""
+_LOST: Final = 2
+"""Flag of a state: see :attr:`Journal.has_lost`."""
 _WATERMARK: Final = Struct(">QQQ")
 _SECTOR: Final = 512
 
@@ -138,7 +138,7 @@ class Journal:
         self.term = 0
         self.vote = b""
         """The server that has this one's vote in this term; empty: none."""
-        self.is_stale = False
+        self.has_lost = False
         """Whether this log is known to lack entries that the server had acknowledged."""
         self.unreadable = 0
         """The minimum number of entries that a read-only journal lacks because of damage."""
@@ -157,8 +157,8 @@ class Journal:
         self._waiting: list[Callable[[], object]] = []
         self.come: Callable[..., object] = lambda function, *arguments: function(*arguments)
         """Calls a function as an event of this server when a sync has ended."""
-        self._unsealed: list[int] = []
-        """Numbers of the files whose watermark does not point into a later file yet."""
+        self._watermark_files: list[int] = []
+        """Numbers of the files that get the next watermark: those whose own does not point into a later file yet."""
         self._is_closed = False
         try:
             is_appendable = self._load()
@@ -175,7 +175,7 @@ class Journal:
     def _load(self) -> bool:
         """Read all files, and return whether new records may go into the last one."""
         is_appendable, synced = False, _Watermark()
-        headless: list[int] = []
+        without_header: list[int] = []
         for number in self.files.numbers():
             content = self.files.content(number)
             watermark = _watermark_in(content)
@@ -183,15 +183,15 @@ class Journal:
             synced = max(synced, watermark or synced)
             state = _record_at(content, start)
             if state is None:
-                headless.append(number)
+                without_header.append(number)
             elif self._follows(state):
                 end = self._load_file(number, content, start)
                 # The remains of a torn record must not follow a new one.
                 is_appendable = watermark is not None and content.count(0, end) == len(content) - end
                 if watermark is not None and watermark.number <= number:
-                    self._unsealed.append(number)
+                    self._watermark_files.append(number)
         # Anything unreadable beyond the watermark is a torn write, on which no acknowledgement depends.
-        if self._position()[:2] < synced[:2] or any(number < synced.number for number in headless):
+        if self._position()[:2] < synced[:2] or any(number < synced.number for number in without_header):
             raise JournalDamaged("a synced part of the log is missing")
         return is_appendable
 
@@ -213,7 +213,7 @@ class Journal:
         after, term, flags = _STATE.unpack_from(state, HEAD_BYTES)
         # If it goes on from an entry that is gone, the power failed while the files before it were removed.
         if flags & _RESET or not self._used or after + 1 < self.first:
-            self._used, self._unsealed = [], []
+            self._used, self._watermark_files = [], []
             self._forget(after, term)
             return True
         return bool(self.first <= after + 1 <= self.last + 1 and self.term_of(after) == term)
@@ -293,11 +293,11 @@ class Journal:
 
     def save_vote(self, term: int, vote: bytes) -> None:
         """Store a term, and this server's vote in it."""
-        self._write(pack(0, term, _STATE.pack(0, 0, _STALE * self.is_stale) + vote), self.last)
+        self._write(pack(0, term, _STATE.pack(0, 0, _LOST * self.has_lost) + vote), self.last)
 
-    def mark_stale(self) -> None:
+    def mark_lost(self) -> None:
         """Store that this log lacks entries that the server had acknowledged.  The mark is permanent."""
-        self.is_stale = True
+        self.has_lost = True
         self.save_vote(self.term, self.vote)
         self.when_synced(lambda: None)  # requests a sync
 
@@ -354,13 +354,13 @@ class Journal:
         self._note(record)
 
     def _next_file(self, after: int, flags: int = 0, size: int = 0) -> None:
-        flags |= _STALE * self.is_stale
+        flags |= _LOST * self.has_lost
         state = pack(0, self.term, _STATE.pack(after, self.term_of(after), flags) + self.vote)
         watermark = _Watermark().record()
         number = self._used[-1].number + 1 if self._used else 1
         self.files.create(number, max(self.files.file_bytes, len(watermark) + len(state) + size))
         self._used.append(_File(number, self._end, after))
-        self._unsealed.append(number)
+        self._watermark_files.append(number)
         self.files.write(number, 0, watermark + state)
         self._changed = True
         self._end += len(watermark)
@@ -374,7 +374,7 @@ class Journal:
             self._places.append(self._end)
             self._sizes.append(len(record))
         else:
-            self.is_stale = bool(_STATE.unpack_from(record, HEAD_BYTES)[2] & _STALE)
+            self.has_lost = bool(_STATE.unpack_from(record, HEAD_BYTES)[2] & _LOST)
             self.vote = record[HEAD_BYTES + _STATE.size :]
         self.term = max(self.term, term)
         self._end += len(record)
@@ -425,10 +425,10 @@ class Journal:
 
     def _raise_watermark(self, synced: _Watermark) -> None:
         record = synced.record()
-        for number in self._unsealed:
+        for number in self._watermark_files:
             if number <= synced.number:
                 self.files.write(number, 0, record)
-        self._unsealed = [number for number in self._unsealed if number >= synced.number]
+        self._watermark_files = [number for number in self._watermark_files if number >= synced.number]
 
 
 def _watermark_in(content: bytes) -> _Watermark | None:

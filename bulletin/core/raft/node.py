@@ -145,7 +145,7 @@ class Node:
     @property
     def has_lost(self) -> bool:
         """Whether this disk lacks entries that this server had acknowledged, as after the restoration of an old copy."""
-        return self.journal.is_stale
+        return self.journal.has_lost
 
     @property
     def is_stalled(self) -> bool:
@@ -358,12 +358,12 @@ class Node:
                 # If both ask at the same time, the one of lower rank drops the support that it has, its own included.  It may still get
                 # enough from others, and its next attempt is not delayed: the candidate may be one that can't win.
                 self._supporters.clear()
-            elif not has_timed_out and self._is_rival(last, last_term):
+            elif not has_timed_out and self._is_tied_with(last, last_term):
                 continue  # all followers notice a closed connection together, and would split the vote
             self._is_failover_due = False
             self.tell(sender, "support", self.term)
 
-    def _is_rival(self, last: int, last_term: int) -> bool:
+    def _is_tied_with(self, last: int, last_term: int) -> bool:
         """Whether this server is in a pre-vote itself, with the same log as another candidate."""
         journal = self.journal
         is_equal = (last, last_term) == (journal.last, journal.term_of(journal.last))
@@ -458,7 +458,7 @@ class Node:
         if self.has_lost:
             return
         if journal.last < acknowledged:
-            journal.mark_stale()
+            journal.mark_lost()
             return
         known = journal.first - 1 - before
         if known > 0:  # the tables have them
@@ -466,7 +466,7 @@ class Node:
             before, term_before = journal.first - 1, journal.term_of(journal.first - 1)
         if before > journal.last or journal.term_of(before) != term_before:
             if before <= acknowledged:  # an old copy may be long enough, with entries of an earlier leader
-                journal.mark_stale()
+                journal.mark_lost()
             self.events["append_rejected"] += 1
             agreed = journal.last
             if before <= journal.last:

@@ -57,7 +57,12 @@ from bulletin.core.server.reads import Reads
 from bulletin.core.server.reference import Formation, Timekeeping
 from bulletin.core.server.requests import Derive, Propose, Read, Request, Requests, suggesting
 from bulletin.core.server.retention import LOOK_SECONDS, Retention
-from bulletin.core.server.snapshot_transfer import INSTALLING, Context, SnapshotReceiver, SnapshotSender
+from bulletin.core.server.snapshot_transfer import (
+    INSTALLING,
+    TransferContext,
+    SnapshotReceiver,
+    SnapshotSender,
+)
 from bulletin.core.store.port import Opened, Store, StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import BrokerHeartbeat
@@ -311,7 +316,7 @@ class Server:
         self.board = self.requests.board = Board(tables, self.settings.window)
         self.reads = Reads(self.log, self.board, self._finished)
         self.membership = Membership(self.log, self.member, self.cluster, self._rng)
-        context = Context(self.log, self._store, tell, self._input, events)
+        context = TransferContext(self.log, self._store, tell, self._input, events)
         self.snapshot_sender = SnapshotSender(context, self._report_no_room_for_snapshot)
         self._snapshot_receiver = SnapshotReceiver(context, self._room_for_snapshot, self._install)
         self._unwritten: list[Outcome] = []
@@ -498,7 +503,7 @@ class Server:
             case "copy":
                 self._send_snapshot(sender, *fields)
             case "piece":
-                self._snapshot_receiver.received(sender, fields[0], self.now)
+                self._snapshot_receiver.received(sender, fields[0])
             case "ordered":
                 if self.log.leads:
                     self._ask(fields[1], partial(self.cluster.tell, sender, "told", fields[0]))

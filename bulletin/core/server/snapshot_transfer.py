@@ -33,7 +33,7 @@ INSTALLING: Final = N_("The server is installing a snapshot of the data. Wait a 
 
 
 @attrs.frozen
-class Context:
+class TransferContext:
     """The parts of a server that a snapshot transfer uses.
 
     :param send: sends a message to a peer.
@@ -54,7 +54,7 @@ class SnapshotSender:
     :param no_room: called if the disk has no room for a snapshot.
     """
 
-    def __init__(self, context: Context, no_room: Callable[[], object]) -> None:
+    def __init__(self, context: TransferContext, no_room: Callable[[], object]) -> None:
         self._context: Final = context
         self._no_room: Final = no_room
         self._pending: Final[set[bytes]] = set()
@@ -64,14 +64,15 @@ class SnapshotSender:
     def requested(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
         """Send the piece at ``offset`` of a snapshot that contains the entry ``min_index``."""
         context = self._context
+        context.log.holds.hold(peer, 0, now.monotonic)
         if peer not in self._pending:
             self._pending.add(peer)
             context.store.copy(offset, partial(context.dispatch, self._send, peer), min_index)
-        context.log.holds.hold(peer, 0, now.monotonic)
 
     def _send(self, peer: bytes, piece: Piece | None) -> None:
         self._pending.discard(peer)
         if piece is None:
+            self._context.log.holds.release(peer)
             self._no_room()
             return
         self.sent_bytes += len(piece.data)
@@ -86,7 +87,9 @@ class SnapshotReceiver:
     :param install: called when a snapshot is complete and still needed.
     """
 
-    def __init__(self, context: Context, room: Callable[[], float], install: Callable[[], object]) -> None:
+    def __init__(
+        self, context: TransferContext, room: Callable[[], float], install: Callable[[], object]
+    ) -> None:
         self._context: Final = context
         self._room: Final = room
         self._install: Final = install
@@ -94,7 +97,7 @@ class SnapshotReceiver:
         self._snapshot = b""
         """The id of the snapshot in transfer."""
         self._offset = self._size = 0
-        self._requested_at = -inf
+        self._now = self._requested_at = -inf
         self._is_writing = False
 
     def progress(self) -> str:
@@ -110,6 +113,7 @@ class SnapshotReceiver:
 
     def tick(self, now: Instant) -> None:
         """Start or abandon a transfer, or retry a request that has timed out."""
+        self._now = now.monotonic
         if self._is_writing:
             return
         source = self._context.log.source
@@ -117,8 +121,8 @@ class SnapshotReceiver:
             self._discard()
             self._source, self._size, self._requested_at = source, 0, -inf
             self._context.events["snapshots_begun"] += source is not None
-        if now.monotonic - self._requested_at >= RETRY_SECONDS:
-            self._request(now)
+        if self._now - self._requested_at >= RETRY_SECONDS:
+            self._request()
 
     def _discard(self) -> None:
         if self._snapshot:
@@ -126,12 +130,12 @@ class SnapshotReceiver:
             self._context.store.take(None, lambda _: None)
         self._snapshot, self._offset = b"", 0
 
-    def _request(self, now: Instant) -> None:
+    def _request(self) -> None:
         if self._source is not None and not self._missing_room():
-            self._requested_at = now.monotonic
+            self._requested_at = self._now
             self._context.send(self._source, "copy", self._offset, self._context.log.snapshot_index)
 
-    def received(self, peer: bytes, encoded: bytes, now: Instant) -> None:
+    def received(self, peer: bytes, encoded: bytes) -> None:
         """Write a piece, if it is the next one."""
         piece, context = Piece.of(encoded), self._context
         if piece is None or peer != self._source or self._is_writing:
@@ -142,14 +146,14 @@ class SnapshotReceiver:
         if piece.offset == self._offset and not self._missing_room():
             self._snapshot, self._is_writing = piece.copy, True
             context.events["snapshot_parts_received"] += 1
-            context.store.take(piece, partial(context.dispatch, self._written, piece.index, now))
+            context.store.take(piece, partial(context.dispatch, self._written, piece.index))
 
-    def _written(self, index: int, now: Instant, next_offset: int | None) -> None:
+    def _written(self, index: int, next_offset: int | None) -> None:
         self._is_writing = False
         log = self._context.log
         if next_offset is not None:
             self._offset = next_offset
-            self._request(now)
+            self._request()
         elif log.source is not None and index >= log.snapshot_index:
             self._install()
         else:  # the log has moved on meanwhile, and may have acknowledged entries that the snapshot lacks

@@ -15,7 +15,7 @@ LIFE_SECONDS: Final = (0.2, 1.5)
 """Time after which a server is killed while it starts, which takes about a second."""
 
 
-RETAIN_SECONDS: Final = 20
+SHORT_RETAIN_SECONDS: Final = 20
 """The servers' ``--retain-seconds``.  With the default, no server would be away long enough to need a snapshot."""
 
 
@@ -58,7 +58,7 @@ class Behind(Kill):
 
     kind = "behind"
     weight = 1
-    seconds = (RETAIN_SECONDS + 2 * TRIM_SECONDS, RETAIN_SECONDS + 3 * TRIM_SECONDS)
+    seconds = (SHORT_RETAIN_SECONDS + 2 * TRIM_SECONDS, SHORT_RETAIN_SECONDS + 3 * TRIM_SECONDS)
 
 
 class Pause(Fault):

@@ -294,6 +294,16 @@ class TrimmingTests(LogCase):
         cluster.settle()
         self.assertEqual(absent.installs, 0)
 
+    def test_trimming_goes_on_in_portions_although_requests_get_lost(self) -> None:
+        self.patch(node, "TRIM_ENTRIES_MAX", 8)
+        self.patch(keys, "LATE", 5)
+        cluster = self.cluster(retained=1)
+        self.publish(cluster, 100, "x")
+        lost = iter([True, False] * 5)
+        trim = Keys.trim
+        self.patch(Keys, "trim", lambda *arguments: {} if next(lost, False) else trim(*arguments))
+        cluster.until(lambda: len(cluster.etcd.under(b"board/log/")) < 15, 90.0)
+
     def test_large_posts(self) -> None:
         """Files would fill etcd long before as many entries have come as usually stay."""
         self.trim_often()

@@ -86,12 +86,12 @@ class CorruptionTests(SynchronousTestCase):
         self.assertEqual((journal.last, journal.unreadable), (2, 9))
         self.assertEqual(contents(self.files), before)
 
-    def test_the_stale_mark_survives_new_files_and_a_power_cut(self):
-        self.journal.mark_stale()
+    def test_the_mark_of_a_loss_survives_new_files_and_a_power_cut(self):
+        self.journal.mark_lost()
         self.journal.sync()
-        self.assertTrue(Journal(copy_of(self.files.after_power_cut())).is_stale)
+        self.assertTrue(Journal(copy_of(self.files.after_power_cut())).has_lost)
         self.append_and_sync(*[700] * 10)
         self.journal.save_vote(3, b"")
         self.journal.trim(self.journal.last)
         self.journal.sync()
-        self.assertTrue(Journal(self.files).is_stale)
+        self.assertTrue(Journal(self.files).has_lost)

@@ -125,14 +125,17 @@ class TransferTests(CatchUpCase):
     def assertStartsWith(self, text, start):
         self.assertEqual(text[: len(start)], start)
 
-    def test_a_sender_without_room_tells_its_operator(self):
+    def test_a_sender_without_room_tells_its_operator_and_holds_no_entries(self):
         leader = self.board.leader
         patch = self.patch(
             leader.store, "copy", lambda _offset, done, _index: self.board.after(0, done, None)
         )
         before = len(leader.events)
         self.receiver.start()
-        self.board.run(10.0)
+        self.board.run(1.0)
+        self.post_and_delete(self.board, "a second mistake")
+        self.board.run(45.0)
+        self.assertNotIn(b"a second mistake", self.log_of(leader))
         self.assertEqual(sum("snapshot" in event for event in leader.events[before:]), 1)
         patch.restore()
         self.board.settle()

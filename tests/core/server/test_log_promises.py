@@ -10,7 +10,7 @@ def followers_of(cluster):
 
 
 class LogPromiseTests(BoardTestCase):
-    def test_a_follower_with_a_zeroed_sector_does_not_elect_a_lagging_one(self):
+    def test_a_follower_with_a_zeroed_sector_does_not_start_without_its_entries(self):
         cluster = self.cluster()
         leader, (lagging, damaged) = cluster.leader, followers_of(cluster)
         lagging.kill()
@@ -22,10 +22,7 @@ class LogPromiseTests(BoardTestCase):
         files.write(number, files.content(number).index(b"zz 2") // 512 * 512, bytes(512))
         self.assertRaises(JournalDamaged, damaged.start)
         damaged.kill()
-        lagging.start()
-        cluster.run(8.0)
-        self.assertIsNone(cluster.leader)
-        leader.start()
+        cluster.start(lagging, leader)
         cluster.settle()
         self.assertEqual(len(cluster.ask("history", canal="geral")["messages"]), 6)
 
