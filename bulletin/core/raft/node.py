@@ -237,6 +237,10 @@ class Node:
                 self.leading.tick()
         elif now > max(self._heard, self._canvassed) + self._patience:
             self._time_out()
+        elif self._term_leader in self.disconnected and now <= self._heard + MISSING_SECONDS:
+            self._is_failover_due = (
+                True  # the dead leader's last entries may have arrived during the first pre-vote
+            )
 
     def _time_out(self) -> None:
         self.leader = None
@@ -255,6 +259,8 @@ class Node:
             self.disconnected.add(peer)
         if peer == self._term_leader:
             self._is_failover_due = not is_up
+            if is_up:  # a later flap of another follower's link must not complete this pre-vote
+                self._supporters.clear()
         if self.leading is not None:
             self.leading.sort_followers()
 

@@ -59,9 +59,9 @@ from bulletin.core.server.requests import Derive, Propose, Read, Request, Reques
 from bulletin.core.server.retention import LOOK_SECONDS, Retention
 from bulletin.core.server.snapshot_transfer import (
     INSTALLING,
-    TransferContext,
     SnapshotReceiver,
     SnapshotSender,
+    TransferContext,
 )
 from bulletin.core.store.port import Opened, Store, StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire

@@ -115,3 +115,15 @@ class FailoverTests(BoardTestCase):
             follower.replica.link_changed(leader.disk.member, True)
             cluster.run(0.3 * cluster.rng.random())
         self.assertEqual((cluster.leader, leader.replica.log.term), (leader, term))
+
+    def test_flaps_of_two_links_that_do_not_overlap_do_not_depose_the_leader(self):
+        cluster = self.cluster()
+        leader = cluster.leader
+        term = leader.replica.log.term
+        for _ in range(20):
+            for follower in followers_of(cluster):
+                follower.replica.link_changed(leader.disk.member, False)
+                cluster.run(0.02)
+                follower.replica.link_changed(leader.disk.member, True)
+                cluster.run(0.1 * cluster.rng.random())
+        self.assertEqual((cluster.leader, leader.replica.log.term), (leader, term))
