@@ -92,6 +92,8 @@ def back_up(directory: Path, file: Path, progress: Progress) -> Contents:
     """
     with usable(file), whole(directory, DAMAGED_SERVER), _coming(file) as draft:
         with remains_of(directory) as remains:
+            if remains.lacks:
+                raise Damaged("the end of the log")
             connection, contents = _copy(remains, draft, progress)
         with database.closed_on_failure(connection):
             connection.pragma("application_id", APPLICATION_ID)

@@ -75,6 +75,7 @@ class Copier:
         self._spare_bytes: Final = spare_bytes
         self._window: Final = window
         self._used_at = 0.0
+        self._was_sent = False
         self._file: OpenFile | None = None
         self._whole = Piece(b"", 0, 0, b"", 0, b"")
         """Describes the copy: a piece without data."""
@@ -84,14 +85,28 @@ class Copier:
 
         :raises Damaged: the tables are damaged.
         """
-        if self._file is None or self._whole.index < min_index:
+        if self._file is None or self._whole.index < min_index or (offset == 0 and self._has_changed()):
             self.close()
             if not self._make():
                 return None
         assert self._file is not None
         self._used_at = self._machine.monotonic()
         offset = offset if offset < self._whole.size else 0
+        self._was_sent = self._was_sent or offset + PIECE_BYTES >= self._whole.size
         return attrs.evolve(self._whole, offset=offset, data=self._file.read(PIECE_BYTES, offset))
+
+    def _has_changed(self) -> bool:
+        """Whether the disk has damaged the copy.  That is checked when a transfer starts again: the receiver may have rejected it."""
+        was_sent, self._was_sent = self._was_sent, False
+        return was_sent and self._size_and_hash() != (self._whole.size, self._whole.hash)
+
+    def _size_and_hash(self) -> tuple[int, bytes]:
+        assert self._file is not None
+        size, hash_ = 0, hashlib.sha256()
+        while part := self._file.read(MIB, size):
+            hash_.update(part)
+            size += len(part)
+        return size, hash_.digest()
 
     def _make(self) -> bool:
         """Make a copy, and check it; False if there is no room."""
@@ -106,11 +121,7 @@ class Copier:
         with contextlib.closing(database.open_reader(self._path, files)) as copy:
             check(copy, self._window)
         self._file = files.open(self._path, os.O_RDONLY)
-        size, hash_ = 0, hashlib.sha256()
-        while part := self._file.read(MIB, size):
-            hash_.update(part)
-            size += len(part)
-        self._whole = Piece(self._machine.random_bytes(ID_BYTES), index, size, hash_.digest(), 0, b"")
+        self._whole = Piece(self._machine.random_bytes(ID_BYTES), index, *self._size_and_hash(), 0, b"")
         return True
 
     def idle(self) -> float | None:

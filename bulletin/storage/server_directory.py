@@ -14,6 +14,7 @@
 import contextlib
 import errno
 import os
+from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
@@ -72,9 +73,10 @@ class ServerDirectory:
         self._lock: Final = files.lock(path)
         self._identity: object = None
 
-    def acquire(self) -> None:
+    def acquire(self, clean_up: Callable[[], object] = lambda: None) -> None:
         """Lock the directory, and sync its name.
 
+        :param clean_up: called before the free space is checked, since temporary files may be what fills the disk.
         :raises StoreBusy: another process has it.
         :raises StoreFull: the disk is full.
         :raises StoreError: the directory cannot be made or used.
@@ -88,6 +90,7 @@ class ServerDirectory:
         try:
             if not self.files.exists(self.database):  # its maker may have ended before the sync
                 sync_name(self.path.resolve(), self.files.sync)
+            clean_up()
             if not self.can_spare(0):
                 raise self.full()
         except OSError as error:

@@ -134,11 +134,10 @@ class Store:
     def open(self) -> Opened:
         """See :class:`bulletin.core.store.port.Store`, also for the other public methods."""
         directory = self._directory
-        directory.acquire()
+        directory.acquire(partial(remove_copies, directory))
         try:
             directory.finish_putting_aside()
             finish_install(directory)
-            remove_copies(directory)
             directory.remove_obsolete()
             why = directory.damage()
             if why is None:

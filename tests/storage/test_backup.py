@@ -99,6 +99,17 @@ class BackupTests(Case):
         self.assertEqual(self.back_up().posts, 60)
         self.disk.stop()
 
+    def test_a_log_with_a_hole_is_refused(self):
+        """The backup would lack acknowledged posts."""
+        for text in ("first " * 300, "second"):
+            self.write(self.scribe.post("geral", text), applied=False)
+        self.disk.stop()
+        log = self.disk.directory / "log.1"
+        content = log.read_bytes()
+        start = content.index(b"first") // 512 * 512 + 512
+        log.write_bytes(content[:start] + bytes(512) + content[start + 512 :])
+        self.refused(self.back_up)
+
     def test_a_running_server(self):
         contents = self.back_up()
         self.assertEqual(contents.posts, 60)

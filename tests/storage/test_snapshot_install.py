@@ -85,3 +85,18 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual(self.source.ask(self.source.store.copy, 0), old)
         new = self.source.ask(lambda done: self.source.store.copy(10**9, done, old.index + 1))
         self.assertEqual((new.index, new.offset), (old.index + 1, 0))
+
+    def test_a_snapshot_that_the_sender_s_disk_has_damaged_is_made_again(self):
+        self.source.ask(self.source.store.copy, 0)
+        with (self.source.directory / "copy.sqlite").open("r+b") as file:
+            file.seek(5000)
+            file.write(b"rot")
+        self.assertIsNone(self.disk.ask(self.disk.store.take, self.source.ask(self.source.store.copy, 0)))
+        self.assertEqual(self.disk.failures, [])
+
+    def test_a_start_removes_a_partial_snapshot_that_fills_the_disk(self):
+        self.receive()
+        self.disk.stop()
+        partial = self.disk.directory / "incoming.sqlite"
+        self.patch(self.disk.files, "free", lambda _path: 0 if partial.exists() else 2**30)
+        self.assertEqual(self.disk.start().board.marks.applied, self.ours.last_index)
