@@ -117,6 +117,7 @@ class Copier:
             size = source.pragma("page_count") * source.pragma("page_size")
             if not self._directory.can_spare(size + self._spare_bytes):
                 return False
+            files.open(self._path, os.O_RDWR | os.O_CREAT).close()  # SQLite would make it readable for others
             copy_tables(source, self._path, files)
         with contextlib.closing(database.open_reader(self._path, files)) as copy:
             check(copy, self._window)

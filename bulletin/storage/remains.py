@@ -229,9 +229,8 @@ def _with_log(directory: Path, remains: Remains) -> Remains:
         return attrs.evolve(remains, entries=entries, lacks=lacks)
     log = read_log(directory)
     if not goes_on(log, applied, term):
-        return attrs.evolve(
-            remains, lacks=max(0, log.last + log.unreadable - applied) if log.unreadable else 0
-        )
+        lacks = max(1, log.last + log.unreadable - applied) if log.unreadable else 0
+        return attrs.evolve(remains, lacks=lacks)
     entries = [entry_of(log, index) for index in range(applied + 1, log.last + 1)]
     return attrs.evolve(remains, entries=entries, lacks=log.unreadable)
 

@@ -100,3 +100,8 @@ class InstallTests(SynchronousTestCase):
         partial = self.disk.directory / "incoming.sqlite"
         self.patch(self.disk.files, "free", lambda _path: 0 if partial.exists() else 2**30)
         self.assertEqual(self.disk.start().board.marks.applied, self.ours.last_index)
+
+    def test_only_the_server_s_user_can_read_a_snapshot(self):
+        self.receive()
+        for path in (self.source.directory / "copy.sqlite", self.disk.directory / "incoming.sqlite"):
+            self.assertEqual(path.stat().st_mode & 0o077, 0)

@@ -195,10 +195,13 @@ class EtcdNode:
     def tick(self) -> None:
         self._look_for_leader()
         self._presence.trimmed = COPIES if self._lacks else self._trimmed
-        for member, trimmed in self._others():
+        # A server that needs a snapshot gets its hold by requesting pieces.
+        with_data = {member: trimmed for member, trimmed in self._others() if trimmed != COPIES}
+        for member, trimmed in with_data.items():
             self.holds.hold(member, trimmed, self._line.now)
         if self._lacks:
-            self.source = next((member for member, trimmed in self._others() if trimmed != COPIES), None)
+            # The leader is preferred, since it trims etcd and so has to know of the transfer.
+            self.source = self.leader if self.leader in with_data else next(iter(with_data), None)
         elif self._is_current:
             self._check()
             if self.leads:

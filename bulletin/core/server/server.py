@@ -1037,7 +1037,7 @@ class Server:
         return inf if free is None else free - self.settings.low_room // 4  # a restart needs that much
 
     def _report_no_room_for_snapshot(self) -> None:
-        message = "Another server needs a snapshot, but this disk has no room to make one. Free as much space as the database takes."
+        message = "Another server needs a snapshot, but this disk has no room to make one. Free as much space as the database takes, and 80 MiB more."
         self.notices.remind("no room for a snapshot", message, self.now, urgent=True)
 
     def _install(self) -> None:

@@ -304,6 +304,20 @@ class TrimmingTests(LogCase):
         self.patch(Keys, "trim", lambda *arguments: {} if next(lost, False) else trim(*arguments))
         cluster.until(lambda: len(cluster.etcd.under(b"board/log/")) < 15, 90.0)
 
+    def test_a_server_without_room_for_a_snapshot_holds_no_entries(self) -> None:
+        self.patch(Cluster, "retain_seconds", 5.0)
+        self.patch(keys, "LATE", 5)
+        cluster = self.cluster(retained=1)
+        self.publish(cluster, 20, "a")
+        cluster.run(30.0)
+        newcomer = cluster.add()
+        newcomer.replica.measured(1, 0)
+        cluster.until(lambda: not newcomer.replica.is_empty and newcomer.replica.log.source)
+        self.publish(cluster, 50, "b")
+        cluster.until(lambda: len(cluster.etcd.under(b"board/log/")) < 15, 60.0)
+        newcomer.replica.measured(2**40, 0)
+        self.agree(cluster, 70)
+
     def test_large_posts(self) -> None:
         """Files would fill etcd long before as many entries have come as usually stay."""
         self.trim_often()
