@@ -124,6 +124,7 @@ class SimulatedFiles:
         names = rng.randint(0, count)
         unnamed: set[int] = set()
         lasts: dict[tuple[int, int], int] = {}
+        sizes = {number: len(content) for number, content in files.items()}
         for order, write in enumerate(self._writes):
             if write.place is None:
                 if order < names:
@@ -140,6 +141,9 @@ class SimulatedFiles:
                     if order < lasts.setdefault((write.number, place // _SECTOR), rng.randint(0, count)):
                         content[place:after] = write.data[place - write.place : after - write.place]
                     place = after
+        for number, content in files.items():
+            if number not in sizes and rng.random() < 0.3:  # the size of a new file is not synced either
+                del content[rng.randint(0, len(content) // _SECTOR) * _SECTOR :]
         self._files, self._writes = self.after_power_cut()._files, []
 
 

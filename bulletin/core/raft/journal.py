@@ -448,7 +448,10 @@ def _record_at(content: bytes, place: int) -> bytes | None:
         return None
     _, size, again, _, _ = _HEAD.unpack_from(content, place)
     # With a garbled size, the record would end in the file's unused zeros, and pass for a torn one.
-    record = content[place : place + HEAD_BYTES + (size if size == again else 0)]
+    length = HEAD_BYTES + (size if size == again else 0)
+    record = content[place : place + length]
+    if len(record) < length:  # the power failed before the size of a new file was synced
+        return None
     try:
         check(record)
     except JournalDamaged:

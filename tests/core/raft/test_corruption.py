@@ -78,6 +78,14 @@ class CorruptionTests(SynchronousTestCase):
         self.files.write(1, SECTOR, bytes(SECTOR))
         self.assertEqual(Journal(self.files).last, 2)
 
+    def test_a_file_that_ends_in_an_unsynced_entry_is_a_torn_write(self):
+        self.append_and_sync(100)
+        self.append(2000)
+        start = self.files.content(1)[: 2 * SECTOR]
+        self.files.create(1, 0)
+        self.files.write(1, 0, start)
+        self.assertEqual(Journal(self.files).last, 2)
+
     def test_a_read_only_journal_has_the_entries_before_the_damage(self):
         self.append_and_sync(*[700] * 10)
         self.files.write(1, 2 * SECTOR, bytes(SECTOR))
