@@ -87,8 +87,8 @@ class Code(Enum):
     )
     NAME_IN_USE = _Case(
         "nome_em_uso",
-        "Já existe um usuário ou um canal com este nome. Escolha outro.",
-        "A user or a channel already has this name. Choose another one.",
+        "Já existe um usuário, um canal ou um webhook com este nome. Escolha outro.",
+        "A user, a channel or a webhook already has this name. Choose another one.",
     )
     SIMILAR_NAME = _Case(
         "nome_parecido",
@@ -166,6 +166,11 @@ class Code(Enum):
         "arquivo_inexistente",
         "O arquivo não existe, não chegou inteiro ou já foi enviado em outra mensagem. Envie-o de novo.",
         "The file does not exist, is incomplete, or belongs to another post. Send it again.",
+    )
+    NO_SUCH_WEBHOOK = _Case(
+        "gancho_inexistente",
+        "O webhook não existe ou já foi revogado. Confira a lista de webhooks.",
+        "The webhook does not exist or was already revoked. Check the list of webhooks.",
     )
     NO_SPACE = _Case(
         "sem_espaco",

@@ -40,6 +40,11 @@ def secret_hash(secret: bytes) -> bytes:
     return blake2b(secret, digest_size=HASH_BYTES).digest()
 
 
+def token_id(token: str) -> str:
+    """The id by which the board stores a token or a webhook's key: a hash, from which the secret can't be computed."""
+    return secret_hash(token.encode()).hex()
+
+
 def invite_hash(code: str | None) -> str:
     """The hash that is stored for an invitation code; empty for none."""
     return "" if code is None else secret_hash(code.encode()).hex()

@@ -39,6 +39,7 @@ from bulletin.core.wire.fields import (
     Field,
     Integer,
     Octets,
+    Real,
     each,
     fields_in,
     fields_of,
@@ -233,7 +234,7 @@ class Amended(Reply):
 
 @value
 class Noted(Reply):
-    """Reply to the change of a setting, and to a sign of a user's presence."""
+    """Reply without data, such as to the change of a setting."""
 
 
 @value
@@ -241,6 +242,45 @@ class SettingsShown(Reply):
     """Settings by their names.  If a setting has a value for each user, this is a map of values by users."""
 
     settings: Annotated[dict[str, Any], Field("ajustes settings", _settings)]
+
+
+@value
+class WebhookCreated(Reply):
+    """Reply to a webhook's creation: the id by which it is listed and revoked."""
+
+    id: Annotated[str, Field("gancho webhook", _text)]
+
+
+@value
+class Webhook:
+    """A webhook in a list.  Its key is not stored, so no list has it.
+
+    :param channel: empty for a legacy token, which posts wherever its name may.
+    :param name: under which it posts.
+    :param creator: empty if that is unknown.
+    :param created: in seconds since the epoch.
+    """
+
+    id: Annotated[str, Field("id", _text)]
+    channel: Annotated[str, Field("canal channel", rules.name, "", always=True)]
+    name: Annotated[str, Field("nome name", rules.name)]
+    creator: Annotated[str, Field("criador creator", rules.name, "", always=True)]
+    created: Annotated[float, Field("criado created", Real(-1e18, 1e18))]
+
+
+@value
+class WebhookList(Reply):
+    """Webhooks, the oldest first; ``more`` says that the list was cut off."""
+
+    webhooks: Annotated[
+        tuple[Webhook, ...],
+        Field(
+            "ganchos webhooks",
+            each(fields_in(Webhook)),
+            pack=lambda webhooks: [sent(webhook, aliases=True) for webhook in webhooks],
+        ),
+    ]
+    more: Annotated[bool, _MORE] = False
 
 
 Result = Reply | Page
@@ -256,6 +296,8 @@ _CONFIRMATIONS: Final[dict[type, str]] = {
     PublishedPage: "Este é o histórico.",
     Amended: "A mensagem foi alterada.",
     SettingsShown: "Estes são os ajustes.",
+    WebhookCreated: "O webhook está pronto.",
+    WebhookList: "Estes são os webhooks.",
 }
 """``msg`` of a reply of success in the native envelope, if it is not "Anotado."."""
 

@@ -16,7 +16,7 @@ from typing import Annotated, Any, ClassVar, Final, TypeVar
 import attrs
 
 from bulletin.core.board import rules
-from bulletin.core.board.commands import Value, is_file_id
+from bulletin.core.board.commands import Value, is_file_id, token_id
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import Answer, StreamKind
 from bulletin.core.board.settings import READ, RULES, TOKEN, TOPIC, Level, Place
@@ -72,6 +72,8 @@ from bulletin.core.wire.replies import (
     Result,
     SettingsShown,
     UserNames,
+    WebhookCreated,
+    WebhookList,
 )
 from bulletin.core.wire.texts import in_one_line, located, understand, with_line_feeds
 
@@ -152,6 +154,17 @@ def _files(given: object, field: str) -> tuple["Attached", ...]:
     if not isinstance(given, list) or len(given) > FILES_PER_POST:
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
     return each(fields_in(Attached))(given, field)
+
+
+_WEBHOOK_KEY: Final = re.compile(f"{TOKEN_MARK}[A-Za-z0-9_-]{{32,128}}")
+
+
+def _webhook_key(given: object, field: str) -> str:
+    """Check a webhook's secret: it must fit into a URL, and be too long to guess."""
+    key = string(given, field)
+    if _WEBHOOK_KEY.fullmatch(key) is None:
+        raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
+    return key
 
 
 def _setting(given: object, field: str) -> str:
@@ -412,6 +425,15 @@ class Upload(Write):
     data: Annotated[str, Field("dados data", string, "")] = ""
 
 
+@operation("cancelar arquivo", "cancel_upload", result=Noted)
+@value
+class CancelUpload(Write):
+    """Remove a file that no post names, and free its space."""
+
+    user: Annotated[str, _USER]
+    file: Annotated[str, _FILE]
+
+
 @operation("ler arquivo", "download", result=FileRead)
 @value
 class Download(Query):
@@ -576,6 +598,50 @@ class Present(Query):
     level: ReadLevel = ReadLevel.LOCAL
 
 
+@operation("criar gancho", "create_webhook", result=WebhookCreated)
+@value
+class CreateWebhook(Write):
+    """Create a webhook for a channel.
+
+    :param name: under which it posts.
+    :param key: its secret.  The client chooses it, so that a retry creates no second webhook.
+    """
+
+    user: Annotated[str, _ASKING]
+    channel: Annotated[str, Field("canal channel", rules.name)]
+    name: Annotated[str, Field("nome name", lambda given, _: rules.own_name(given, "nome"))]
+    key: Annotated[str, Field("chave key", _webhook_key)]
+
+
+@operation("listar ganchos", "webhooks", result=WebhookList)
+@value
+class ListWebhooks(Query):
+    """The webhooks of a channel; without one, all of the board, with legacy tokens."""
+
+    user: Annotated[str, _ASKING]
+    channel: Annotated[str, _ASKED_CHANNEL]
+
+
+@operation("revogar gancho", "revoke_webhook", result=Noted)
+@value
+class RevokeWebhook(Write):
+    """Revoke a webhook of a channel by its id; without a channel, a legacy token."""
+
+    user: Annotated[str, _ASKING]
+    channel: Annotated[str, _ASKED_CHANNEL]
+    webhook: Annotated[str, Field("gancho webhook", rules.name)]
+
+
+@operation("publicar por gancho", "hook", result=Posted)
+@value
+class PublishByWebhook(Write):
+    """A post that needs a valid token.  It is the only operation that accepts a webhook's key, or a legacy token."""
+
+    user: Annotated[str, _USER]
+    channel: Annotated[str, _CHANNEL]
+    message: Annotated[str, _MESSAGE]
+
+
 def result_of(request: Write, answer: Answer) -> Result | Refusal:
     """The client's result of a write, from the board's (first) answer."""
     if answer.code:
@@ -583,14 +649,16 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
         reason = Reason.FILE_TOO_LARGE if code is Code.TOO_LARGE and isinstance(request, Upload) else None
         return Refusal(code, answer.field or None, reason)
     match request:
-        case Publish() | Send():
+        case Publish() | Send() | PublishByWebhook():
             return Posted(answer.id, answer.seq, Receipt(answer.index, answer.term, answer.chain))
         case Amend() | React():
             return Amended(answer.seq)
         case Upload():
             return PieceStored(answer.seq)
-        case Set():
+        case Set() | CancelUpload() | RevokeWebhook():
             return Noted()
+        case CreateWebhook():
+            return WebhookCreated(token_id(request.key))
         case CreateChannel():
             return ChannelCreated(answer.existing)
     return LoggedIn(answer.existing)
