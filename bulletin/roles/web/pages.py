@@ -72,20 +72,21 @@ WRITE: Final = ("POST",)
 
 
 def files(directory: Path) -> dict[str, Route]:
-    """The page's files.  A page is reached without ``.html``, too."""
+    """The page's files, including those in subfolders.  A page is reached without ``.html``, too."""
     routes = {}
-    for path in directory.iterdir():
+    for path in directory.rglob("*"):
         if not path.is_file():
             continue
+        address = "/" + path.relative_to(directory).as_posix()
         content = path.read_bytes()
         kind = mimetypes.guess_type(path.name)[0] or "application/octet-stream"
         if kind.startswith("text/") or path.suffix in {".js", ".svg"}:
             kind += "; charset=utf-8"
         tag = f'"{hashlib.sha256(content).hexdigest()[:32]}"'.encode()
         file = Reply(200, content, kind, {"Cache-Control": "no-cache"})
-        routes["/" + path.name] = Route(READ, partial(_file, file, tag), shared=True)
+        routes[address] = Route(READ, partial(_file, file, tag), shared=True)
         if path.suffix == ".html":
-            routes["/" + path.stem] = routes["/" + path.name]
+            routes[address.removesuffix(".html")] = routes[address]
     if "/index" in routes:
         routes["/"] = routes.pop("/index")
     return routes
