@@ -16,7 +16,7 @@ export class Absence {
   /** Titles of channels, and which ones are archived. `changed`: a channel whose settings are others now, or that is gone. */
   async titles(changed) {
     const { channels, more, titulos: titles = {}, arquivados: archived = [] } = await insist(() => read('channels'));
-    Object.assign(this.board, { titles, archived: new Set(archived) });
+    Object.assign(this.board, { titles: new Map(Object.entries(titles)), archived: new Set(archived) });
     if (changed && !more && !channels.includes(changed)) this.board.drop(changed);
   }
 

@@ -38,7 +38,7 @@ export class Board {
     this.ready = false; // true once the board has told its channels
     this.channels = new Map(); // name: number of the last post
     this.secret = new Set(); // private channels, those of others included
-    this.titles = {}; // channel: what is shown in place of its name
+    this.titles = new Map(); // channel: what is shown in place of its name
     this.archived = new Set(); // channels in which nobody writes any more
     this.people = new Set();
     this.here = new Set(); // people who look at the board just now
@@ -52,7 +52,7 @@ export class Board {
   heads(channels, read) {
     const marked = Object.keys(this.read).filter((name) => name[0] === '#').map((name) => name.slice(1));
     const known = (name) => Math.max(this.channels.get(name) ?? 0, this.read[`#${name}`] ?? 0);
-    const lower = [...this.channels.keys(), ...marked].filter((name) => !(channels[name] >= known(name)));
+    const lower = [...this.channels.keys(), ...marked].filter((name) => !(Object.hasOwn(channels, name) && channels[name] >= known(name)));
     for (const [name, last] of Object.entries(channels)) this.channels.set(name, Math.max(last, known(name)));
     this.ready = true;
     // At the first visit, what was written before is history, not news, unless the board says that it is new to this person.
@@ -111,7 +111,7 @@ export class Board {
   }
 
   /** What people see of a conversation's name. */
-  shown = (name) => (name[0] === '#' ? `#${this.titles[name.slice(1)] ?? name.slice(1)}` : name.slice(1));
+  shown = (name) => (name[0] === '#' ? `#${this.titles.get(name.slice(1)) ?? name.slice(1)}` : name.slice(1));
 
   exists(name) {
     return name[0] === '#' ? this.channels.has(name.slice(1)) : this.people.has(name.slice(1));

@@ -357,7 +357,7 @@ export class Chat {
   /** Adds to the refusal when this person, who is muted, may write again; not if that is never. */
   async #sayUntil(refusal) {
     await Promise.all([this.account.load(), this.topic.load()]);
-    const until = Math.max(...[this.account.muted, this.topic.settings.silenciado].map((muted) => muted?.[this.user] ?? 0));
+    const until = Math.max(...[this.account.muted, this.topic.settings.silenciado].map((muted) => (Object.hasOwn(muted ?? {}, this.user) ? muted[this.user] : 0)));
     const left = until - Date.now() / 1000;
     if (this.problem !== refusal || left <= 0 || left > FOR_GOOD / 2) return;
     this.problem += ` ${say('mutedUntil', { time: moment.format(until * 1000) })}`;

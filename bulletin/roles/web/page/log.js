@@ -82,7 +82,12 @@ export class Log {
     const anchor = this.following ? null : this.#posts().find((child) => this.#top(child) + child.offsetHeight > 0);
     const before = anchor && this.#top(anchor);
     arrange(this.list, rows, (row) => create(row, context), (child, row) => {
-      update(child, row, context);
+      try {
+        update(child, row, context);
+      } catch (error) {
+        console.error(error);
+        showUnformatted(child, row);
+      }
       if (row.post) this.actions.set(child, () => (row.post.deleted ? {} : context.actions(row.post)));
     });
     // Of all posts and their buttons, only the newest one is reached with the tabulator. The arrows lead to the others.
@@ -132,6 +137,13 @@ function update(child, row, context) {
   const [files, actions] = ['.files', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
   child.replaceChildren(...content(row, context, files), ...(actions && !post.deleted ? [actions] : []));
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
+}
+
+/** The fallback for a post that can't be rendered: it must not keep the posts after it off the screen. */
+function showUnformatted(child, { author, post, entry }) {
+  child.classList.add('first');
+  const text = element('div', { className: 'text', dir: 'auto' }, post?.message ?? entry?.text ?? '');
+  child.replaceChildren(element('header', {}, element('bdi', { className: 'who' }, author)), text);
 }
 
 function create(row) {
@@ -212,7 +224,7 @@ function shown(all, context) {
   const result = [];
   let list = null;
   for (const block of all) {
-    const inside = parts(block, context.me, context.people).map(inline);
+    const inside = parts(block, context.me, context.people).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
@@ -244,13 +256,13 @@ function program({ text, whole = text, language: name }, inside) {
   return element('figure', { className: name ? '' : 'bare', dir: 'ltr' }, element('figcaption', {}, element('span', {}, name), button), element('pre', { className: 'code' }, ...inside));
 }
 
-const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', italic: 'em' });
+const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', italic: 'em', struck: 's' });
 
 function inline(part) {
   let result = part.text;
-  if (part.href) result = element('a', { href: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
+  if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
   for (const [style, name] of STYLES) if (part[style]) result = element(name, {}, result);
-  return result;
+  return part.host ? [result, ' ', element('bdi', { className: 'host muted', dir: 'ltr' }, `(${part.host})`)] : [result];
 }
 
 function dayName(time) {

@@ -2,6 +2,8 @@
 //
 // Every step takes time in proportion to the text: one post with 64 KiB of stars must not hold up all who read it.
 
+import { isHonestLabel, labelStart } from './formatting/labels.js';
+
 /** Letters, digits and emoji, nearly. \p{L} would take some milliseconds before the first posts are on the screen. */
 const WORD = 'a-zA-Z\\d\\u00c0-\\u1fff\\u2070-\\u2fff\\u3040-\\ufeff';
 
@@ -37,8 +39,8 @@ const INSIDE = /[!#-;=?-_a-~\p{L}\p{M}\p{N}·’–\u200c\u200d]/u;
 const AFTER = '.,;:!?\'’*_~|'; // the end of a sentence, a quotation or emphasis
 const BRACKETS = { ')': '(', ']': '[', '}': '{' };
 
-/** The address with which a text begins, without what belongs to the sentence around it. */
-function address(text) {
+/** The address with which a text begins, without what belongs to the sentence around it. `enclosed`: a bracket ends it, not the sentence. */
+function address(text, enclosed = false) {
   const open = [];
   let end = 0;
   let previous = '';
@@ -50,7 +52,7 @@ function address(text) {
     end += character.length;
     previous = character;
   }
-  while (AFTER.includes(text[end - 1])) end -= 1;
+  while (!enclosed && AFTER.includes(text[end - 1])) end -= 1;
   return text.slice(0, end);
 }
 
@@ -64,18 +66,41 @@ function isAddress(text) {
 
 const plainly = (text) => (text ? [{ text }] : []);
 
-/** {text, href} for links; rest(text) gives the parts of everything else. */
-function links(text, rest = plainly) {
+const hrefOf = (link) => (/^www/i.test(link) ? `https://${link}` : link);
+
+/** The link `[label](address)` whose address begins at `index`, and its label not before `from`: {begin, end, inside}, or null. */
+function labelled(text, from, index, rest) {
+  const start = labelStart(text.slice(from, index));
+  if (start < 0) return null;
+  const link = address(text.slice(index), true);
+  const href = hrefOf(link);
+  if (text[index + link.length] !== ')' || !isAddress(href)) return null;
+  const target = new URL(href);
+  const inside = emphasized(rest(text.slice(from + start + 1, index - 2))).map((part) => ({ ...part, href }));
+  if (!isHonestLabel(inside.map((part) => part.text).join(''), target)) return null;
+  inside.at(-1).host = target.host;
+  return { begin: from + start, end: index + link.length + 1, inside };
+}
+
+/** {text, href} for links; rest(text) gives the parts of everything else. `labels`: a link may be written as [label](address). */
+function links(text, rest = plainly, labels = false) {
   const result = [];
   let end = 0;
   let looked = 0;
   for (const { index } of text.matchAll(BEGINNING)) {
     if (index < looked) continue; // inside of the last one
+    const named = labels && labelled(text, looked, index, rest);
+    if (named) {
+      result.push(...rest(text.slice(end, named.begin)), ...named.inside);
+      end = looked = named.end;
+      continue;
+    }
     const link = address(text.slice(index));
-    const href = /^www/i.test(link) ? `https://${link}` : link;
+    const href = hrefOf(link);
     looked = index + link.length;
     if (!isAddress(href)) continue;
-    result.push(...rest(text.slice(end, index)), { text: link, href });
+    const { username, password, host } = new URL(href); // https://bank.example@other.example leads to the second one
+    result.push(...rest(text.slice(end, index)), { text: link, href, ...((username || password) && { host }) });
     end = looked;
   }
   return [...result, ...rest(text.slice(end))];
@@ -109,11 +134,11 @@ function pieces(text, me, people, typed) {
   for (const [index, all] of code(text)) {
     const marks = typed ? 0 : all.match(/^(?:```|`)?/)[0].length;
     const inside = links(all.slice(marks, all.length - marks));
-    result.push(...links(text.slice(end, index), (rest) => mentions(rest, me, people)));
+    result.push(...links(text.slice(end, index), (rest) => mentions(rest, me, people), !typed));
     result.push(...(marks ? inside.map((part) => ({ ...part, code: true })) : inside));
     end = index + all.length;
   }
-  return [...result, ...links(text.slice(end), (rest) => mentions(rest, me, people))];
+  return [...result, ...links(text.slice(end), (rest) => mentions(rest, me, people), !typed)];
 }
 
 /** How often a text calls the reader. `people`: all known names. */
@@ -121,42 +146,42 @@ export const timesCalled = (text, me, people = []) => (text.includes('@') ? piec
 
 // Emphasis
 
-const STYLES = { '*': 'bold', '**': 'bold', _: 'italic' };
-const TOKENS = new RegExp(`\n|\\*+|_+|[${WORD}]+`, 'g');
+const STYLES = { '*': 'bold', '**': 'bold', _: 'italic', '~~': 'struck' };
+const TOKENS = new RegExp(`\n|\\*+|_+|~+|[${WORD}]+`, 'g');
 /**
  * The characters before and after a mark that opens, and of one that closes. Beside a letter, a bracket or a quotation mark may
  * be around it; beside other signs, only a blank, a mark or the end of a sentence. So COUNT(*), ["*"], *.log and /* stay.
  */
-const OPENS = new RegExp(`^(?:[\\s([{<"'“‘«„¿¡*_][${WORD}@#]|[\\s*_][^\\s${WORD}.,;:)\\]}>/])`);
-const CLOSES = new RegExp(`^(?:[${WORD}][\\s.,;:!?…)\\]}>"'”’»*_–—-]|[^\\s${WORD}([{</][\\s.,;:!?…*_])`);
+const OPENS = new RegExp(`^(?:[\\s([{<"'“‘«„¿¡*_~][${WORD}@#]|[\\s*_~][^\\s${WORD}.,;:)\\]}>/])`);
+const CLOSES = new RegExp(`^(?:[${WORD}][\\s.,;:!?…)\\]}>"'”’»*_~–—-]|[^\\s${WORD}([{</][\\s.,;:!?…*_~])`);
 
 /** Pairs of place and mark: those that mean something. Both marks of a pair are in one line, with a word or an emoji between them. */
 function marks(text) {
   const result = [];
-  const open = { '*': [], '**': [], _: [] };
+  const open = new Map(Object.keys(STYLES).map((mark) => [mark, []]));
   let word = -1; // where the last one is
   let opened = -1; // what is right after a mark that opens can't be one that closes: *_*
   for (const { 0: token, index } of text.matchAll(TOKENS)) {
     const end = index + token.length;
-    const places = open[token];
-    if (token === '\n') for (const all of Object.values(open)) all.length = 0;
+    const places = open.get(token);
+    if (token === '\n') for (const all of open.values()) all.length = 0;
     else if (places) {
       const begun = places.at(-1) ?? Infinity;
       if (begun < word && opened !== index && CLOSES.test((text[index - 1] ?? '\n') + (text[end] ?? '\n'))) {
         result.push([begun, token], [index, token]);
-        for (const all of Object.values(open)) while (all.at(-1) >= begun) all.pop();
+        for (const all of open.values()) while (all.at(-1) >= begun) all.pop();
       } else if (OPENS.test((text[index - 1] ?? '\n') + (text[end] ?? '\n'))) {
         places.push(index);
         opened = end;
       }
-    } else if (!'*_'.includes(token[0])) word = index;
+    } else if (!'*_~'.includes(token[0])) word = index;
   }
   return result.sort(([a], [b]) => a - b);
 }
 
-/** Adds `bold` and `italic` to the parts, and takes the marks out. Code, links and calls stay whole. */
+/** Adds `bold`, `italic` and `struck` to the parts, and takes the marks out. Code, links and calls stay whole. */
 function emphasized(parts) {
-  if (!parts.some(({ text }) => /[*_]/.test(text))) return parts; // most posts: a conversation must open quickly
+  if (!parts.some(({ text }) => /[*_~]/.test(text))) return parts; // most posts: a conversation must open quickly
   const isPlain = (part) => Object.keys(part).length === 1;
   const found = marks(parts.map((part) => (isPlain(part) ? part.text : 'x'.repeat(part.text.length))).join(''));
   if (!found.length) return parts;
@@ -169,7 +194,8 @@ function emphasized(parts) {
     for (; next < found.length && found[next][0] < begin + part.text.length; next += 1) {
       const [index, mark] = found[next];
       result.push({ ...part, ...style, text: part.text.slice(done, index - begin) });
-      style[STYLES[mark]] = !style[STYLES[mark]];
+      if (style[STYLES[mark]]) delete style[STYLES[mark]]; // a link's label keeps its own emphasis
+      else style[STYLES[mark]] = true;
       done = index - begin + mark.length;
     }
     result.push({ ...part, ...style, text: part.text.slice(done) });
@@ -229,7 +255,8 @@ export function blocks(text) {
 }
 
 /**
- * What a line shows: {text}, with `href` for a link, `mention` for the reader's name, `code`, `bold` and `italic`.
+ * What a line shows: {text}, with `href` for a link, `mention` for the reader's name, `code`, `bold`, `italic` and `struck`.
+ * `host` is shown after a link whose text doesn't make plain where it leads.
  * `people`: all known names.
  */
 export function parts({ kind, text }, me, people = []) {

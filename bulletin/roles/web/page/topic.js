@@ -38,7 +38,7 @@ export class Topic {
 
   get #role() {
     const { proven, administers } = this.account;
-    return proven && (administers ? 'dono' : this.settings.papel?.[this.user]);
+    return proven && (administers ? 'dono' : new Map(Object.entries(this.settings.papel ?? {})).get(this.user));
   }
 
   /** Whether this person may change everything here. */

@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+
+import { blocks, parts, timesCalled } from '../../../bulletin/roles/web/page/markup.js';
+import { Random, SEED } from './random.js';
+
+const INHERITED = Object.getOwnPropertyNames(Object.prototype);
+const PEOPLE = ['ana', 'ana maria', 'constructor', 'a(b', '[x]'];
+const TOKENS = [
+  ...['*', '**', '***', '_', '__', '~', '~~', '`', '```', '```py\n', '\n```', '> ', '>', '- ', '1. ', '[', ']', '(', ')', ']('],
+  ...[' ', ' ', ' ', ' ', '\n', '\n', '\r\n', '\t', '  ', '\u2028', '.', ',', ':', '\\', '<b>', '&amp;', '$&', '"'],
+  ...['a', 'word', 'ação', '日本', 'مريم', '42', '👍🏽', '❤️', '\u202e', '\u200b', '*bold*', '_italic_', '~~struck~~'],
+  ...['@', '@ana', '@ana maria', '@a(b', 'https://', 'http://[', 'www.', 'https://a.example/b_c', '[label](https://b.example/c)', '](https://c.example)'],
+  ...['constructor', '__proto__', 'toString', 'valueOf'],
+];
+
+const partsOf = (text) => blocks(text).flatMap((block) => parts(block, 'ana', PEOPLE));
+
+/** The parts as tags, such as `<bold a>`. */
+function tagged(text) {
+  const tag = (inside, [style, value]) => `<${style}${value === true ? '' : `=${value}`} ${inside}>`;
+  return partsOf(text).map(({ text: inside, ...styles }) => Object.entries(styles).sort().reduce(tag, inside)).join('');
+}
+
+function* randomTexts(count, tokens = TOKENS) {
+  const random = new Random();
+  for (let made = 0; made < count; made += 1) yield Array.from({ length: 1 + random.below(16) }, () => random.pick(tokens)).join('');
+}
+
+/** All that the reader gets of a text, in order. The address of a labelled link follows its label. */
+function rendered(text) {
+  const ofPart = ({ text: inside, href, host }) => inside + (host && href !== inside && href !== `https://${inside}` ? href : '');
+  return blocks(text).map((block) => (block.mark ?? block.language ?? '') + parts(block, 'ana', PEOPLE).map(ofPart).join('')).join('\n');
+}
+
+/** The characters of `whole` that `part` lacks, or null if `part` has any that `whole` doesn't have in this order. */
+function dropped(whole, part) {
+  const kept = [...part];
+  const missing = [...whole].filter((character) => character !== kept[0] || !kept.shift());
+  return kept.length ? null : missing.join('');
+}
+
+test('formatting never throws, and drops nothing but its own marks', () => {
+  const comparable = (text) => text.replace(/\s/g, '').replaceAll('https://www.', 'www.');
+  for (const text of randomTexts(10000)) {
+    const lost = dropped(comparable(text), comparable(rendered(text)));
+    const message = `seed ${SEED}: ${JSON.stringify(text)} lost ${JSON.stringify(lost)}`;
+    assert.match(lost ?? 'invented', /^[*_~`>[\]()]*$/, message);
+    for (const mark of '*_~`') assert.equal([...lost].filter((each) => each === mark).length % 2, 0, message);
+    for (const user of PEOPLE) assert.ok(timesCalled(text, user, PEOPLE) >= 0, message);
+  }
+});
+
+test('a line without marks keeps every character, blanks included', () => {
+  const tokens = TOKENS.filter((token) => !/[*_~`>\]\-\n\t\u2028]|1\./.test(token));
+  for (const text of randomTexts(2000, tokens)) assert.equal(partsOf(text).map((part) => part.text).join(''), text, `seed ${SEED}`);
+});
+
+test('every link is to the web, and shows its address or its host', () => {
+  for (const text of randomTexts(5000)) {
+    const links = partsOf(text).filter((part) => part.href);
+    links.forEach(({ text: label, href }, index) => {
+      const { protocol, host } = new URL(href);
+      const shown = href.endsWith(label) || links.slice(index).find((part) => part.host)?.host === host;
+      assert.ok(/^https?:$/.test(protocol) && shown, `seed ${SEED}: ${JSON.stringify(text)}`);
+    });
+  }
+});
+
+test('words that every JavaScript object has as properties are ordinary words', () => {
+  for (const word of INHERITED) assert.equal(tagged(`the ${word} of my_class is *new*`), `the ${word} of my_class is <bold new>`);
+});
+
+test('two tildes strike text through, and other tildes stay', () => {
+  assert.equal(tagged('~~old~~ new, ~~*both*~~ *~~both~~*'), '<struck old> new, <struck <bold both>> <struck <bold both>>');
+  for (const text of ['~/a and ~/b', '~5 to ~7', '~one~', '~~~a~~~', 'a~~b~~c', '~~ a ~~', '~~a\nb~~']) assert.equal(tagged(text), text);
+});
+
+test('a labelled link shows its label and its host', () => {
+  const link = (label, href = 'https://a.example/b') => `<href=${href} <host=a.example ${label}>>`;
+  const cases = {
+    'see [the plan](https://a.example/b).': `see ${link('the plan')}.`,
+    '[[FIRING:1] disk](https://a.example/b)': link('[FIRING:1] disk'),
+    '[x] [v1.2.3](https://a.example/b)': `[x] ${link('v1.2.3')}`,
+    '[a.example](https://a.example/b)': link('a.example'),
+    '[Raft](https://a.example/b_(c)_)': link('Raft', 'https://a.example/b_(c)_'),
+    '[home](www.a.example)': '<href=https://www.a.example <host=www.a.example home>>',
+    '_a_ [*b*](https://a.example/b)': `<italic a> ${link('<bold b>')}`,
+    '`[a](b)`': '<code [a](b)>',
+  };
+  for (const [text, expected] of Object.entries(cases)) assert.equal(tagged(text), expected);
+});
+
+test('a label that reads as another address is not linked', () => {
+  const labels = ['https://bank.example', 'bank.example', 'log in at BANK.example/login', 'www.bank.example', '10.0.0.1', '*bank*.example', '//bank'];
+  labels.push('bank。example', 'bank․example', 'ｂａｎｋ．ｅｘａｍｐｌｅ', 'bank.\u200bexample', 'bаnk.ехample', '\u202eelpmaxe', 'other.example.bank.example', '', ' ', '\u200b');
+  for (const label of labels) {
+    const links = partsOf(`[${label}](https://other.example/)`).filter((part) => part.href?.includes('other'));
+    assert.deepEqual(links, [{ text: 'https://other.example/', href: 'https://other.example/' }], label);
+  }
+});
+
+test('the real host is shown after an address with a user name, and in ASCII after a label', () => {
+  assert.equal(partsOf('https://bank.example@other.example/')[0].host, 'other.example');
+  assert.match(partsOf('[bank](https://bаnk.example)')[0].host, /^xn--/);
+});
+
+test('only web addresses get a label', () => {
+  for (const text of ['[a](javascript:alert(1))', '[a](data:text/html,b)', '[a](/api/logout)', 'f[0](x)']) assert.equal(tagged(text), text);
+});
