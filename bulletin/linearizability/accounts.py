@@ -7,7 +7,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.commands import Change, Command, Entrance, Kind, Proof, secret_hash
+from bulletin.core.board.commands import Change, Command, Entrance, Kind, Proof, WebhookChange, secret_hash
 from bulletin.core.errors import Code
 
 TOKENS_MAX: Final = 32
@@ -72,23 +72,83 @@ class Accounts:
     def asker(self, command: Command) -> Asker:
         """Who asks; a token that has ended proves nothing."""
         token = command.proof
-        ended = isinstance(token, bytes) and self.get("ficha", command.user, token.hex()) is None
-        return Asker(command.user, Proof.ENDED if ended else proof_of(command))
+        if not isinstance(token, bytes) or self.get("ficha", command.user, token.hex()) is not None:
+            return Asker(command.user, proof_of(command))
+        is_webhook = (
+            command.kind is Kind.PUBLISH and self.get("gancho", command.target, token.hex()) == command.user
+        )
+        return Asker(command.user, Proof.WEBHOOK if is_webhook else Proof.ENDED)
+
+    def is_webhook_name(self, name: str) -> bool:
+        """Whether a webhook posts under this name."""
+        return any(key[0] == "gancho" and value == name for key, value in self.values.items())
+
+    def is_legacy_token(self, user: str, token: str) -> bool:
+        """Whether a user has this token, and it can only post as a webhook."""
+        device: str = (self.get("ficha", user, token) or [""])[0]
+        return device == "webhook"
+
+    def _muted(self, user: str, channel: str, time: float) -> bool:
+        return any((self.get("silenciado", where, user) or 0.0) > time for where in ("", channel))
 
     def writes(self, asker: Asker, command: Command) -> Code | None:
         """Why somebody may not write this, or use this name; None: they may."""
         if asker.proof is Proof.ADMINISTRATOR:
             return None
         free = not self.get("senha", asker.user) and self.get("politica") in (None, "aberto")
-        if not asker.proven and (asker.proof is Proof.ENDED or not free):
+        if asker.proof is Proof.ENDED or (asker.proof is Proof.OPEN and not free):
             return Code.NOT_AUTHORIZED
-        if command.kind in (Kind.LOGIN, Kind.SET):
+        if asker.proof is Proof.OPEN and self.is_webhook_name(asker.user):
+            return Code.NAME_IN_USE
+        if command.kind in (Kind.LOGIN, Kind.SET, Kind.CANCEL_UPLOAD, Kind.WEBHOOK):
             return None
         channel = command.target if command.kind in (Kind.PUBLISH, Kind.AMEND, Kind.REACT) else ""
-        if any((self.get("silenciado", where, asker.user) or 0.0) > command.time for where in ("", channel)):
+        if self._muted(asker.user, channel, command.time):
             return Code.MUTED
-        outside = self.get("privado", channel) and not self._rank(asker, channel)
+        outside = (
+            self.get("privado", channel)
+            and not self._rank(asker, channel)
+            and asker.proof is not Proof.WEBHOOK
+        )
         return Code.FORBIDDEN if outside or self.get("arquivado", channel) else None
+
+    def writes_text(self, asker: Asker, channel: str, time: float) -> Code | None:
+        """Why somebody may not write a topic or title that they may change otherwise; None: they may."""
+        if asker.proof is not Proof.ADMINISTRATOR and self._muted(asker.user, channel, time):
+            return Code.MUTED
+        return (
+            Code.FORBIDDEN
+            if self.get("arquivado", channel) and self._rank(asker, channel) < MODERATOR
+            else None
+        )
+
+    def manages_webhooks(self, asker: Asker, channel: str) -> bool:
+        """Whether somebody may create, list and revoke the webhooks of a channel, or (without one) of the board."""
+        is_common = (
+            channel != ""
+            and not self.get("privado", channel)
+            and "dono" not in self.of("papel", channel).values()
+        )
+        return is_common or self._rank(asker, channel) == OWNER
+
+    def change_webhook(self, asker: Asker, command: Command) -> Code | None:
+        """Create or revoke a webhook, whose value here is its name; or say why not."""
+        change, channel = WebhookChange.unpack(command.detail), command.target
+        if not self.manages_webhooks(asker, channel):
+            return Code.FORBIDDEN
+        if change.name:
+            refused = self.writes(asker, attrs.evolve(command, kind=Kind.PUBLISH))
+            refused = refused or (Code.NAME_IN_USE if self.get("senha", change.name) else None)
+            if refused is None:
+                self.values["gancho", channel, change.id] = change.name
+            return refused
+        if self._rank(asker, channel) < OWNER and self._muted(asker.user, channel, command.time):
+            return Code.MUTED
+        key = "gancho", channel, change.id
+        for what, user, token in self.values:
+            if not channel and (what, token) == ("ficha", change.id) and self.is_legacy_token(user, token):
+                key = what, user, token
+        return Code.NO_SUCH_WEBHOOK if self.values.pop(key, None) is None else None
 
     def amends(self, asker: Asker, author: str, channel: str, text: str, *, owned: bool) -> bool:
         """Whether somebody may edit or delete a post.

@@ -21,12 +21,15 @@ from bulletin.core.board.commands import (
     Piece,
     Proof,
     Reaction,
+    WebhookChange,
     secret_hash,
+    token_id,
 )
 from bulletin.core.board.history import Page, PageQuery
 from bulletin.core.board.outcome import Post, StreamKind
 from bulletin.core.board.state import pieces_in
 from bulletin.core.errors import Code
+from bulletin.core.limits import OPEN_FILES_BYTES, OWN_FILES_BYTES
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import (
     ChannelNames,
@@ -35,18 +38,24 @@ from bulletin.core.wire.replies import (
     Result,
     SettingsShown,
     UserNames,
+    WebhookList,
 )
 from bulletin.core.wire.requests import (
     Amend,
+    CancelUpload,
     CreateChannel,
+    CreateWebhook,
     Download,
     History,
     ListChannels,
     ListUsers,
+    ListWebhooks,
     Login,
     Publish,
+    PublishByWebhook,
     Query,
     React,
+    RevokeWebhook,
     Search,
     Send,
     Set,
@@ -98,6 +107,7 @@ class Stored:
 
     :param owner: empty for all names that are not proven.
     :param stream: the channel or inbox of the post that names it; empty before there is such a post.
+    :param touched: when it got its last piece.
     """
 
     owner: str
@@ -106,6 +116,11 @@ class Stored:
     stream: str = ""
     seq: int = 0
     gone: bool = False
+    touched: float = 0.0
+
+    @property
+    def whole(self) -> bool:
+        return len(self.pieces) >= pieces_in(self.size)
 
 
 Asked: TypeAlias = tuple[Kind, str, str, str, Any]
@@ -125,7 +140,7 @@ def asked(command: Command) -> Asked:
     return command.kind, command.user, command.target, command.message, about
 
 
-def asked_by(request: Write) -> Asked:
+def asked_by(request: Write) -> Asked:  # noqa: C901 - one case for each operation
     """The same, of what a client has sent."""
     match request:
         case Login(user):
@@ -137,14 +152,28 @@ def asked_by(request: Write) -> Asked:
         case Send(user, receiver, message):
             return Kind.SEND, user, receiver, message, _extras(request)
         case Upload(user, file, size, number, data):
-            return Kind.UPLOAD, user, file, data, Piece(number, size).pack()
+            return Kind.UPLOAD, user, file, data, Piece(number, size, evicts=number == 1).pack()
+        case CancelUpload(user, file):
+            return Kind.CANCEL_UPLOAD, user, file, "", None
+        case PublishByWebhook(user, channel, message):
+            return Kind.PUBLISH, user, channel, message, None
+        case CreateWebhook(user, channel, name, key):
+            return Kind.WEBHOOK, user, channel, "", WebhookChange(token_id(key), name).pack()
+        case RevokeWebhook(user, channel, webhook):
+            return Kind.WEBHOOK, user, channel, "", WebhookChange(webhook).pack()
         case React(user, inbox, stream, seq, emoji, removes):
-            return Kind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
+            return Kind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes, merges=True).pack()
         case Amend(user, inbox, stream, seq, message):
             return Kind.AMEND, user, stream, message, (inbox, seq)
         case Set(user, what, channel, which, value):
             whose = {"lido": user, "ficha": user, "senha": which}.get(what, channel)
-            return Kind.SET, user, "", "", Change(what, whose, "" if what == "senha" else which, value)
+            return (
+                Kind.SET,
+                user,
+                "",
+                "",
+                Change(what, whose, "" if what == "senha" else which, value, what in ("topico", "titulo")),
+            )
     raise AssertionError(f"the model has no {type(request).__name__}")
 
 
@@ -196,6 +225,8 @@ class BoardModel:
             Kind.AMEND: self._amend,
             Kind.REACT: self._react,
             Kind.UPLOAD: self._upload,
+            Kind.CANCEL_UPLOAD: self._cancel_upload,
+            Kind.WEBHOOK: self._webhook,
         }
         if command.kind in changes:
             return Made(refused) if refused else changes[command.kind](asker, command)
@@ -203,12 +234,16 @@ class BoardModel:
             due, missing = _POSTS[command.kind]
             if self._there(command.target) is not due:
                 return Made(missing)
+        if asker.proof is Proof.WEBHOOK:  # its name is not registered
+            return Made(refused) if refused else self._post(command, Extras())
         creates = command.kind is Kind.CREATE_CHANNEL
         name, kind = (command.target, StreamKind.CHANNEL) if creates else (command.user, StreamKind.INBOX)
         unfit = self._unfit(name, kind)
         if unfit is not None:
             return Made(unfit)
-        if command.kind is Kind.LOGIN and command.detail:
+        if command.kind is Kind.LOGIN and command.detail and self.accounts.is_webhook_name(command.user):
+            refused = Code.NAME_IN_USE
+        elif command.kind is Kind.LOGIN and command.detail:
             entrance = Entrance.unpack(command.detail)
             enters = self.accounts.enter(command.user, entrance, command.time)
             refused = None if enters else Code.NOT_AUTHORIZED
@@ -228,7 +263,7 @@ class BoardModel:
         for file in (self._files.get(named[0]) for named in extras.files):
             if file is None or file.stream or file.gone or file.owner != _owner(asker):
                 return Code.NO_SUCH_FILE
-            if len(file.pieces) < pieces_in(file.size):
+            if not file.whole:
                 return Code.NO_SUCH_FILE
         return None
 
@@ -251,10 +286,47 @@ class BoardModel:
         known = len(file.pieces)
         if file.gone or (file.owner, file.size) != (owner, piece.size) or piece.number > known + 1:
             return Made(Code.NO_SUCH_FILE)
+        if not known and not self._make_room(owner, piece, command.time):
+            return Made(Code.NO_SPACE)
         if piece.number > known:
             file.pieces.append(command.message)
+            file.touched = max(file.touched, command.time)
         self._files[command.target] = file
         return Made(seq=len(file.pieces))
+
+    def _make_room(self, owner: str, piece: Piece, time: float) -> bool:
+        """Whether a new file fits, if necessary without idle uploads.  These go only if that is enough."""
+        setting, default = ("espaco_conta", OWN_FILES_BYTES) if owner else ("espaco_aberto", OPEN_FILES_BYTES)
+        own = [file for _, file in sorted(self._files.items()) if file.owner == owner and not file.gone]
+        free: int = (self.accounts.get(setting) or default) - sum(file.size for file in own)
+        idle = [
+            file
+            for file in own
+            if piece.evicts
+            and file.size
+            and not file.stream
+            and file.touched + (600 if file.whole else 30) <= time
+        ]
+        if free + sum(file.size for file in idle) < piece.size:
+            return False
+        for file in sorted(idle, key=lambda file: (file.whole, file.touched)):
+            if free < piece.size:
+                file.gone = True
+                free += file.size
+        return True
+
+    def _cancel_upload(self, asker: Asker, command: Command) -> Made:
+        file = self._files.get(command.target)
+        if file is not None and not file.gone:
+            if file.stream or file.owner != _owner(asker):
+                return Made(Code.NO_SUCH_FILE)
+            file.gone = True
+        return Made()
+
+    def _webhook(self, asker: Asker, command: Command) -> Made:
+        if command.target and self._there(command.target) is not StreamKind.CHANNEL:
+            return Made(Code.NO_SUCH_CHANNEL)
+        return Made(self.accounts.change_webhook(asker, command))
 
     def _drop_files(self, stream: str, seqs: range) -> None:
         """Posts are gone, and so are their files."""
@@ -317,7 +389,7 @@ class BoardModel:
 
     def _set(self, asker: Asker, command: Command) -> Made:
         change = Change.unpack(command.detail)
-        refused = self._refuse(asker, change)
+        refused = self._refuse(asker, change, command.time)
         if refused is not None:
             return Made(refused)
         self.accounts.set(change, command.time)
@@ -330,17 +402,24 @@ class BoardModel:
             self._drop_files(change.whose, range(self._gone(change.whose) + 1))
         return Made()
 
-    def _refuse(self, asker: Asker, change: Change) -> Code | None:
+    def _refuse(self, asker: Asker, change: Change, time: float) -> Code | None:
         """Why a setting can't be changed so."""
         of_user = change.what in ("lido", "ficha", "senha")
         if change.whose and not of_user and self._there(change.whose) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
         named = [change.which] if change.what in ("papel", "silenciado", "administrador") else []
+        if change.what == "silenciado" and self.accounts.is_webhook_name(change.which):
+            named = []
         for user in [change.whose] * of_user + named:
             if self._kinds.get(user) is not StreamKind.INBOX:
                 return Code.NO_SUCH_USER
         if not self.accounts.sets(asker, change):
             return Code.FORBIDDEN
+        return (
+            change.is_text and self.accounts.writes_text(asker, change.whose, time)
+        ) or self._refuse_value(change)
+
+    def _refuse_value(self, change: Change) -> Code | None:
         value: Any = change.value
         if change.what == "apagado_ate":
             last = len(self._posts[change.whose])
@@ -369,8 +448,10 @@ class BoardModel:
         forbidden = Code.FORBIDDEN if reader else Code.NOT_AUTHORIZED
         channel = query.channel if isinstance(query, ShowSettings | Search) else None
         invited = bool(reader) or self.accounts.get("politica") != "convite"
-        if isinstance(query, ShowSettings) and not invited:
+        if isinstance(query, ShowSettings | ListWebhooks) and not invited:
             return Code.NOT_AUTHORIZED
+        if isinstance(query, ListWebhooks):
+            return self._unlistable(query.channel, reader, forbidden)
         if isinstance(query, Download):
             return self._unreadable(query.file, reader, forbidden)
         if isinstance(query, History):
@@ -386,6 +467,13 @@ class BoardModel:
                 return Code.NO_SUCH_CHANNEL
             return None if self.accounts.reads_channel(reader, channel) else forbidden
         return None if invited else Code.NOT_AUTHORIZED
+
+    def _unlistable(self, channel: str, reader: str, forbidden: Code) -> Code | None:
+        """Why webhooks can't be listed, or None."""
+        if channel and self._there(channel) is not StreamKind.CHANNEL:
+            return Code.NO_SUCH_CHANNEL
+        asker = Asker(reader, Proof.TOKEN if reader else Proof.OPEN)
+        return None if self.accounts.manages_webhooks(asker, channel) else forbidden
 
     def _unreadable(self, id_: str, reader: str, forbidden: Code) -> Code | None:
         """Why a file can't be read, or None.  Readers of the post may read it, and so may the sender of a private message."""
@@ -416,8 +504,14 @@ class BoardModel:
         match query, result:
             case ListUsers(_, after), UserNames(names, more):
                 return self._listing(self.users, StreamKind.INBOX, after, names, more=more)
-            case ListChannels(_, after), ChannelNames(names, more):
+            case ListChannels(_, after), ChannelNames(names, more, _, titles, archived):
+                if not all(self.accounts.reads_channel(reader, name) for name in (*titles, *archived)):
+                    return "it has the title or state of a channel that the reader may not read"
                 return self._listing(self.channels, StreamKind.CHANNEL, after, names, more=more)
+            case ListWebhooks(_, _, channel), WebhookList(webhooks):
+                listed = {webhook.id: webhook.name for webhook in webhooks}
+                expected = self.accounts.of("gancho", channel)
+                return None if listed == expected else f"it has {listed}, where {expected} is due"
             case Download(_, _, id_, since), FileRead(_, _, size, pieces, more):
                 file = self._files[id_]
                 left = file.pieces[since or 0 :]

@@ -10,11 +10,19 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.commands import Change, Command, Entrance, Kind, OperationId, Proof, secret_hash
+from bulletin.core.board.commands import (
+    Change,
+    Command,
+    Entrance,
+    Kind,
+    OperationId,
+    Proof,
+    secret_hash,
+    token_id,
+)
 from bulletin.core.board.history import Page
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.port import index_of
-from bulletin.core.server.passwords import token_id
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
@@ -24,6 +32,7 @@ from bulletin.core.wire.replies import (
     Posted,
     PublishedPage,
     Result,
+    WebhookCreated,
 )
 from bulletin.core.wire.requests import (
     Amend,
@@ -90,6 +99,8 @@ _STATE_CODES: Final = {
     Code.NO_SUCH_CHANNEL,
     Code.NO_SUCH_USER,
     Code.NO_SUCH_FILE,
+    Code.NO_SUCH_WEBHOOK,
+    Code.NO_SPACE,
     Code.NAME_IN_USE,
     Code.FULL,
     Code.ID_REUSED,
@@ -180,8 +191,15 @@ class _Replay:
 
     def _missing(self, call: ReadCall) -> Code | None:
         """The refusal that a read gets here, or None."""
-        ended = call.token and not self.model.accounts.get("ficha", call.reader, token_id(call.token))
-        return Code.NOT_AUTHORIZED if ended else self.model.missing(call.query, call.reader)
+        accounts, token = self.model.accounts, token_id(call.token)
+        is_valid = accounts.get("ficha", call.reader, token) and not accounts.is_legacy_token(
+            call.reader, token
+        )
+        return (
+            Code.NOT_AUTHORIZED
+            if call.token and not is_valid
+            else self.model.missing(call.query, call.reader)
+        )
 
     def _judge_read(self, call: ReadCall, after: int) -> None:
         """Hold it against the state of the moment.
@@ -307,7 +325,7 @@ def _wrong(answer: Result, made: Made, position: int, id_: str) -> str | None:
             return None if existing is made.existing else f"it was told existing={existing}"
         case PieceStored(seq) | Amended(seq) if made.seq:
             return None if seq == made.seq else f"it was told seq {seq}, where {made.seq} is due"
-        case Noted() if not made.seq:
+        case Noted() | WebhookCreated() if not made.seq:
             return None
         case Posted(given, seq, receipt) if made.seq:
             told = (given, seq, receipt.index)

@@ -9,7 +9,7 @@ from typing import Any, Final, Protocol
 
 import attrs
 
-from bulletin.core.board.commands import Proof
+from bulletin.core.board.commands import Proof, token_id
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.settings import (
@@ -18,9 +18,11 @@ from bulletin.core.board.settings import (
     ARCHIVED,
     INVITED,
     KEEP_POSTS,
+    LEGACY_WEBHOOK_DEVICE,
     MEMBER,
     MODERATOR,
     MUTED,
+    OPEN_SPACE,
     OWNER,
     POLICY,
     PRIVATE,
@@ -38,24 +40,28 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.server.passwords import token_id
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, PieceStored, Posted
 from bulletin.core.wire.requests import (
     Amend,
     Attached,
+    CancelUpload,
     CreateChannel,
+    CreateWebhook,
     Download,
     Enter,
     History,
     ListChannels,
     ListUsers,
+    ListWebhooks,
     Login,
     Publish,
+    PublishByWebhook,
     Query,
     React,
     ReadLevel,
+    RevokeWebhook,
     Search,
     Send,
     Set,
@@ -81,6 +87,9 @@ EVERYBODY: Final = (*USERS, *PROTECTED)
 EITHER: Final = "tanto"
 """A name that some clients use for a user, and some for a channel."""
 
+HOOK: Final = "robo"
+"""The name under which webhooks post.  Some clients try to use it for a user."""
+
 SHARED_SESSION: Final = "5a4ed"
 SHARED: Final = 12
 """Number of operation ids that all clients use."""
@@ -90,6 +99,11 @@ SECRETS: Final = ("", "do navegador", "outro")
 
 SIZES: Final = (0, 10, 10, 10, PIECE_BYTES + 10, 2 * PIECE_BYTES + 10)
 """Of files, in bytes."""
+
+
+def _webhook_key(channel: str) -> str:
+    """The key of a channel's webhook, which all clients know."""
+    return f"bib_{channel:_<32}"
 
 
 @attrs.define(eq=False)
@@ -328,11 +342,13 @@ class Client(Machine):
         if id_ in self.unsettled or (id_ is not None and self._asked.setdefault(id_, request) != request):
             id_ = None  # a late answer to the other request would be taken for this one's
         reader = request.user if isinstance(request, Write) else self.load.choice(("", *PROTECTED))
-        if isinstance(request, ShowSettings | Search | Download):
+        if isinstance(request, ShowSettings | Search | Download | ListWebhooks):
             reader = request.user
         token = self._tokens.get(reader, "") if self.load.random() < 0.95 else ""
         if isinstance(request, Enter) or not token:
             reader = token = ""
+        if isinstance(request, PublishByWebhook) and request.user == HOOK:
+            token = _webhook_key(request.channel if self.load.random() < 0.9 else OWNED)
         self.ask(request, id_, self._next, reader, token)
 
     def _draw(self) -> tuple[Write | Query, str | None]:
@@ -346,7 +362,7 @@ class Client(Machine):
         if dice < 0.16:
             return self._shared()
         if dice < 0.22:
-            return Login(load.choice((*USERS, EITHER))), None
+            return Login(load.choice((*USERS, EITHER, HOOK))), None
         if dice < 0.28:
             return CreateChannel(load.choice((*USERS, "")), load.choice((*CHANNELS, BRIEF, EITHER))), None
         if dice < 0.33:
@@ -357,9 +373,25 @@ class Client(Machine):
             return History(self._level(), self._query()), None
         if dice < 0.60:
             return self._of_accounts(), None
-        if dice < 0.68:
-            return load.choice((self._of_files, self._of_posts))(), None
+        if dice < 0.72:
+            return load.choice((self._of_files, self._of_posts, self._of_webhooks))(), None
         return self._post(load.choice(EVERYBODY)), None
+
+    def _of_webhooks(self) -> Write | Query:
+        load = self.load
+        user, channel = load.choice(EVERYBODY), load.choice((OWNED, BRIEF, CHANNELS[0]))
+        key = _webhook_key(channel)
+        match load.randrange(10):
+            case 0 | 1 | 2:
+                return CreateWebhook(user, channel, load.choice((HOOK, HOOK, HOOK, *self._tokens)), key)
+            case 3:
+                return RevokeWebhook(user, channel, token_id(key))
+            case 4:
+                return ListWebhooks(self._level(), user, channel)
+            case 5 if user in self._tokens:
+                return Enter(user, f"senha de {user}", device=LEGACY_WEBHOOK_DEVICE)
+            case _:
+                return PublishByWebhook(load.choice((HOOK, HOOK, user)), channel, self._text())
 
     def _post(self, user: str, *files: Attached) -> Publish | Send:
         load = self.load
@@ -378,8 +410,11 @@ class Client(Machine):
         return self._of_file(self._file)
 
     def _of_file(self, file: Uploading) -> Write | Query:
-        """A piece, the post that names the file, or a download.  Now and then, one of them comes too early."""
+        """A piece, a cancellation, the post that names the file, or a download.  Now and then, one of them comes too early."""
         load = self.load
+        if load.random() < 0.05:
+            self._file = None
+            return CancelUpload(load.choice((file.user, *EVERYBODY)), file.id)
         if file.stored < pieces_in(file.size) and load.random() < 0.9:
             return file.next()
         if file.posted is (load.random() < 0.1):
@@ -401,12 +436,13 @@ class Client(Machine):
             )
         call = load.choice(posts)
         request, outcome = call.request, call.outcome
-        assert isinstance(request, Publish | Send)
+        assert isinstance(request, Publish | Send | PublishByWebhook)
         assert isinstance(outcome, Posted)
         inbox = isinstance(request, Send)
         stream = request.receiver if isinstance(request, Send) else request.channel
         text = load.choice(("", self._text()))
-        secret = load.choice((request.secret, request.secret, *SECRETS))
+        own = "" if isinstance(request, PublishByWebhook) else request.secret
+        secret = load.choice((own, own, *SECRETS))
         return Amend(request.user, inbox, stream, outcome.seq, text, secret)
 
     def _text(self) -> str:
@@ -432,7 +468,7 @@ class Client(Machine):
             case 6:
                 return Amend(user, True, other, load.randrange(1, 10), load.choice(("", text)))
             case 7:
-                # Only in one channel: in a search of all, the rights may be newer than the posts in the tables.
+                # Only in one channel: a search of all may have newer rights than posts, and the model has one state for both.
                 return Search(
                     self._level(), user, f"client{load.choice(self._world.clients).number}", channel, None, 50
                 )
@@ -469,6 +505,8 @@ class Client(Machine):
                 )
             )
             return Set(user, what, load.choice((BRIEF, OWNED)) if what == TITLE else BRIEF, "", value)
+        if load.random() < 0.3:
+            return Set(user, OPEN_SPACE, "", "", load.choice((3 * PIECE_BYTES, None)))
         return Set(user, POLICY, "", "", load.choice((None, None, ACCOUNTS, INVITED)))
 
     def _shared(self) -> tuple[Write, str]:

@@ -162,7 +162,7 @@ class SimulatedStore:
             if post.kind is not StreamKind.FILE
             and (query.before is None or post.clock < query.before)
             and may_read(query, post)
-            and finds(phrases, post.message)
+            and finds(phrases, tables.read_searchable_text(self.disk.database, post))
         ]
         posts.sort(key=attrgetter("clock"), reverse=True)
         self._call(done, page_of(iter(posts), query))

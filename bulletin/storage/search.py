@@ -1,6 +1,6 @@
 """The full-text search: a thread that keeps an index up to date, and searches in it.
 
-The index, ``search.sqlite``, is an FTS5 table of the posts' words, without their texts.  It only says where to look: a search reads each post
+The index, ``search.sqlite``, is an FTS5 table of the words in the posts and in their files' names, without their texts.  It only says where to look: a search reads each post
 from the tables, and compares it with the query once more.  So the old text of an edited or deleted post is never found.
 
 A post's row number is its Lamport clock, so that SQLite finds the newest posts first, without sorting.  If the file is missing, damaged or
@@ -41,7 +41,7 @@ from bulletin.storage.database import closed_on_failure
 from bulletin.storage.files import Files
 from bulletin.storage.machine import CallFromThread, Machine
 from bulletin.storage.server_directory import JOURNALS, SEARCH, ServerDirectory
-from bulletin.storage.tables import read_posts, read_removed, read_stream, transaction
+from bulletin.storage.tables import read_posts, read_removed, read_searchable_text, read_stream, transaction
 from bulletin.storage.worker import Worker
 
 GATHER_SECONDS: Final = 5.0
@@ -68,7 +68,7 @@ ROOM_BYTES: Final = 16 * MIB
 MANY: Final = 10_000
 """If more posts have to be indexed, the operator is told."""
 
-VERSION: Final = f"2, Unicode {unicodedata.unidata_version}"
+VERSION: Final = f"3, Unicode {unicodedata.unidata_version}"
 """Version of the index, and of Unicode, which decides what a word is."""
 
 _CACHE_KIB: Final = 4096
@@ -132,14 +132,14 @@ class SearchIndex:
                 self._connection.execute("SELECT seq FROM reached WHERE number = ?", (number,)).get or 0
             )
 
-    def put(self, posts: Iterable[tuple[int, Post]], reached: Mapping[int, int]) -> None:
+    def put(self, posts: Iterable[tuple[int, Post, str]], reached: Mapping[int, int]) -> None:
         """Add posts, or replace them.
 
-        :param posts: with their keys.
+        :param posts: with their keys and their searchable texts.
         :param reached: the last post of each stream that is in the index now.
         :raises Unusable: the index is damaged, or the disk is full.
         """
-        rows = [(post.clock, key, places_of(post), " ".join(words_of(post.message))) for key, post in posts]
+        rows = [(post.clock, key, places_of(post), " ".join(words_of(text))) for key, post, text in posts]
         rows.sort()  # FTS5 writes a separate segment for each row that is out of order
         with _usable(), transaction(self._connection):
             self._connection.executemany(
@@ -299,7 +299,7 @@ class Searcher:
                 return False
             keys, reached = self._next_posts(index)
             if keys:
-                index.put(read_posts(self._tables, keys), reached)
+                index.put(list(self._read(keys)), reached)
         except Unusable as error:
             self._give_up(error)
             return False
@@ -313,6 +313,11 @@ class Searcher:
                 f"The server makes a new search index in {self._directory.path}. Until it is complete, searches miss posts."
             )
         return True
+
+    def _read(self, keys: list[int]) -> Iterator[tuple[int, Post, str]]:
+        """Posts with their keys and their searchable texts."""
+        for key, post in read_posts(self._tables, keys):
+            yield key, post, read_searchable_text(self._tables, post)
 
     def _take_news(self) -> None:
         while self._news:
@@ -429,8 +434,8 @@ class Searcher:
             places = index.find(wanted, before, hidden, query.limit + 1)
             for start in range(0, len(places), SLICE_POSTS):
                 keys = [key for _, key in places[start : start + SLICE_POSTS]]
-                for _, post in read_posts(self._tables, keys):
-                    if may_read(query, post) and finds(phrases, post.message):
+                for _, post, text in self._read(keys):
+                    if may_read(query, post) and finds(phrases, text):
                         yield post
             if len(places) <= query.limit:
                 return

@@ -11,12 +11,13 @@
     posts          number · 2^40 + seq -> post          a stream's posts lie next to each other
     removed        number -> seq, chain    of the newest post that was removed from the stream
     changed        a post's key            the posts that were edited or deleted, for the search index
+    attachments    a file's id -> stream, seq           the post that names the file, for the search
     conversations  (inbox, sender, clock) -> seq        private messages
     operations     number -> a block of remembered operations
     sessions       user -> the highest evicted number of each session
     settings       what, whose, which -> value
 
-Except in ``meta``, ``changed`` and ``conversations``, a row is a key and a sealed body (:mod:`bulletin.core.store.records`).
+Except in ``meta``, ``changed``, ``attachments`` and ``conversations``, a row is a key and a sealed body (:mod:`bulletin.core.store.records`).
 
 Of the posts that were removed from a stream, only the newest one's hash is kept, since the hash chain of the others begins there.  An
 edited or deleted post keeps the hash of its first text in place of the salt.
@@ -29,6 +30,7 @@ from typing import Any, Final
 import apsw
 import attrs
 
+from bulletin.core.board.history import searchable_text
 from bulletin.core.board.outcome import (
     AmendmentRow,
     Applied,
@@ -47,6 +49,8 @@ from bulletin.core.board.outcome import (
     chain_start,
 )
 from bulletin.core.board.remembered import block_of, blocks_forgotten, check_blocks, pack_operations
+from bulletin.core.board.settings import FILE
+from bulletin.core.board.state import Stored
 from bulletin.core.log.roster import FOUNDING_INDEX, FOUNDING_TERM, FoundingDocument
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.records import (
@@ -80,11 +84,11 @@ from bulletin.core.store.records import (
     unseal,
 )
 
-VERSION: Final = 9
+VERSION: Final = 10
 """Version of the tables, in the file's header (``user_version``).  Raise it with each change of the tables or the log, and add a step to
 :mod:`bulletin.storage.upgrade`."""
 
-COMPATIBLE: Final = 9
+COMPATIBLE: Final = 10
 """The oldest version of the software that can read these tables."""
 
 CREATE: Final = (
@@ -95,6 +99,9 @@ CREATE: Final = (
     "CREATE TABLE posts (key INTEGER PRIMARY KEY, body BLOB NOT NULL) STRICT",
     "CREATE TABLE removed (number INTEGER PRIMARY KEY, body BLOB NOT NULL) STRICT",
     "CREATE TABLE changed (key INTEGER PRIMARY KEY) STRICT",
+    """CREATE TABLE attachments (
+        id TEXT PRIMARY KEY, stream TEXT NOT NULL, seq INTEGER NOT NULL, UNIQUE (stream, seq, id)
+    ) STRICT, WITHOUT ROWID""",
     """CREATE TABLE conversations (
         inbox INTEGER, sender TEXT, clock INTEGER, seq INTEGER NOT NULL, PRIMARY KEY (inbox, sender, clock)
     ) STRICT, WITHOUT ROWID""",
@@ -169,6 +176,7 @@ class _Rows:
         self._heads: Final[dict[int, Post]] = {}
         self._sessions: Final[dict[str, bytes]] = {}
         self._settings: Final[dict[str, bytes]] = {}
+        self._files: Final[list[SettingRow]] = []
         self._operations: Final[list[OperationRow]] = []
         self._changes: Final[list[AmendmentRow | GoneRow]] = []
 
@@ -187,6 +195,8 @@ class _Rows:
                 self._streams.append((row.number, encode_stream(row)))
             case SettingRow():
                 self._settings[setting_key(row)] = encode_setting(row)
+                if row.what == FILE:
+                    self._files.append(row)
             case AmendmentRow() | GoneRow():
                 self._changes.append(row)
 
@@ -201,6 +211,7 @@ class _Rows:
                 _amend(connection, change)
             else:
                 remove_posts(connection, change.number, change.seq)
+        write_attachments(connection, self._files)
         unset = [(key,) for key, body in self._settings.items() if not body]
         connection.executemany("DELETE FROM settings WHERE key = ?", unset)
         replaced: tuple[tuple[str, Iterable[tuple[int | str, bytes]]], ...] = (
@@ -222,6 +233,17 @@ class _Rows:
         body = connection.execute("SELECT body FROM operations WHERE number = ?", (number,)).get
         last = None if body is None else decode_operations(number, body)
         return [(block.number, encode_operations(block)) for block in pack_operations(last, self._operations)]
+
+
+def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) -> None:
+    """Update the table ``attachments`` from the settings of files."""
+    for row in files:
+        if row.value is None:
+            connection.execute("DELETE FROM attachments WHERE id = ?", (row.whose,))
+        elif (stored := Stored(*row.value)).stream:
+            connection.execute(
+                "INSERT OR REPLACE INTO attachments VALUES (?, ?, ?)", (row.whose, stored.stream, stored.seq)
+            )
 
 
 def _amend(connection: apsw.Connection, row: AmendmentRow) -> None:
@@ -387,6 +409,20 @@ def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[i
             raise Damaged(f"row {number} of table streams")
         posts.append((key, decode_post(stream.kind, stream.name, key, body)))
     return posts
+
+
+def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
+    """See :func:`bulletin.core.board.history.searchable_text`.
+
+    :raises Damaged: a row is damaged.
+    """
+    rows: Any = connection.execute(
+        """SELECT key, body FROM attachments JOIN settings ON key = ? || char(10) || id || char(10)
+        WHERE stream = ? AND seq = ?""",
+        (FILE, post.stream, post.seq),
+    )
+    files = [decode_setting(key, body) for key, body in rows]
+    return searchable_text(post.message, [(file.whose, Stored(*file.value).name) for file in files])
 
 
 def check(

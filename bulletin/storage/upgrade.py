@@ -6,6 +6,8 @@
     log       in the database   journal.*, hard-state      log.*    log.*, with a watermark in each new file
     posts     a hash of each post stays for ever; new texts of edited posts are in ``amendments`` (6, 7)        posts change in place
 
+Version 10 adds the table ``attachments``, and webhooks, which earlier versions cannot read in posts and in the log.
+
 First the log is copied to the new files, and synced.  Then the tables are changed, in one transaction.  Finally, the old files are removed.
 After an interruption, the next start begins again.
 """
@@ -18,7 +20,8 @@ import apsw
 import attrs
 import msgpack
 
-from bulletin.core.board.settings import GONE
+from bulletin.core.board.outcome import SettingRow
+from bulletin.core.board.settings import FILE, GONE
 from bulletin.core.limits import MIB
 from bulletin.core.log.roster import FOUNDING_INDEX, FOUNDING_TERM
 from bulletin.core.raft.journal import Journal, pack
@@ -37,9 +40,17 @@ from bulletin.core.store.records import (
 from bulletin.storage.database import OLDEST, seal_member
 from bulletin.storage.old_log import HARD_STATE, OldLog, entry_of, hard_state, read_old_log
 from bulletin.storage.server_directory import ServerDirectory
-from bulletin.storage.tables import COMPATIBLE, CREATE, VERSION, read_member, remove_posts, transaction
+from bulletin.storage.tables import (
+    COMPATIBLE,
+    CREATE,
+    VERSION,
+    read_member,
+    remove_posts,
+    transaction,
+    write_attachments,
+)
 
-_NEW: Final = {6: ("settings",), 8: ("removed", "changed")}
+_NEW: Final = {6: ("settings",), 8: ("removed", "changed"), 10: ("attachments",)}
 """New tables, by the version that introduced them."""
 
 _READ_BYTES: Final = 16 * MIB
@@ -143,19 +154,25 @@ def upgrade(connection: apsw.Connection) -> None:
             connection.execute("DELETE FROM state WHERE key = 'hard'")
             for table in ("log", "terms", "incarnations"):
                 connection.execute(f"DROP TABLE {table}")
-        for since, tables in _NEW.items():
-            if version < since:
-                for statement in CREATE:
-                    if statement.split()[2] in tables:
-                        connection.execute(statement)
+        missing = {table for since, tables in _NEW.items() if version < since for table in tables}
+        for statement in CREATE:
+            if statement.split()[2] in missing:
+                connection.execute(statement)
         if version < 8:
             _change_in_place(connection, amended=version >= min(_NEW))
+        if version < 10:
+            write_attachments(connection, _settings(connection, FILE))
         connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (COMPATIBLE,))
         connection.pragma("user_version", VERSION)
 
 
 def _state(connection: apsw.Connection, key: str) -> Any:
     return connection.execute("SELECT body FROM state WHERE key = ?", (key,)).get
+
+
+def _settings(connection: apsw.Connection, what: str) -> list[SettingRow]:
+    rows: Any = connection.execute("SELECT key, body FROM settings WHERE key GLOB ?", (f"{what}\n*",))
+    return [decode_setting(key, body) for key, body in rows]
 
 
 def _change_in_place(connection: apsw.Connection, *, amended: bool) -> None:
@@ -165,11 +182,10 @@ def _change_in_place(connection: apsw.Connection, *, amended: bool) -> None:
     """
     _drop_unfinished(connection)
     if amended:
-        rows: Any = connection.execute("SELECT key, body FROM settings WHERE key GLOB ?", (f"{GONE}\n*",))
-        for setting in [decode_setting(key, body) for key, body in rows]:
+        for setting in _settings(connection, GONE):
             remove_posts(connection, *setting.value)
         # The first text is gone already, and its hash is in place of the salt.
-        rows = connection.execute(
+        rows: Any = connection.execute(
             "SELECT posts.key, posts.body, amendments.body FROM amendments JOIN posts USING (key)"
         )
         for key, body, amendment in rows.fetchall():

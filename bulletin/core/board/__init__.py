@@ -3,7 +3,7 @@
 =================================  ==============================================================================================
 ``commands``                       the commands in the log
 ``board``, ``state``               applies them; users, channels and the values of settings
-``changes``, ``rights``            applies changes of settings, files and reactions; who may do what
+``changes``, ``rights``            applies changes of settings, webhooks, files and reactions; who may do what
 ``settings``                       the list of all settings, with their rules
 ``remembered``                     which operations were applied, so that each takes effect once
 ``outcome``                        the result of a command: an answer, a post to publish, rows for the tables; the hash chain of posts

@@ -13,7 +13,7 @@ clock, since it is no new event, and no ordinal, so it uses up no place in the w
 refusal takes both: it is an event with a place in the order, and its answer is repeated like that of a success.
 
 A login registers its user, and an accepted post or private message its sender.  Creating a channel registers nobody,
-even if the request names a user: in the protocol, only logins and posts register.
+even if the request names a user: in the protocol, only logins and posts register.  A webhook's name is not registered.
 """
 
 from collections.abc import Iterable, Iterator
@@ -36,6 +36,7 @@ from bulletin.core.board.commands import (
     Proof,
     Reaction,
     Scope,
+    WebhookChange,
     decode,
     detail_of,
 )
@@ -97,6 +98,7 @@ _CREATE: Final = Kind.CREATE_CHANNEL
 _PUBLISH: Final = Kind.PUBLISH
 _SEND: Final = Kind.SEND
 _UPLOAD: Final = Kind.UPLOAD
+_WEBHOOK: Final = Proof.WEBHOOK
 _CHANNEL: Final = StreamKind.CHANNEL
 _INBOX: Final = StreamKind.INBOX
 # In Python 3.11, a global name is looked up ten times as fast as a member of an enumeration.
@@ -231,6 +233,11 @@ class Board:
         """Whether an operation with this id of a user was applied, and would be answered again."""
         return self._remembered.find(operation_key(_USER, user, id_), id_) is not None
 
+    @property
+    def erased(self) -> int:
+        """The last entry that removed or replaced a text, or 0."""
+        return self._erased
+
     def has_user(self, name: str) -> bool:
         return self.head(StreamKind.INBOX, name) is not None
 
@@ -290,9 +297,7 @@ class Board:
         """
         kind, proof = command.kind, command.proof
         if isinstance(proof, bytes):
-            # The server that took the command may not have known yet that the token had ended.
-            known = self.settings.get(TOKEN, command.user, proof.hex())
-            proof = Proof.TOKEN if known is not None else Proof.ENDED
+            proof = self._proof_by(command, proof.hex())
         if kind is _PUBLISH or kind is _SEND:
             return self._post(command, proof, detail, position), None, False, 0
         if kind is _LOGIN or kind is _CREATE:
@@ -306,8 +311,25 @@ class Board:
             return self._append(command, proof, stream, position), None, False, 0
         if isinstance(detail, Change):
             self._changes.set(actor, detail)
-            return None, None, False, 0
-        assert isinstance(detail, Amendment | Reaction)
+        elif isinstance(detail, WebhookChange):
+            self._changes.change_webhook(actor, command.target, detail)
+        elif kind is Kind.CANCEL_UPLOAD:
+            self._changes.cancel_upload(actor, command.target)
+        else:
+            assert isinstance(detail, Amendment | Reaction)
+            amended = self._change_post(actor, command, detail)
+            return None, amended, False, amended.seq
+        return None, None, False, 0
+
+    def _proof_by(self, command: Command, token: str) -> Proof:
+        """What a command's token proves now.  The server that took the command may not have known yet that it had ended."""
+        if self.settings.get(TOKEN, command.user, token) is not None:
+            return Proof.TOKEN
+        if command.kind is _PUBLISH and self.settings.webhook_name(command.target, token) == command.user:
+            return _WEBHOOK
+        return Proof.ENDED
+
+    def _change_post(self, actor: Actor, command: Command, detail: Amendment | Reaction) -> Amended:
         of_kind, seq = _INBOX if detail.inbox else _CHANNEL, detail.seq
         found = self.head(of_kind, command.target)
         if found is None or not self.settings.gone(found.name) < seq <= found.seq:
@@ -316,7 +338,7 @@ class Board:
             self._changes.react(actor, found, detail)
         else:
             self._amend(actor, found, detail, command.message)
-        return None, Amended(of_kind, found.name, seq), False, seq
+        return Amended(of_kind, found.name, seq)
 
     def _check_right(self, command: Command, proof: Proof) -> None:
         code = refusal(self.settings, command.kind, command.user, proof, command.target, command.time)
@@ -365,6 +387,9 @@ class Board:
             stream = self.head(_INBOX, command.target)
             if stream is None:
                 raise Refusal(Code.NO_SUCH_USER, "receptor")
+        if proof is _WEBHOOK:
+            self._check_right(command, proof)
+            return self._append(command, proof, stream, position)
         self._check_name(_INBOX, user, "user")
         if proof or self.settings.restricts:  # without restrictions, everybody may do everything
             self._check_right(command, proof)

@@ -1,4 +1,4 @@
-"""What commands change beside posts: passwords, settings, files, reactions, and who did what.
+"""What commands change beside posts: passwords, settings, webhooks, files, reactions, and who did what.
 
 Each method checks first, and raises the refusal before it changes anything.  All changes go through :meth:`Settings.set`, which also notes
 the rows for the tables.
@@ -10,9 +10,9 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
-from bulletin.core.board.commands import Change, Entrance, Extras, Piece, Proof, Reaction
+from bulletin.core.board.commands import Change, Entrance, Extras, Kind, Piece, Proof, Reaction, WebhookChange
 from bulletin.core.board.outcome import GoneRow, Row, StreamKind, StreamState
-from bulletin.core.board.rights import administers, may_change
+from bulletin.core.board.rights import administers, may_change, may_manage_webhooks, refusal, role_of
 from bulletin.core.board.settings import (
     ACTS,
     ADMINISTRATOR,
@@ -25,9 +25,11 @@ from bulletin.core.board.settings import (
     INVITED,
     KEEP_DAYS,
     KEEP_POSTS,
+    MODERATOR,
     MUTED,
     OPEN_SPACE,
     OWN_SPACE,
+    OWNER,
     PASSWORD,
     PRIVATE,
     REACTION,
@@ -40,6 +42,7 @@ from bulletin.core.board.settings import (
     TITLE,
     TOKEN,
     TOPIC,
+    WEBHOOK,
     Place,
 )
 from bulletin.core.board.state import (
@@ -47,6 +50,7 @@ from bulletin.core.board.state import (
     Settings,
     State,
     Stored,
+    emoji_key,
     emoji_of,
     pieces_in,
     place_of,
@@ -60,7 +64,16 @@ TOKENS_MAX: Final = 32
 ACTS_MAX: Final = 1000
 """How many of the last acts are kept."""
 
-_OF_CHANNEL: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED)
+WEBHOOKS_MAX: Final = 100
+"""Maximum number of a channel's webhooks."""
+
+UPLOAD_IDLE_SECONDS: Final = 30.0
+"""An unfinished upload that got no piece for this long can be evicted.  The result of log entries depends on it, so it must not change."""
+
+DRAFT_IDLE_SECONDS: Final = 600.0
+"""The same for a complete file that no post names: its sender may still be typing."""
+
+_OF_CHANNEL: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED, WEBHOOK)
 _PERSONAL: Final = (READ, TOKEN)
 _UNTOLD: Final = (INVITE, PASSWORD, TOPIC)
 """For these settings, an act only says whether there is a value."""
@@ -97,6 +110,8 @@ class Changes:
         """Give a user a token, and perhaps a new password.  Refuse this if the password has changed since a server checked the login."""
         settings, user = self._settings, actor.user
         is_administrator = actor.proof is Proof.ADMINISTRATOR
+        if settings.is_webhook_name(user):
+            raise Refusal(Code.NAME_IN_USE, "user")
         if not is_administrator:
             if entrance.known != settings.known_password(user):
                 raise Refusal(Code.NOT_AUTHORIZED, "user")
@@ -125,6 +140,8 @@ class Changes:
         self._check_names(change)
         if not may_change(self._settings, actor.user, actor.proof, change):
             raise Refusal(Code.FORBIDDEN, "ajuste")
+        if change.is_text:
+            self._check_writer(actor, change.whose)
         what, whose, value = change.what, change.whose, change.value
         if what == GONE:
             stream = self._state.streams[whose]
@@ -145,6 +162,17 @@ class Changes:
                 of_user = RULES[what].place is Place.USER
                 self.note(actor, what, *(("", whose) if of_user else (whose, change.which)), told)
 
+    def _check_writer(self, actor: Actor, channel: str) -> None:
+        """Refuse a topic or title from somebody who is muted.  In an archived channel, only its moderators can change the topic."""
+        settings = self._settings
+        if actor.proof is not Proof.ADMINISTRATOR and settings.muted(actor.user, channel, actor.time):
+            raise Refusal(Code.MUTED, "user")
+        if settings.archived(channel) and role_of(settings, actor.user, actor.proof, channel) not in (
+            OWNER,
+            MODERATOR,
+        ):
+            raise Refusal(Code.FORBIDDEN, "ajuste")
+
     def _check_names(self, change: Change) -> None:
         """Refuse to change a setting of a channel or a user that does not exist."""
         rule, whose = RULES[change.what], change.whose
@@ -156,7 +184,8 @@ class Changes:
             raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
         if rule.place in (Place.OWN, Place.USER) and not self._exists(StreamKind.INBOX, whose):
             raise Refusal(Code.NO_SUCH_USER, "user")
-        if rule.names and not self._exists(StreamKind.INBOX, change.which):
+        mutes_webhook = change.what == MUTED and self._settings.is_webhook_name(change.which)
+        if rule.names and not mutes_webhook and not self._exists(StreamKind.INBOX, change.which):
             raise Refusal(Code.NO_SUCH_USER, "qual")
 
     def _exists(self, kind: StreamKind, name: str) -> bool:
@@ -215,6 +244,46 @@ class Changes:
         by = "" if actor.proof is Proof.ADMINISTRATOR else actor.user
         self._settings.set(ACTS, "", f"{actor.clock:014x}", [actor.time, by, *act])
 
+    # Webhooks
+
+    def change_webhook(self, actor: Actor, channel: str, change: WebhookChange) -> None:
+        """Create or revoke a webhook of a channel; without a channel, revoke a legacy token."""
+        if channel and not self._exists(StreamKind.CHANNEL, channel):
+            raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
+        if not may_manage_webhooks(self._settings, actor.user, actor.proof, channel):
+            raise Refusal(Code.FORBIDDEN, "canal")
+        if change.name:
+            self._create_webhook(actor, channel, change)
+        name = change.name or self._revoke_webhook(actor, channel, change.id)
+        if actor.proof is not Proof.OPEN:
+            self.note(actor, WEBHOOK, channel, name, True if change.name else None)
+
+    def _create_webhook(self, actor: Actor, channel: str, change: WebhookChange) -> None:
+        settings = self._settings
+        code = refusal(settings, Kind.PUBLISH, actor.user, actor.proof, channel, actor.time)
+        if code is not None:
+            raise Refusal(code, "user")
+        if settings.protected(change.name):
+            raise Refusal(Code.NAME_IN_USE, "nome")
+        if len(settings.all_of(WEBHOOK, channel)) >= WEBHOOKS_MAX or settings.size >= SETTINGS_MAX:
+            raise Refusal(Code.FULL, "canal")
+        settings.set(WEBHOOK, channel, change.id, [change.name, actor.user, actor.time])
+
+    def _revoke_webhook(self, actor: Actor, channel: str, id_: str) -> str:
+        """Returns the name under which it posted."""
+        settings = self._settings
+        is_owner = role_of(settings, actor.user, actor.proof, channel) == OWNER
+        if not is_owner and settings.muted(actor.user, channel, actor.time):
+            raise Refusal(Code.MUTED, "user")
+        name = settings.webhook_name(channel, id_) if channel else settings.legacy_webhook_user(id_)
+        if name is None:
+            raise Refusal(Code.NO_SUCH_WEBHOOK, "gancho")
+        if channel:
+            settings.set(WEBHOOK, channel, id_, None)
+        else:
+            settings.set(TOKEN, name, id_, None)
+        return name
+
     # Files
 
     def begin_piece(self, actor: Actor, file: str, piece: Piece, position: int) -> StreamState:
@@ -235,13 +304,44 @@ class Changes:
         if piece.size > self._limit(FILE_MAX):
             raise Refusal(Code.TOO_LARGE, "tamanho")
         space = self._limit(OWN_SPACE if actor.owner else OPEN_SPACE)
-        if settings.files.used[actor.owner] + piece.size > space:
+        lacking = settings.files.used[actor.owner] + piece.size - space
+        evicted = self._evictable(actor, lacking) if lacking > 0 and piece.evicts else []
+        if lacking > 0 and not evicted:
             raise Refusal(Code.NO_SPACE, "tamanho")
         if self._state.full(StreamKind.FILE) or settings.size >= SETTINGS_MAX:
             raise Refusal(Code.FULL, "arquivo")
+        for id_ in evicted:
+            self._drop_file(id_)
         self._rows.append(self._state.create(StreamKind.FILE, name, position))
         settings.set(FILE, file, "", Stored(actor.owner, piece.size, actor.time).packed())
         return self._state.streams[name]
+
+    def _evictable(self, actor: Actor, lacking: int) -> list[str]:
+        """The actor's idle uploads that free ``lacking`` bytes: unfinished ones first, the longest idle first.  Empty if they are not enough."""
+        idle = []
+        for id_ in self._settings.files.waiting:
+            stored, pieces = self._settings.file(id_), self._state.streams[stream_of(id_)]
+            assert stored is not None
+            is_complete = pieces.seq >= pieces_in(stored.size)
+            idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
+            if stored.owner == actor.owner and stored.size and idle_at <= actor.time:
+                idle.append((is_complete, pieces.received, id_, stored.size))
+        chosen = []
+        for _, _, id_, size in sorted(idle):
+            chosen.append(id_)
+            lacking -= size
+            if lacking <= 0:
+                return chosen
+        return []
+
+    def cancel_upload(self, actor: Actor, file: str) -> None:
+        """Remove a file that no post names.  It is no error if the file is gone already."""
+        stored = self._settings.file(file)
+        if stored is None:
+            return
+        if stored.stream or stored.owner != actor.owner:
+            raise Refusal(Code.NO_SUCH_FILE, "arquivo")
+        self._drop_file(file)
 
     def _limit(self, what: str) -> int:
         return self._settings.get(what) or SPACES[what]
@@ -314,17 +414,20 @@ class Changes:
         """Add a reaction to a post, or remove it.  Repeating either has no effect."""
         if reaction.inbox and actor.user != stream.name:
             raise Refusal(Code.FORBIDDEN, "seq")
-        place, which = place_of(stream.name, reaction.seq), f"{reaction.emoji} {actor.user}"
+        place = place_of(stream.name, reaction.seq)
         known = self._settings.all_of(REACTION, place)
+        key_of = emoji_key if reaction.merges else str
+        emojis = {*map(emoji_of, known), reaction.emoji}
+        spellings = sorted(emoji for emoji in emojis if key_of(emoji) == key_of(reaction.emoji))
+        own = [which for emoji in spellings if (which := f"{emoji} {actor.user}") in known]
         if reaction.removes:
-            if which in known:
+            for which in own:
                 self._settings.set(REACTION, place, which, None)
             return
-        emojis = {*map(emoji_of, known), reaction.emoji}
-        if len(emojis) > EMOJIS_MAX or self._settings.size >= SETTINGS_MAX:
+        if len(set(map(key_of, emojis))) > EMOJIS_MAX or self._settings.size >= SETTINGS_MAX:
             raise Refusal(Code.FULL, "emoji")
-        if which not in known:
-            self._settings.set(REACTION, place, which, actor.clock)
+        if not own:
+            self._settings.set(REACTION, place, f"{reaction.emoji} {actor.user}", actor.clock)
 
 
 def _surplus(acts: Mapping[str, Any]) -> str:

@@ -128,10 +128,12 @@ class Piece(Detail):
 
     :param number: from 1.
     :param size: of the whole file, in bytes.
+    :param evicts: whether the owner's idle uploads are removed if this file lacks space.  False in the commands of earlier versions.
     """
 
     number: int
     size: int
+    evicts: bool = False
 
 
 @value
@@ -139,12 +141,26 @@ class Reaction(Detail):
     """Detail of a reaction to a post with an emoji, or of its removal.
 
     :param inbox: whether it is a private message.
+    :param merges: whether emojis that differ only in U+FE0F count as one.  False in the commands of earlier versions.
     """
 
     inbox: bool
     seq: int
     emoji: str
     removes: bool = False
+    merges: bool = False
+
+
+@value
+class WebhookChange(Detail):
+    """Detail of a command that creates or revokes a webhook.
+
+    :param id: see :func:`token_id`.
+    :param name: under which the new webhook posts; empty: the webhook is revoked.
+    """
+
+    id: str
+    name: str = ""
 
 
 @value
@@ -152,12 +168,14 @@ class Change(Detail):
     """Detail of the change of a setting: see :mod:`bulletin.core.board.settings`.
 
     :param value: None removes the setting.
+    :param is_text: whether it is a text for readers, which mutes and archives restrict.  False in the commands of earlier versions.
     """
 
     what: str
     whose: str
     which: str
     value: Value
+    is_text: bool = False
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
@@ -190,6 +208,10 @@ class Kind(IntEnum):
     """Stores a piece of a file."""
     REACT = 8
     """Reacts to a post with an emoji."""
+    CANCEL_UPLOAD = 9
+    """Removes a file that no post names."""
+    WEBHOOK = 10
+    """Creates or revokes a webhook."""
 
 
 class Scope(IntEnum):
@@ -210,6 +232,8 @@ class Proof(IntEnum):
     """By access to a server's directory; then there may be no name."""
     ENDED = 3
     """Not proven: the token has ended.  The command is refused, but goes into the log, since an earlier copy of it may be there."""
+    WEBHOOK = 4
+    """By the key of a channel's webhook.  The name is the webhook's, and need not be that of a user."""
 
 
 class OperationId(NamedTuple):
@@ -228,7 +252,7 @@ class Command:
     """One operation, as it stands in the log.
 
     :param user: who asks; may be empty for a channel's creation, or for an administrator.
-    :param proof: how that name was proven; or the id of the token, which must still exist when the command is applied.
+    :param proof: how that name was proven; or the id of the token or the webhook, which must still exist when the command is applied.
     :param target: the channel, the receiver or the file; empty for a login.
     :param timestamp: the sender's time, seconds since the epoch.
     :param sent: the sender's time as it came, if that was not a float of seconds; else None.
@@ -270,6 +294,7 @@ _DETAILS: Final[dict[Kind, type[Detail]]] = {
     Kind.SET: Change,
     Kind.UPLOAD: Piece,
     Kind.REACT: Reaction,
+    Kind.WEBHOOK: WebhookChange,
 }
 _values_of: Final = attrgetter(*(field.name for field in attrs.fields(Command)))
 _pack: Final = msgpack.Packer().pack
@@ -306,7 +331,7 @@ def detail_of(command: Command) -> Detail | None:
     :raises ValueError: this version does not know it, or it is missing.
     """
     kind = command.kind
-    if not command.detail and kind <= Kind.SEND:
+    if not command.detail and (kind <= Kind.SEND or kind is Kind.CANCEL_UPLOAD):
         return None
     if kind not in _DETAILS:
         raise ValueError("a detail that is not known")

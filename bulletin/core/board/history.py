@@ -300,6 +300,17 @@ def _parts_of(text: str) -> Iterator[tuple[str, bool]]:
             yield from ((word, False) for word in part.split())
 
 
+def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
+    """The text in which a post is searched: its own without the addresses of its files, and the files' names.
+
+    :param files: id and name of each.
+    """
+    for id_, name in files:
+        path = f"/api/file/{id_}"
+        message = " ".join([*(word for word in message.split() if path not in word), name])
+    return message
+
+
 def finds(phrases: tuple[Phrase, ...], text: str) -> bool:
     """Whether a text has all of the phrases, of which there must be one at least."""
     words = words_of(text)

@@ -1,7 +1,7 @@
 """Who may do what, according to the settings.  The answers depend on the log alone; even the time is that of the command.
 
 Anybody can claim a name without a password.  On an open board, such a name may write where everybody may, and no more.  Only proven
-names can be recognised as a post's author, own a channel, or read a private one.
+names can be recognised as a post's author, own a channel, or read a private one.  A webhook can post to its channel, and do nothing else.
 """
 
 from typing import Final
@@ -27,7 +27,8 @@ from bulletin.core.errors import Code
 _ADMINISTRATOR: Final = Proof.ADMINISTRATOR
 _UNPROVEN: Final = Proof.OPEN
 _ENDED: Final = Proof.ENDED
-_ALSO_WHEN_MUTED: Final = frozenset(map(int, (Kind.LOGIN, Kind.SET)))
+_WEBHOOK: Final = Proof.WEBHOOK
+_ALSO_WHEN_MUTED: Final = frozenset(map(int, (Kind.LOGIN, Kind.SET, Kind.CANCEL_UPLOAD, Kind.WEBHOOK)))
 _IN_A_CHANNEL: Final = frozenset(map(int, (Kind.PUBLISH, Kind.AMEND, Kind.REACT)))
 _CHANNEL: Final = StreamKind.CHANNEL
 # These are used for each post, and members of enumerations are slow to look up: see board.py.
@@ -55,6 +56,8 @@ def refusal(settings: Settings, kind: int, user: str, proof: Proof, target: str,
         return None
     if proof is _ENDED or (proof is _UNPROVEN and (settings.protected(user) or settings.policy != OPEN)):
         return Code.NOT_AUTHORIZED
+    if proof is _UNPROVEN and settings.is_webhook_name(user):
+        return Code.NAME_IN_USE
     if kind in _ALSO_WHEN_MUTED:
         return None
     channel = target if kind in _IN_A_CHANNEL else ""
@@ -62,7 +65,11 @@ def refusal(settings: Settings, kind: int, user: str, proof: Proof, target: str,
         return Code.MUTED
     if channel and settings.archived(channel):
         return Code.FORBIDDEN
-    if is_private(settings, channel) and role_of(settings, user, proof, channel) is None:
+    if (
+        is_private(settings, channel)
+        and proof is not _WEBHOOK
+        and role_of(settings, user, proof, channel) is None
+    ):
         return Code.FORBIDDEN
     return None
 
@@ -93,11 +100,22 @@ def may_change(settings: Settings, user: str, proof: Proof, change: Change) -> b
     if change.what == ROLE and change.which == user and change.value is None:
         return proof is not _UNPROVEN  # everybody may leave
     role = role_of(settings, user, proof, change.whose)
-    if change.what == TOPIC and OWNER not in settings.all_of(ROLE, change.whose).values():
+    if change.what == TOPIC and not _has_owner(settings, change.whose):
         return not is_private(settings, change.whose)
     if rule.level is Level.MODERATOR and role == MODERATOR:
         return change.what != MUTED or role_of(settings, change.which, Proof.TOKEN, change.whose) != OWNER
     return role == OWNER
+
+
+def may_manage_webhooks(settings: Settings, user: str, proof: Proof, channel: str) -> bool:
+    """Whether somebody may create, list and revoke the webhooks of a channel; without a channel, those of the whole board."""
+    if role_of(settings, user, proof, channel) == OWNER:
+        return True
+    return channel != "" and not _has_owner(settings, channel) and not is_private(settings, channel)
+
+
+def _has_owner(settings: Settings, channel: str) -> bool:
+    return OWNER in settings.all_of(ROLE, channel).values()
 
 
 def is_private(settings: Settings, channel: str) -> bool:

@@ -20,6 +20,7 @@ All of them are one table of the replicated state (:mod:`bulletin.core.board.sta
     titulo           a channel     –          a text that is shown in place of the name
     arquivado        a channel     –          true: the channel is read-only
     removido         a channel     –          true: it was deleted
+    gancho           a channel     a webhook  [the name under which it posts, who created it, when]
     pagina           –             –          the address of the page
     arquivo_max      –             –          how many bytes a file may have
     espaco_conta     –             –          how many bytes all files of a name with a password may have
@@ -67,6 +68,7 @@ TITLE: Final = "titulo"
 ARCHIVED: Final = "arquivado"
 REMOVED: Final = "removido"
 PAGE: Final = "pagina"
+WEBHOOK: Final = "gancho"
 FILE: Final = "arquivo"
 REACTION: Final = "reacao"
 FILE_MAX: Final = "arquivo_max"
@@ -88,6 +90,9 @@ INVITED: Final = "convite"
 OWNER: Final = "dono"
 MODERATOR: Final = "moderador"
 MEMBER: Final = "membro"
+
+LEGACY_WEBHOOK_DEVICE: Final = "webhook"
+"""The device of the login tokens that earlier versions put into webhook addresses.  Such a *legacy token* can only post as a webhook."""
 
 ENTRIES_MAX: Final = 1000
 """How many values a setting may have for one channel or user."""

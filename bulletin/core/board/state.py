@@ -41,6 +41,7 @@ from bulletin.core.board.settings import (
     FILE,
     GONE,
     INVITE,
+    LEGACY_WEBHOOK_DEVICE,
     MUTED,
     OPEN,
     PASSWORD,
@@ -51,6 +52,7 @@ from bulletin.core.board.settings import (
     ROLE,
     TITLE,
     TOKEN,
+    WEBHOOK,
 )
 from bulletin.core.limits import FILES_MAX, PIECE_BYTES
 
@@ -148,13 +150,21 @@ def emoji_of(reaction: str) -> str:
     return reaction.split(" ", 1)[0]
 
 
+def emoji_key(emoji: str) -> str:
+    """What all spellings of an emoji have in common: keyboards differ in whether they add the variation selector U+FE0F."""
+    return emoji.replace("\ufe0f", "")
+
+
 def gathered(reactions: Mapping[str, int]) -> Reactions:
-    """Group reactions by emoji, in the order of the emojis' first uses."""
-    users: dict[str, list[str]] = {}
+    """Group reactions by emoji, in the order of the emojis' first uses.  Of several spellings, the longest is shown: it is in colour."""
+    spellings: dict[str, str] = {}
+    users: dict[str, dict[str, None]] = {}
     for which in sorted(reactions, key=lambda which: reactions[which]):
         emoji, user = which.split(" ", 1)
-        users.setdefault(emoji, []).append(user)
-    return tuple((emoji, tuple(names)) for emoji, names in users.items())
+        key = emoji_key(emoji)
+        spellings[key] = max(spellings.get(key, ""), emoji, key=len)
+        users.setdefault(key, {})[user] = None
+    return tuple((spellings[key], tuple(names)) for key, names in users.items())
 
 
 LISTED_OVERHEAD: Final = 3
@@ -275,7 +285,9 @@ class State:
         return stream
 
 
-_RIGHTS: Final = frozenset((ADMINISTRATOR, ARCHIVED, INVITE, MUTED, PASSWORD, POLICY, PRIVATE, ROLE, TOKEN))
+_RIGHTS: Final = frozenset(
+    (ADMINISTRATOR, ARCHIVED, INVITE, MUTED, PASSWORD, POLICY, PRIVATE, ROLE, TOKEN, WEBHOOK)
+)
 
 _NOTHING: Final[Mapping[str, Any]] = {}
 
@@ -299,6 +311,8 @@ class Settings:
         self.files: Final = Files()
         self._titled: Final[dict[str, str]] = {}
         """Channels by their titles."""
+        self._webhook_names: Final[Counter[str]] = Counter()
+        """How many webhooks post under each name."""
         for row in settled:
             self._put(row)
 
@@ -317,6 +331,9 @@ class Settings:
             self._titled.pop(values.get("", ""), None)
             if row.value is not None:
                 self._titled[row.value] = row.whose
+        elif row.what == WEBHOOK:
+            self._count_webhook(values.get(row.which), -1)
+            self._count_webhook(row.value, 1)
         self.size -= row.which in values
         if row.value is not None:
             self.size += 1
@@ -333,6 +350,13 @@ class Settings:
             self.restricts = not _RIGHTS.isdisjoint(self._values)
         if row.what == TOKEN:
             self._holders.pop(row.which, None)
+
+    def _count_webhook(self, webhook: list[Any] | None, step: int) -> None:
+        if webhook is not None:
+            name = webhook[0]
+            self._webhook_names[name] += step
+            if not self._webhook_names[name]:
+                del self._webhook_names[name]
 
     def get(self, what: str, whose: str = "", which: str = "") -> Any:
         return self._values.get(what, _NOTHING).get(whose, _NOTHING).get(which)
@@ -362,6 +386,20 @@ class Settings:
         """The user that a token belongs to, if it has not expired."""
         user = self._holders.get(token)
         return user if user is not None and self.get(TOKEN, user, token)[2] > time else None
+
+    def legacy_webhook_user(self, token: str) -> str | None:
+        """The user of a legacy webhook token; None for any other token."""
+        user = self._holders.get(token)
+        return user if user is not None and self.get(TOKEN, user, token)[0] == LEGACY_WEBHOOK_DEVICE else None
+
+    def webhook_name(self, channel: str, id_: str) -> str | None:
+        """The name under which a webhook posts; None if the channel has no such webhook."""
+        webhook = self.get(WEBHOOK, channel, id_)
+        return None if webhook is None else str(webhook[0])
+
+    def is_webhook_name(self, name: str) -> bool:
+        """Whether a webhook of any channel posts under this name."""
+        return name in self._webhook_names
 
     def gone(self, channel: str) -> int:
         """The last post that was removed from a channel, or 0."""

@@ -76,11 +76,6 @@ def token_of(key: bytes, id_: str, device: str, days: float, time: float) -> str
     return TOKEN_MARK + urlsafe_b64encode(secret.digest()).decode()
 
 
-def token_id(token: str) -> str:
-    """The id by which the board stores a token: a hash, from which the token can't be computed."""
-    return secret_hash(token.encode()).hex()
-
-
 class Tries:
     """Counts recent wrong passwords by name.  Each server counts only those that it was sent."""
 

@@ -6,7 +6,8 @@ A linearizable read shows everything that was acknowledged before it began, whic
 2. Lists and settings are answered from memory.
 3. Pages are read from the tables, once these have all entries that the memory had when the right to read was checked.
 
-A local read begins with step 2, and a local page does not wait for the tables.  If this server would refuse one, the name may be newer than
+A local read begins with step 2.  A local page may lack new posts, but it waits until the tables have all edits and deletions that the memory
+has: the rights in memory say nothing about texts that are gone, such as those of a deleted private channel.  If this server would refuse one, the name may be newer than
 what it has, so the read becomes a linearizable one while there is a leader.  A read has no effect, so every refusal of one is definite.
 """
 
@@ -19,7 +20,7 @@ from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Proof
 from bulletin.core.board.history import Page, PageQuery, SearchQuery, conversation_sides, post_bytes, take
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rights import administers, may_read
+from bulletin.core.board.rights import administers, may_manage_webhooks, may_read
 from bulletin.core.board.settings import (
     ACT_FIELDS,
     ACTS,
@@ -29,6 +30,7 @@ from bulletin.core.board.settings import (
     INVITED,
     KEEP_DAYS,
     KEEP_POSTS,
+    LEGACY_WEBHOOK_DEVICE,
     MUTED,
     PAGE,
     PASSWORD,
@@ -40,6 +42,7 @@ from bulletin.core.board.settings import (
     TITLE,
     TOKEN,
     TOPIC,
+    WEBHOOK,
 )
 from bulletin.core.board.state import stream_of
 from bulletin.core.clocks import Instant
@@ -48,12 +51,22 @@ from bulletin.core.limits import LIST_BYTES_MAX, PAGE_BYTES_MAX, PAGE_POSTS_MAX
 from bulletin.core.log.port import Log
 from bulletin.core.server.requests import Read, Request, missing
 from bulletin.core.wire.envelope import Encoding
-from bulletin.core.wire.replies import ChannelNames, FileRead, Noted, Result, SettingsShown, UserNames
+from bulletin.core.wire.replies import (
+    ChannelNames,
+    FileRead,
+    Noted,
+    Result,
+    SettingsShown,
+    UserNames,
+    Webhook,
+    WebhookList,
+)
 from bulletin.core.wire.requests import (
     Download,
     History,
     ListChannels,
     ListUsers,
+    ListWebhooks,
     Query,
     ReadLevel,
     Search,
@@ -66,6 +79,9 @@ READS_MAX: Final = 4096
 ANSWERED_MAX: Final = 16
 """Pages that are read from the tables at once, and lists that a turn answers.  One turn may have to write all of their replies, and the
 longest have 2 MiB."""
+
+WEBHOOKS_LISTED_MAX: Final = 2000
+"""Webhooks in the list of the whole board, so that it fits into a frame."""
 
 Wanted = PageQuery | SearchQuery
 """A query to the tables."""
@@ -174,7 +190,7 @@ class Reads:
         reading.wanted = self._look_up(reading)
         if reading.wanted is None:
             return
-        if reading.wanted != wanted:
+        if reading.wanted != wanted or self._has_removed_posts(page):
             self._waiting.append(reading)
         elif isinstance(reading.query, Download):
             stored = self._board.settings.file(reading.query.file)
@@ -183,6 +199,10 @@ class Reads:
             self._end(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
         else:
             self._end(reading, self._shown(page, reading.wanted))
+
+    def _has_removed_posts(self, page: Page) -> bool:
+        """Whether posts were removed while the page was read.  Their channel may have been private, and be deleted by now."""
+        return any(post.seq <= self._board.settings.gone(post.stream) for post in page.posts)
 
     def _shown(self, page: Page, wanted: Wanted) -> Page:
         """A page with the files and reactions of its posts.  The files' names may leave no room for the posts that were read last."""
@@ -238,7 +258,7 @@ class Reads:
         if isinstance(found, PageQuery | SearchQuery):
             # Tables that are behind may lack the stream that the memory has, or the last pieces of a file.
             is_fresh = reading.query.level is ReadLevel.LINEARIZABLE or isinstance(reading.query, Download)
-            reading.written = self._applied if is_fresh else 0
+            reading.written = self._applied if is_fresh else self._board.erased
             return found
         self._end(reading, found)
         return None
@@ -256,7 +276,10 @@ class Reads:
                 return self._searchable(asker, query)
             case Download():
                 return self._file(asker, query)
-        if settings.policy == INVITED and asker.proof is Proof.OPEN:
+        return self._from_memory(asker, query)
+
+    def _from_memory(self, asker: Request, query: Query) -> Result:
+        if self._board.settings.policy == INVITED and asker.proof is Proof.OPEN:
             raise Refusal(Code.NOT_AUTHORIZED)
         # JSON writes some characters of a name as two bytes.
         bytes_max = LIST_BYTES_MAX // (2 if asker.incoming.heading.encoding is Encoding.JSON else 1)
@@ -265,6 +288,8 @@ class Reads:
                 return self._users(asker, *self._board.users(query.after, bytes_max))
             case ListChannels():
                 return self._channels(asker, *self._board.channels(query.after, bytes_max))
+            case ListWebhooks():
+                return self._webhooks(asker, query.channel)
         assert isinstance(query, ShowSettings)
         if query.acts:
             return self._acts(asker)
@@ -350,8 +375,30 @@ class Reads:
             name for name in settings.places(PRIVATE) if not self._may_read(asker, StreamKind.CHANNEL, name)
         }
         seqs = tuple(None if name in hidden else self._board.last(name) for name in names)
-        titles = {name: title for name in names if (title := settings.get(TITLE, name)) is not None}
-        return ChannelNames(names, more, seqs, titles, tuple(filter(settings.archived, names)))
+        readable = [name for name in names if name not in hidden]
+        titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
+        return ChannelNames(names, more, seqs, titles, tuple(filter(settings.archived, readable)))
+
+    def _webhooks(self, asker: Request, channel: str) -> WebhookList:
+        settings = self._board.settings
+        if channel and not self._board.has_channel(channel):
+            raise missing(self._board, StreamKind.CHANNEL, channel, "canal")
+        if not may_manage_webhooks(settings, asker.user, asker.proof, channel):
+            raise _forbidden(asker)
+        webhooks = [
+            Webhook(id_, place, *webhook)
+            for place in ([channel] if channel else settings.places(WEBHOOK))
+            for id_, webhook in settings.all_of(WEBHOOK, place).items()
+        ]
+        if not channel:
+            webhooks += [
+                Webhook(id_, "", user, "", since)
+                for user, tokens in settings.places(TOKEN).items()
+                for id_, (device, since, _) in tokens.items()
+                if device == LEGACY_WEBHOOK_DEVICE
+            ]
+        webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
+        return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
 
     def _acts(self, asker: Request) -> SettingsShown:
         settings = self._board.settings

@@ -30,15 +30,17 @@ from bulletin.core.board.commands import (
     Proof,
     Reaction,
     Scope,
+    WebhookChange,
     encode,
     invite_hash,
     secret_hash,
+    token_id,
 )
 from bulletin.core.board.history import Page, PageQuery
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rights import refusal
+from bulletin.core.board.rights import may_read, refusal
 from bulletin.core.board.rules import is_blank, look
-from bulletin.core.board.settings import INVITE, PASSWORD, RULES, Place
+from bulletin.core.board.settings import INVITE, PASSWORD, RULES, TITLE, TOPIC, Place
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.outlets import Publisher
@@ -49,7 +51,6 @@ from bulletin.core.server.passwords import (
     forms,
     prepared,
     salt_in,
-    token_id,
     token_of,
     verifier_of,
 )
@@ -57,16 +58,20 @@ from bulletin.core.wire import broker as wire
 from bulletin.core.wire.replies import LoggedIn, Noted, Result, refuse, write
 from bulletin.core.wire.requests import (
     Amend,
+    CancelUpload,
     CreateChannel,
+    CreateWebhook,
     Enter,
     History,
     Incoming,
     Login,
     Present,
     Publish,
+    PublishByWebhook,
     Query,
     React,
     ReadLevel,
+    RevokeWebhook,
     Send,
     Set,
     Upload,
@@ -83,8 +88,12 @@ def misspelt(board: Board, request: Write) -> Refusal | None:
 
     The check knows only the names that this server has applied.  So two similar names can still be created at the same moment.
     """
-    careful = getattr(request, "careful", True)
-    if not careful and not isinstance(request, CreateChannel) and board.has_user(request.user):
+    careful = getattr(request, "careful", isinstance(request, Set))
+    if (
+        not careful
+        and not isinstance(request, CreateChannel | CreateWebhook)
+        and board.has_user(request.user)
+    ):
         return None  # nearly every request: it creates no name
     for kind, name, field, makes in _names_in(request):
         if board.has_channel(name) if kind is StreamKind.CHANNEL else board.has_user(name):
@@ -111,6 +120,8 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
             return (StreamKind.CHANNEL, channel, "canal", False), (StreamKind.INBOX, user, "user", True)
         case Send(user, receiver):
             return (StreamKind.INBOX, receiver, "receptor", False), (StreamKind.INBOX, user, "user", True)
+        case CreateWebhook(_, channel, name):
+            return (StreamKind.CHANNEL, channel, "canal", False), (StreamKind.INBOX, name, "nome", True)
         case Set(_, what, channel, which):
             place = ((StreamKind.CHANNEL, channel, "canal", False),) if channel else ()
             return (*place, (StreamKind.INBOX, which, "qual", False)) if RULES[what].names else place
@@ -147,6 +158,8 @@ SALTS_AT_ONCE: Final = 64
 
 _LATER: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
 """Refusals that the client may be spared if another server gets the request."""
+
+_BY_TOKEN: Final = (Proof.TOKEN, Proof.WEBHOOK)
 
 T = TypeVar("T")
 
@@ -288,6 +301,8 @@ class Requests:
         self._lamport.receive(incoming.clock)
         if board is None:
             return request.refusal(Code.NO_SERVERS)
+        if incoming.token is None and isinstance(asked, PublishByWebhook):
+            return Refusal(Code.NOT_AUTHORIZED)
         known = (
             incoming.token is None or isinstance(asked, Enter) or self._prove(request, incoming.token, now)
         )
@@ -324,19 +339,38 @@ class Requests:
             is_later = result.code in _LATER
             ended, counted = (wire.LATER, counts.later) if is_later else (wire.REFUSAL, counts.refused)
             counted[result.word] = counted.get(result.word, 0) + 1
-            body = refuse(heading, result, clock, timestamp)
+            body = refuse(heading, self._without_private_hint(request, result), clock, timestamp)
         return wire.Reply(request.id, request.attempt, ended, body)
 
+    def _without_private_hint(self, request: Request, refused: Refusal) -> Refusal:
+        """Drop a suggested name that could tell which private channel has a guessed title."""
+        if refused.similar is None or self.board is None:
+            return refused
+        settings, channel = self.board.settings, refused.similar
+        proof = Proof.OPEN if request.proof is Proof.ENDED else request.proof
+        if settings.get(TITLE, channel) is None or may_read(
+            settings, request.user, proof, StreamKind.CHANNEL, channel
+        ):
+            return refused
+        return attrs.evolve(refused, similar=None)
+
     def _prove(self, request: Request, token: str, now: Instant) -> bool:
-        """Look up the owner of a token.  False: it has none, or the request names another user."""
+        """Look up the owner of a token.  False: it has none, the request names another user, or the token is not for this operation."""
         assert self.board is not None
-        asked = request.asked
+        settings, asked = self.board.settings, request.asked
         request.token = token_id(token)
-        holder = self.board.settings.holder(request.token, self._time.read(now))
+        if isinstance(asked, PublishByWebhook):
+            if settings.webhook_name(asked.channel, request.token) == asked.user:
+                request.proof = Proof.WEBHOOK
+                return True
+        elif settings.legacy_webhook_user(request.token) is not None:
+            # A token's device never changes, so this needs no second check when the command is applied.
+            return False
+        holder = settings.holder(request.token, self._time.read(now))
         if holder is None or getattr(asked, "user", "") not in ("", holder):
             return False
         request.user, request.proof = holder, Proof.TOKEN
-        if isinstance(asked, CreateChannel | Set) and not asked.user:
+        if isinstance(asked, CreateChannel | Set | CreateWebhook | RevokeWebhook) and not asked.user:
             request.asked = attrs.evolve(asked, user=holder)
         return True
 
@@ -376,7 +410,7 @@ class Requests:
                     scope,
                     id_,
                     asked.user,
-                    bytes.fromhex(request.token) if request.proof is Proof.TOKEN else request.proof,
+                    bytes.fromhex(request.token) if request.proof in _BY_TOKEN else request.proof,
                     target,
                     message,
                     time if incoming.timestamp is None else incoming.timestamp,
@@ -457,7 +491,7 @@ class Requests:
             raise Refusal(Code.NO_SUCH_POST, "seq", definite=not is_known)
         now = self.now()
         if isinstance(asked, React):
-            reaction = Reaction(asked.inbox, asked.seq, asked.emoji, asked.removes)
+            reaction = Reaction(asked.inbox, asked.seq, asked.emoji, asked.removes, merges=True)
             return await self.command(request, now, Kind.REACT, asked.stream, "", reaction)
         has_secret = secret_hash(asked.secret.encode()) == post.secret
         is_owned = has_secret and self._time.read(now) - post.received <= OWNED_SECONDS
@@ -535,7 +569,7 @@ def _change_of(asked: Set) -> Change:
             return Change(asked.what, asked.user, asked.which, value)
         case Place.USER:
             return Change(asked.what, asked.which, "", value)
-    return Change(asked.what, asked.channel, asked.which, value)
+    return Change(asked.what, asked.channel, asked.which, value, is_text=asked.what in (TOPIC, TITLE))
 
 
 def _extras_of(asked: Publish | Send) -> Extras | None:
@@ -552,6 +586,20 @@ _PLAIN: Final[dict[type, Callable[[Any], tuple[Kind, str, str, Detail | None]]]]
     Login: lambda _: (Kind.LOGIN, "", "", None),
     CreateChannel: lambda asked: (Kind.CREATE_CHANNEL, asked.channel, "", None),
     Set: lambda asked: (Kind.SET, "", "", _change_of(asked)),
-    Upload: lambda asked: (Kind.UPLOAD, asked.file, asked.data, Piece(asked.number, asked.size)),
+    Upload: lambda asked: (
+        Kind.UPLOAD,
+        asked.file,
+        asked.data,
+        Piece(asked.number, asked.size, evicts=asked.number == 1),
+    ),
+    CancelUpload: lambda asked: (Kind.CANCEL_UPLOAD, asked.file, "", None),
+    PublishByWebhook: lambda asked: (Kind.PUBLISH, asked.channel, asked.message, None),
+    CreateWebhook: lambda asked: (
+        Kind.WEBHOOK,
+        asked.channel,
+        "",
+        WebhookChange(token_id(asked.key), asked.name),
+    ),
+    RevokeWebhook: lambda asked: (Kind.WEBHOOK, asked.channel, "", WebhookChange(asked.webhook)),
 }
 """Writes that need one step: kind, target, text and detail of the command."""

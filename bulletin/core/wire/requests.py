@@ -646,6 +646,9 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
     """The client's result of a write, from the board's (first) answer."""
     if answer.code:
         code = BY_WORD[answer.code]
+        if isinstance(request, PublishByWebhook) and code in (Code.NAME_IN_USE, Code.FULL):
+            # Without a valid key, the board takes the webhook's name for a new user's, and checks that first.
+            code = Code.NOT_AUTHORIZED
         reason = Reason.FILE_TOO_LARGE if code is Code.TOO_LARGE and isinstance(request, Upload) else None
         return Refusal(code, answer.field or None, reason)
     match request:

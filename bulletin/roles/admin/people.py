@@ -183,6 +183,8 @@ _EVERYWHERE: Final = "silenciado-no-mural"
 _BANNED: Final = "silenciado-para-sempre"
 """Two kinds of `settings.MUTED` that have sentences of their own."""
 
+_LEGACY_WEBHOOK: Final = "gancho-sem-canal"
+
 _SENTENCES: Final[dict[tuple[str, Any], str]] = {
     (settings.POLICY, True): N_("{by} changed who may use the board: {value}"),
     (settings.INVITE, True): N_("{by} changed the invitation code"),
@@ -214,6 +216,9 @@ _SENTENCES: Final[dict[tuple[str, Any], str]] = {
     (_BANNED, True): N_("{by} banned {whom} in {channel}"),
     (_EVERYWHERE, True): N_("{by} muted {whom} until {time}"),
     (_EVERYWHERE, False): N_("{by} let {whom} write again"),
+    (settings.WEBHOOK, True): N_("{by} created the webhook {whom} in {channel}"),
+    (settings.WEBHOOK, False): N_("{by} revoked the webhook {whom} in {channel}"),
+    (_LEGACY_WEBHOOK, False): N_("{by} revoked a legacy webhook of {whom}"),
     (settings.EDITED, True): N_("{by} edited message {value} in {channel}, which {whom} wrote"),
     (settings.DELETED, True): N_("{by} deleted message {value} in {channel}, which {whom} wrote"),
 }
@@ -247,6 +252,8 @@ def in_words(act: Mapping[str, Any], language: Language) -> str:
         kind = _EVERYWHERE
     elif what == settings.MUTED and value and value > time + FOR_EVER / 2:
         kind = _BANNED
+    elif what == settings.WEBHOOK and not channel:
+        kind = _LEGACY_WEBHOOK
     sentence = _SENTENCES.get((kind, value)) or _SENTENCES.get((kind, bool(value)))
     words = language.say(
         sentence or N_("{by} changed the setting {what}"),

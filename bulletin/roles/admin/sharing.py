@@ -1,4 +1,4 @@
-"""``page`` and ``limits``: the address with which links begin, and how much space files may take."""
+"""``page``, ``limits`` and ``webhooks``: the address with which links begin, how much space files may take, and which programs can post."""
 
 import re
 from typing import Final
@@ -6,12 +6,14 @@ from urllib.parse import urlsplit
 
 from bulletin.core.board.settings import FILE_MAX, OPEN_SPACE, OWN_SPACE, PAGE
 from bulletin.core.limits import MIB
-from bulletin.core.wire.requests import Set
+from bulletin.core.wire.replies import WebhookList
+from bulletin.core.wire.requests import ListWebhooks, ReadLevel, RevokeWebhook, Set
 from bulletin.language import N_
 from bulletin.roles.admin.board import ask, settings_of
 from bulletin.roles.admin.program import Admin, command
-from bulletin.roles.client.command import Argument
-from bulletin.roles.options import Kind, Mistake, Option
+from bulletin.roles.client.command import TEXT, Argument
+from bulletin.roles.client.show import moment
+from bulletin.roles.options import Kind, Mistake, Option, choice
 from bulletin.transport.endpoints import shown
 
 
@@ -77,3 +79,51 @@ async def limits(admin: Admin, **given: int | None) -> None:
     rows = [(say(phrase), f"{now[setting] / MIB:g} MiB") for setting, phrase in _LIMITS.values()]
     admin.table((N_("limit of"), N_("size")), rows)
     admin.show.record(**{name.replace("-", "_"): now[setting] for name, (setting, _) in _LIMITS.items()})
+
+
+@command(
+    "webhooks",
+    N_("list the webhooks of all channels, or revoke one"),
+    N_(
+        "Lists the addresses at which other programs can post. One without a channel is a legacy webhook of an earlier version: it posts "
+        "wherever its name may. webhooks revoke ID ends one for good."
+    ),
+    Argument(N_("ACTION"), "action", choice("revoke"), optional=True),
+    Argument("ID", "id_", optional=True),
+    options=(Option("channel", TEXT, N_("only the webhooks of this channel")),),
+)
+async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: str | None) -> None:
+    if action is not None and not id_:
+        raise Mistake(N_("revoke needs the ID of a webhook"))
+    listed = await ask(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
+    assert isinstance(listed, WebhookList)
+    if id_:
+        await _revoke(admin, listed, id_.strip().lower(), channel or "")
+        return
+    for webhook in listed.webhooks:
+        admin.show.record(
+            id=webhook.id,
+            channel=webhook.channel or None,
+            name=webhook.name,
+            creator=webhook.creator or None,
+            created=webhook.created,
+        )
+    if not listed.webhooks:
+        admin.show.say(N_("There are no webhooks."))
+        return
+    rows = [
+        (webhook.id, webhook.channel or "-", webhook.name, webhook.creator or "-", moment(webhook.created))
+        for webhook in listed.webhooks
+    ]
+    admin.table(("ID", N_("channel"), N_("name"), N_("created by"), N_("created")), rows)
+    if listed.more:
+        admin.show.say(N_("There are more webhooks. List those of one channel with --channel."))
+
+
+async def _revoke(admin: Admin, listed: WebhookList, id_: str, channel: str) -> None:
+    # One key can be in several channels.  A list that was cut off may lack the webhook; then the board decides.
+    channels = [webhook.channel for webhook in listed.webhooks if webhook.id == id_] or [channel]
+    for place in channels:
+        await ask(admin, RevokeWebhook("", place, id_))
+    admin.show.say(N_("The webhook is revoked. Its address no longer works."))
+    admin.show.record(revoked=id_)
