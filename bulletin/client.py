@@ -17,6 +17,7 @@ import atexit
 import os
 from collections.abc import Callable, Coroutine
 from functools import cache
+from secrets import token_hex
 from typing import Any, TypeVar
 
 from bulletin.roles.client.board import Board
@@ -102,7 +103,10 @@ class _Program(Role):
         super().__init__(keys=options["board-key"])
         link = Link(self, reach_of(options, options["timeout"]))
         link.wait = lambda deferred: deferred.asFuture(asyncio.get_running_loop())
-        self.board = Board(link, options["user"] or "", careful=not options["exact"])
+        user = options["user"] or ""
+        # The secret of the command ``bulletin`` survives a restart.  It is empty if it can't be stored.
+        secret = (options.secret if user else "") or token_hex()
+        self.board = Board(link, user, careful=not options["exact"], default_secret=secret)
 
     def open(self) -> None:
         self.board.link.open(heard=self.board.heard)

@@ -4,19 +4,24 @@ A request is sent again until it is answered, and takes effect once.  Where only
 existing spelling is used.
 """
 
+import asyncio
 import mimetypes
 import os
+import re
 import socket
 from base64 import b64decode
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from hashlib import sha256
 from itertools import chain, zip_longest
 from pathlib import Path
+from secrets import token_urlsafe
 from typing import Any, Final, TypedDict, Unpack
+from urllib.parse import quote
 
 import attrs
-from twisted.internet.defer import DeferredQueue
+from twisted.internet.defer import CancelledError, DeferredQueue
 
 from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
@@ -31,12 +36,19 @@ from bulletin.core.wire import replies, requests
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 from bulletin.core.wire.requests import Query, ReadLevel, Write
-from bulletin.roles.client.files import line_of, save, upload
+from bulletin.roles.client.downloads import save
+from bulletin.roles.client.files import cancel_uploads, line_of, reader_of, split_file_lines, upload
 from bulletin.roles.client.link import AnyResult, Link, NoAnswer, Refused, without_effect
 from bulletin.roles.client.names import COMPARED_MAX, near
 
 LOGINS_MAX: Final = 20
 """How often a login is tried while the board is overloaded: when a class logs in, it takes a while until everybody has a turn."""
+
+UPLOAD_IDS_MAX: Final = 32
+"""Ids that are tried for one file of a post.  Each upload that was cancelled or evicted has used one up."""
+
+_CLIENT_ID: Final = re.compile("[0-9a-f]+:[0-9]+")
+"""The form of the request ids that the client makes itself."""
 
 _MISSING: Final = (Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER)
 
@@ -69,20 +81,35 @@ class Page(TypedDict, total=False):
     local: bool
 
 
+@attrs.frozen
+class NewWebhook:
+    """A webhook that was just created.
+
+    :param id: by which it is listed and revoked.
+    :param address: where programs post; only a path if the board doesn't know the address of its page.  It can't be shown again.
+    """
+
+    id: str
+    address: str
+
+
 class Board:
     """The board as one user sees it, with a coroutine for each operation.
 
     :param link: open connections to the board.
     :param user: the user's name; empty: an anonymous reader.
     :param careful: whether names may be corrected; else they are used exactly as they are given.
+    :param default_secret: used while `secret` is empty, except for posts with an id of the caller's own: another machine may repeat those, and
+        a repetition must have the same secret.
     """
 
-    def __init__(self, link: Link, user: str = "", *, careful: bool = True) -> None:
+    def __init__(self, link: Link, user: str = "", *, careful: bool = True, default_secret: str = "") -> None:
         self.link = link
         self._user = user
         self._careful = careful
         self._spellings: dict[str, str] = {}
         self._followers: dict[Stream, DeferredQueue[Event]] = {}
+        self._default_secret = default_secret
         self.secret = ""
         """Sent with each post.  For ten minutes, the same secret is enough to edit or delete the post, without a password."""
         self.last_id = ""
@@ -172,6 +199,10 @@ class Board:
             after = page.names[-1]
         return names
 
+    async def present(self) -> None:
+        """Show the user as present, for a minute."""
+        await self.ask(requests.Present(self.user), replies.Noted)
+
     # Channels
 
     async def channels(
@@ -207,6 +238,30 @@ class Board:
         """
         await self.ask(requests.Set(self.user, setting, channel, which, value), replies.Noted)
 
+    # Webhooks
+
+    async def create_webhook(self, channel: str, name: str = "webhook") -> NewWebhook:
+        """Create an address at which programs can post to a channel in Slack's format, and do nothing else.
+
+        :param name: under which they post.
+        """
+        page = (await self.settings()).get(PAGE) or ""
+        key = replies.TOKEN_MARK + token_urlsafe(24)
+        created = await self.ask(
+            requests.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
+        )
+        path = "/".join(quote(part, safe="") for part in (self.spelled(channel), name, key))
+        return NewWebhook(created.id, f"{page.rstrip('/')}/hooks/{path}")
+
+    async def webhooks(self, channel: str) -> tuple[replies.Webhook, ...]:
+        """The webhooks of a channel, the oldest first."""
+        request = requests.ListWebhooks(ReadLevel.LINEARIZABLE, self.user, channel)
+        return (await self.ask(request, replies.WebhookList)).webhooks
+
+    async def revoke_webhook(self, channel: str, webhook: str) -> None:
+        """Revoke a webhook by its id."""
+        await self.ask(requests.RevokeWebhook(self.user, channel, webhook), replies.Noted)
+
     # Posts
 
     async def publish(
@@ -220,48 +275,92 @@ class Board:
         """
         if "files" in extras:  # see first that there is such a channel
             await self.settings(channel)
-        request = requests.Publish(self.user, channel, text, self._careful, reply, secret=self.secret)
+        request = requests.Publish(self.user, channel, text, self._careful, reply)
         return await self._post(request, **extras)
 
-    async def send(self, user: str, text: str = "", **extras: Unpack[Extras]) -> Posted:
-        """Send a private message."""
+    async def send(self, user: str, text: str = "", *, reply: int = 0, **extras: Unpack[Extras]) -> Posted:
+        """Send a private message.
+
+        :param reply: the number of the message from that user that this one answers.
+        """
         if "files" in extras:
             await self.inbox(user, limit=1)
-        request = requests.Send(self.user, user, text, self._careful, secret=self.secret)
-        return await self._post(request, **extras)
+        clock = (await self.received(user, reply)).clock if reply else 0
+        return await self._post(requests.Send(self.user, user, text, self._careful, clock), **extras)
 
     async def _post(self, request: requests.Publish | requests.Send, **extras: Unpack[Extras]) -> Posted:
-        """Upload the files, and post a text that has a line for each of them."""
-        id_, files = extras.get("id"), extras.get("files")
-        if files:
-            self.last_id = id_ = id_ or self.link.caller.next_id()
-            page = (await self.settings()).get(PAGE) or ""
-            lines, attached = [request.message], []
-            for number, path in enumerate(map(Path, files)):
-                file = sha256(f"{self.user} {id_} {number}".encode()).hexdigest()[:32]  # the same in each try
-                with path.open("rb") as source:
-                    size = os.fstat(source.fileno()).st_size
-                    done = partial(extras.get("progress", lambda *_: None), path.name, size)
-                    await upload(self._upload, self.user, source, size, id_=file, progress=done)
+        id_ = extras.get("id")
+        own_id = id_ is not None and _CLIENT_ID.fullmatch(id_) is None
+        request = attrs.evolve(request, secret=self.secret or ("" if own_id else self._default_secret))
+        if not extras.get("files"):
+            return await self.ask(request, Posted, id=id_)
+        self.last_id = id_ = id_ or self.link.caller.next_id()
+        page = (await self.settings()).get(PAGE) or ""
+        attached = await self._upload_all(id_, extras["files"], extras.get("progress", lambda *_: None))
+        lines = (line_of(page, file.id, file.name) for file in attached)
+        request = attrs.evolve(
+            request, message="\n".join(filter(None, (request.message, *lines))), files=attached
+        )
+        try:
+            return await self.ask(request, Posted, id=id_)
+        except Refused as refused:
+            if _is_final(refused):
+                await cancel_uploads(self.link, self.user, (file.id for file in attached))
+            raise
+
+    async def _upload_all(
+        self, post_id: str, paths: Sequence[str | Path], progress: Callable[[str, int, int], object]
+    ) -> tuple[requests.Attached, ...]:
+        """Upload the files of a post.  If that is cancelled or fails for good, their space is freed; after an outage it can be resumed."""
+        begun: dict[int, requests.Attached] = {}
+        ask = partial(self.link.ask, expected=replies.PieceStored)
+        try:
+            for number, path in enumerate(map(Path, paths)):
                 kind = mimetypes.guess_type(path.name)[0] or requests.UNKNOWN_TYPE
-                attached.append(requests.Attached(file, path.name, kind))
-                lines.append(line_of(page, file, path.name))
-            text = "\n".join(filter(None, lines))
-            request = attrs.evolve(request, message=text, files=tuple(attached))
-        return await self.ask(request, Posted, id=id_)
+                ids = _upload_ids(f"{self.user} {post_id} {number}")
+                for file in ids:
+                    with path.open("rb") as source:
+                        begun[number] = requests.Attached(file, path.name, kind)
+                        size = os.fstat(source.fileno()).st_size
+                        try:
+                            await upload(
+                                ask,
+                                self.user,
+                                file,
+                                reader_of(source),
+                                size,
+                                partial(progress, path.name, size),
+                            )
+                            break
+                        except Refused as refused:
+                            if refused.refusal.code is not Code.NO_SUCH_FILE or file == ids[-1]:
+                                raise
+        except (Refused, OSError, CancelledError, asyncio.CancelledError) as error:
+            if not isinstance(error, Refused) or _is_final(error):
+                await cancel_uploads(self.link, self.user, (file.id for file in begun.values()))
+            raise
+        return tuple(begun.values())
 
-    async def _upload(self, piece: requests.Upload) -> replies.PieceStored:
-        return await self.link.ask(piece, replies.PieceStored)
+    async def download(
+        self,
+        channel: str,
+        seq: int,
+        folder: str | Path = ".",
+        *,
+        renamed: Callable[[str, Path], object] = lambda _name, _path: None,
+    ) -> list[Path]:
+        """Save the files of a post, under their names.  An unsafe name is changed, and one that is there already gets a number.
 
-    async def download(self, channel: str, seq: int, folder: str | Path = ".") -> list[Path]:
-        """Save the files of a post, under their names.  A name that is there already gets a number.
-
-        :param channel: or your own name, for a message to you.
+        :param channel: see `find_post`.
+        :param renamed: called with the name and the path of each file that is saved under another name.
         """
-        stream = Stream(StreamKind.INBOX if channel == self.user else StreamKind.CHANNEL, channel)
-        page = await self.page(stream, since=seq - 1, limit=1)
-        files = [file for post in page.posts if post.seq == seq for file in post.files]
-        return [await save(self._pieces(file.id), Path(folder), file.name) for file in files]
+        post = await self.find_post(channel, seq)
+        paths = []
+        for file in post.files if post else ():
+            paths.append(await save(self._pieces(file.id), Path(folder), file.name))
+            if paths[-1].name != file.name:
+                renamed(file.name, paths[-1])
+        return paths
 
     async def _pieces(self, file: str) -> AsyncIterator[bytes]:
         since, more = 0, True
@@ -281,11 +380,12 @@ class Board:
         await self.ask(requests.React(self.user, own, channel, seq, emoji, remove), replies.Amended)
 
     async def edit(self, channel: str, seq: int, text: str) -> None:
-        """Change the text of a post.
+        """Change the text of a post; its files stay.  Without a password, that works for ten minutes.
 
         :param channel: or the receiver of a private message, here and below.
         """
-        request = requests.Amend(self.user, False, channel, seq, text, self.secret)
+        text = await self._with_file_lines(channel, seq, text) if text else ""
+        request = requests.Amend(self.user, False, channel, seq, text, self.secret or self._default_secret)
         try:
             await self.ask(request, replies.Amended)
         except Refused as refused:
@@ -298,9 +398,62 @@ class Board:
                     raise
                 raise refused from None
 
+    async def _with_file_lines(self, channel: str, seq: int, text: str) -> str:
+        """A post's new text, with the lines by which old clients see its files."""
+        post = None
+        with suppress(
+            Refused
+        ):  # the edit says what is wrong; or the sender may not read the receiver's inbox
+            post = await self.find_post(channel, seq)
+        if post is None or not post.files:
+            return text
+        page = (await self.settings()).get(PAGE) or ""
+        written, _ = split_file_lines(text, post.files)
+        return "\n".join(filter(None, (written, *(line_of(page, file.id, file.name) for file in post.files))))
+
     async def delete(self, channel: str, seq: int) -> None:
         """Delete a post."""
         await self.edit(channel, seq, "")
+
+    async def find_post(self, channel: str, seq: int) -> Published | None:
+        """A post by its number, or None.
+
+        :param channel: or your own name, for a message to you; or the receiver of a message from you.
+        """
+        if channel == self.user:
+            return await self.fetch(Stream(StreamKind.INBOX, channel), seq)
+        try:
+            return await self.fetch(Stream(StreamKind.CHANNEL, channel), seq)
+        except Refused as refused:
+            if refused.refusal.code is not Code.NO_SUCH_CHANNEL or not self.user:
+                raise
+            try:
+                return await self.fetch(Stream(StreamKind.INBOX, channel), seq)
+            except Refused as other:
+                raise (refused if other.refusal.code is Code.NO_SUCH_USER else other) from None
+
+    async def received(self, sender: str, seq: int) -> Published:
+        """A private message from somebody, by its number in the user's inbox.
+
+        :raises Refused: there is none.
+        """
+        post = await self.fetch(Stream(StreamKind.INBOX, self.user), seq)
+        if post is None or post.user != self.spelled(sender):
+            raise Refused(Refusal(Code.NO_SUCH_POST), "")
+        return post
+
+    async def fetch(self, stream: Stream, seq: int) -> Published | None:
+        """A post of a channel or an inbox, or None.  In somebody else's inbox, only the user's own messages are found."""
+        if stream.kind is StreamKind.CHANNEL or stream.name == self.user:
+            posts = (await self.page(stream, since=seq - 1, limit=1)).posts
+            return next((post for post in posts if post.seq == seq), None)
+        before = None
+        while True:  # a conversation is paged by clocks, not by numbers
+            page = await self.page(stream, self.user, before=before)
+            sent = {post.seq: post for post in page.posts if post.stream == self.spelled(stream.name)}
+            if not (page.more and page.posts) or min(sent, default=seq + 1) <= seq:
+                return sent.get(seq)
+            before = page.posts[0].clock
 
     async def history(self, channel: str, **page: Unpack[Page]) -> PublishedPage:
         """Posts of a channel, the oldest first.
@@ -438,6 +591,17 @@ class Board:
             return attrs.evolve(request, query=self._corrected(request.query))
         given = {name: getattr(request, name, None) for name in _NAMES}
         return attrs.evolve(request, **{name: self.spelled(text) for name, text in given.items() if text})
+
+
+def _is_final(refused: Refused) -> bool:
+    """Whether a request took no effect, and a retry would take none."""
+    return refused.refusal.definite and refused.refusal.retry_after is None
+
+
+def _upload_ids(place: str) -> list[str]:
+    """The ids to try for a file of a post.  Each try of the post has the same ones, so it finds what an earlier try uploaded."""
+    seeds = (f"{place} {attempt}" if attempt else place for attempt in range(UPLOAD_IDS_MAX))
+    return [sha256(seed.encode()).hexdigest()[:32] for seed in seeds]
 
 
 def _level(*, local: bool) -> ReadLevel:

@@ -1,28 +1,23 @@
 """The client's commands, a row of the table each; then the options for all of them."""
 
-import shlex
 import sys
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from functools import partial
 from pathlib import Path
-from secrets import token_urlsafe
 from typing import Any, ClassVar, Final
-from urllib.parse import quote
 
 import attrs
 
 from bulletin.core import invocation
-from bulletin.core.board.settings import MEMBER, PAGE, PRIVATE, REMOVED, ROLE
+from bulletin.core.board.settings import REMOVED
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import tidy
 from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import Code
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
-from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
-from bulletin.core.wire.requests import Enter
+from bulletin.core.wire.replies import Posted, PublishedPage
 from bulletin.language import N_, Complaint
-from bulletin.roles.client import command as table, entering
+from bulletin.roles.client import command as table, entering, webhooks
 from bulletin.roles.client.command import JSON, LANG, TEXT, YES, Argument, Command, Program
 from bulletin.roles.client.connection import Connection
 from bulletin.roles.client.link import NoAnswer, Refused, without_effect
@@ -36,8 +31,6 @@ from bulletin.roles.options import DIRECTORY, FLAG, Kind, Mistake, Option, endpo
 from bulletin.transport.endpoints import proxies_beside, shown
 
 COUNT_MAX: Final = 10**9
-
-WEBHOOK_DAYS: Final = 3650
 
 TAILED_MAX: Final = 900
 """Channels that ``tail`` follows at most: a proxy takes 1000 topics of a subscriber."""
@@ -171,9 +164,11 @@ async def publish(client: Client, channel: str, text: str, reply: int | None, **
     await _post(client, post, channel, N_("Published as number {seq} of {stream}."), **more)
 
 
-@command("send", N_("send a private message"), "", USER, POST_TEXT, options=(FILE, ID, RECEIPT), user=True)
-async def send(client: Client, user: str, text: str, **more: Any) -> None:
-    post = partial(client.board.send, user, text)
+@command(
+    "send", N_("send a private message"), "", USER, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), user=True
+)
+async def send(client: Client, user: str, text: str, reply: int | None, **more: Any) -> None:
+    post = partial(client.board.send, user, text, reply=reply or 0)
     await _post(client, post, user, N_("Sent to {stream} as number {seq}."), **more)
 
 
@@ -397,67 +392,44 @@ async def react(client: Client, channel: str, seq: int, emoji: str, *, remove: b
 @command(
     "download",
     N_("save the files of a post"),
-    N_("Saves the files of a post. For a message to you, write your own name in place of CHANNEL."),
+    N_(
+        "Saves the files of a post. For a private message, give its receiver in place of CHANNEL. A name that is unsafe or taken is changed."
+    ),
     CHANNEL,
     NUMBER,
     options=(Option("to", DIRECTORY, N_("where to; by default the current directory")),),
 )
 async def download(host: Host, channel: str, seq: int, to: Path | None = None) -> None:
-    paths = await host.board.download(channel, seq, to or Path())
+    def renamed(name: str, path: Path) -> None:
+        sentence = N_("{name} is saved as {file}, because its name is unsafe, too long or taken.")
+        host.show.notice(sentence, name=name, file=path.name)
+
+    try:
+        paths = await host.board.download(channel, seq, to or Path(), renamed=renamed)
+    except OSError as error:
+        file = str(error.filename or to or Path())
+        raise Complaint(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
     for path in paths:
         host.show.result([harmless(str(path))], file=str(path), size=path.stat().st_size)
     if not paths:
         raise Complaint(N_("This post has no files."))
 
 
-@command(
+command(
     "webhook",
     N_("let another program post in a channel"),
     N_(
-        "Prints an address that takes messages in Slack's format, such as those of Alertmanager, Grafana and Jenkins."
+        "Prints an address that takes messages in Slack's format, such as those of Alertmanager, Grafana and Jenkins. It can post to this channel, and do nothing else."
     ),
     CHANNEL,
     options=(
         Option("name", TEXT, N_("the name under which it posts"), "webhook"),
-        Option("invite", TEXT, N_("the invitation code, if the board wants one")),
+        Option("list", FLAG, N_("show the webhooks of the channel")),
+        Option("revoke", TEXT, N_("end the webhook with this id, as --list shows it")),
+        Option("invite", TEXT, N_("ignored: a webhook needs no invitation code")),
         YES,
     ),
-)
-async def webhook(client: Client, channel: str, name: str, invite: str | None, *, yes: bool) -> None:
-    board = client.board
-    page, private = (await board.settings()).get(PAGE), (await board.settings(channel))[PRIVATE]
-    if not page:
-        raise Complaint(
-            N_(
-                "The board doesn't know the address of its page. An administrator sets it with the command page."
-            )
-        )
-    if not yes and name in await board.users():  # a person without a password would be locked out
-        await client.confirm(
-            N_(
-                "{name} is a user already. If you go on, only this webhook can post under the name. Go on? [y/N]"
-            ),
-            name=harmless(name),
-        )
-    enter = Enter(name, token_urlsafe(), None, invite, "webhook", WEBHOOK_DAYS)
-    try:
-        token = (await client.link.ask(enter, LoggedIn, token="")).token
-    except Refused as refused:
-        if refused.refusal.code is not Code.WRONG_PASSWORD:
-            raise
-        free = invocation.command(invocation.ADMIN, "users", shlex.quote(name), "free")
-        raise Complaint(
-            N_(
-                "The name {name} has a password already. Choose another --name, or have an administrator run: {command}"
-            ),
-            name=harmless(name),
-            command=free,
-        ) from None
-    if private:
-        await board.set(ROLE, MEMBER, channel=channel, which=name)
-    path = "/".join(quote(part, safe="") for part in (board.spelled(channel), name, token))
-    address = f"{page.rstrip('/')}/hooks/{path}"
-    client.show.result([address], address=address)
+)(webhooks.webhook)
 
 
 @command(

@@ -1,74 +1,79 @@
-"""Files of posts: uploads piece by piece, and the line that stands for a file in a text."""
+"""Files of posts: uploads piece by piece, and the lines that stand for files in a text."""
 
-import os
 import re
 from base64 import b64encode
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
-from contextlib import suppress
-from itertools import count
-from pathlib import Path
-from typing import Any, BinaryIO
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from typing import IO, Any, Final
 from urllib.parse import quote
 
 from bulletin.core.board.outcome import File
 from bulletin.core.board.state import pieces_in
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.requests import Upload
+from bulletin.core.wire.requests import CancelUpload, Upload
+from bulletin.roles.client.link import Link
+
+CANCEL_TIMEOUT_SECONDS: Final = 1.0
+"""Somebody who pressed Ctrl-C waits no longer.  If a cancellation is lost, the board removes the upload when it needs the space."""
+
+Read = Callable[[int], Awaitable[bytes]]
+"""Gives the next so many bytes of a file."""
 
 
 async def upload(
     ask: Callable[[Upload], Awaitable[Any]],
     user: str,
-    source: BinaryIO,
+    id_: str,
+    read: Read,
     size: int,
-    *,
-    id_: str | None = None,
     progress: Callable[[int], object] = lambda _: None,
-) -> str:
-    """Upload a file, and return its id.
+) -> None:
+    """Upload a file.
 
     :param ask: makes a request of the board, and repeats it if need be.
-    :param source: read from where it is.
-    :param id_: of an earlier try, or None.
     :param progress: called with the number of bytes that the board has.
     """
-    id_ = id_ or os.urandom(16).hex()
     for number in range(1, pieces_in(size) + 1):
-        piece = source.read(PIECE_BYTES)
-        await ask(Upload(user, id_, size, number, b64encode(piece).decode()))
+        await ask(Upload(user, id_, size, number, b64encode(await read(PIECE_BYTES)).decode()))
         progress(min(size, number * PIECE_BYTES))
-    return id_
+
+
+def reader_of(file: IO[bytes]) -> Read:
+    """Adapt a local file for `upload`."""
+
+    async def read(size: int) -> bytes:
+        return file.read(size)
+
+    return read
+
+
+async def cancel_uploads(link: Link, user: str, ids: Iterable[str], token: str | None = None) -> None:
+    """Free the space of uploads that will never be posted."""
+    await link.notify([CancelUpload(user, id_) for id_ in ids], CANCEL_TIMEOUT_SECONDS, token=token)
 
 
 def line_of(page: str, id_: str, name: str) -> str:
-    """A file in the text of its post, for clients that know no files.  New clients don't show this line.
+    """A file in the text of its post, for clients that know no files.  Ours go by the post's list of files.
 
     :param page: the address of the page, or empty.
     """
     return f"{name} {page.rstrip('/')}/api/file/{id_}/{quote(name)}" if page else name
 
 
-async def save(pieces: AsyncIterator[bytes], folder: Path, name: str) -> Path:
-    """Write a file into a folder, under its name or, if that is taken, the next one such as ``name (2).pdf``."""
-    with _create(folder, Path(re.sub(r"[/\0]", "_", name))) as file:
-        path = Path(file.name)
-        try:
-            async for piece in pieces:
-                file.write(piece)
-        except BaseException:
-            path.unlink()  # noqa: ASYNC240 - a moment
-            raise
-    return path
+def split_file_lines(text: str, files: Sequence[File]) -> tuple[str, dict[str, str]]:
+    """What the author wrote, and the lines at its end that stand for files, by the files' ids; see `line_of`."""
+    lines = text.split("\n")
+    found: dict[str, str] = {}
+    while lines:
+        unseen = (file for file in reversed(files) if file.id not in found)
+        file = next((file for file in unseen if _stands_for(file, lines[-1])), None)
+        if file is None:
+            break
+        found[file.id] = lines.pop()
+    return "\n".join(lines), found
 
 
-def _create(folder: Path, name: Path) -> BinaryIO:
-    folder.mkdir(parents=True, exist_ok=True)
-    for number in count(1):
-        end = f" ({number}){name.suffix}" if number > 1 else name.suffix
-        stem = name.stem.encode()[: 255 - len(end.encode())].decode(errors="ignore")  # more than a disk takes
-        with suppress(FileExistsError):
-            return (folder / f"{stem}{end}").open("xb")
-    raise AssertionError
+def _stands_for(file: File, line: str) -> bool:
+    return re.fullmatch(rf"{re.escape(file.name)}( \S*/api/file/{re.escape(file.id)}/\S+)?", line) is not None
 
 
 def size_of(size: float) -> str:
@@ -80,9 +85,8 @@ def size_of(size: float) -> str:
     return f"{size:.3g} GB"
 
 
-def described(text: str, files: Iterable[File]) -> str:
-    """The text of a post, with each file's size in the line that stands for the file; see `line_of`."""
-    for file in files:
-        line = re.compile(rf"^{re.escape(file.name)}( \S+/api/file/{file.id}/\S+)?$", re.MULTILINE)
-        text = line.sub(rf"\g<0> ({size_of(file.size)})", text, count=1)
-    return text
+def described(text: str, files: Sequence[File]) -> str:
+    """The text of a post, then a line for each of its files: the name, the address if the text has it, and the size."""
+    written, lines = split_file_lines(text, files)
+    listed = (f"{lines.get(file.id, file.name)} ({size_of(file.size)})" for file in files)
+    return "\n".join(filter(None, (written, *listed)))

@@ -1,13 +1,13 @@
 """A role's connections to the board: sockets and a timer around a `Caller` and a `Reader`."""
 
 import os
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import attrs
-from twisted.internet.defer import Deferred
+from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import LoopingCall, deferLater
 
 from bulletin.core.client.caller import TICK_SECONDS, Caller, Finished, Unreachable
@@ -199,6 +199,21 @@ class Link:
             raise Refused(outcome if write else without_effect(outcome), finished.sentence)
         assert isinstance(outcome, expected), "the caller has seen to it"
         return outcome
+
+    async def notify(self, requests: Sequence[Write], seconds: float, *, token: str | None = None) -> None:
+        """Make requests whose outcomes don't matter, and wait until they are answered, but at most so many seconds."""
+        if self.closed:
+            return
+        answers: list[Deferred[Finished]] = [Deferred() for _ in requests]
+        for request, answer in zip(requests, answers, strict=True):
+            self.call(request, answer.callback, token=token)
+        timeout: Deferred[None] = deferLater(self._role.reactor, seconds)
+        try:
+            await self.wait(
+                DeferredList([DeferredList(answers), timeout], fireOnOneCallback=True, consumeErrors=True)
+            )
+        finally:
+            timeout.cancel()
 
     async def pause(self, seconds: float) -> None:
         await self.wait(deferLater(self._role.reactor, seconds))

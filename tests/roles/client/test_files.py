@@ -1,4 +1,4 @@
-"""Files, replies, reactions and webhooks: the commands, against a board that keeps pieces of files."""
+"""Files, replies and reactions: the commands, against a board that keeps pieces of files."""
 
 import json
 import sys
@@ -7,7 +7,7 @@ from pathlib import Path
 import attrs
 
 from bulletin.core.board.outcome import File
-from bulletin.core.board.settings import PAGE, PRIVATE, REMOVED, ROLE, TITLE
+from bulletin.core.board.settings import PAGE, REMOVED, TITLE
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire import requests
@@ -110,7 +110,12 @@ class FilesTests(Accounts):
 
     def test_described(self):
         file = File("ff", "a.pdf", "", 1_234_567)
-        self.assertEqual(described("a.pdf\nb.pdf", (file,)), "a.pdf (1.23 MB)\nb.pdf")
+        self.assertEqual(described("b.pdf\na.pdf", (file,)), "b.pdf\na.pdf (1.23 MB)")
+        self.assertEqual(described("b.pdf", (file,)), "b.pdf\na.pdf (1.23 MB)")
+        self.assertEqual(
+            described("a.pdf\na.pdf", (file, attrs.evolve(file, id="ee", size=1))),
+            "a.pdf (1.23 MB)\na.pdf (1 B)",
+        )
         link = f"a.pdf {ADDRESS}/api/file/ff/a.pdf"
         self.assertEqual(described(f"see a.pdf\n{link}", (file,)), f"see a.pdf\n{link} (1.23 MB)")
 
@@ -125,21 +130,6 @@ class FilesTests(Accounts):
                 requests.React("ana", True, "ana", 1, "👍", True),
             ],
         )
-
-    def test_webhook(self):
-        """Nothing but the address is on standard output; a name that somebody has stays theirs."""
-        (line,) = self.run_command("webhook", "geral", "--name", "a/b")
-        self.assertEqual(line, f"{ADDRESS}/hooks/geral/a%2Fb/bib_a%2Fb")
-        self.board.settings[PRIVATE] = True
-        self.assertEqual(self.run_command("webhook", "geral", "--name", "a/b", status=1), [])
-        self.run_command("webhook", "geral", "--name", "c")
-        self.assertEqual(self.asked(requests.Set), requests.Set("ana", ROLE, "geral", "c", "membro"))
-        self.board.users.append("bia")
-        self.patch(sys, "stdin", None)
-        self.assertEqual(self.run_command("webhook", "geral", "--name", "bia", status=1), [])
-        self.run_command("webhook", "geral", "--name", "bia", "--yes")
-        self.board.settings[PAGE] = None
-        self.assertEqual(self.run_command("webhook", "geral", status=1), [])
 
     def test_channels(self):
         self.run_command("channel", "geral", "title", "Turma", "A")

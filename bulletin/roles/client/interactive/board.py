@@ -7,12 +7,9 @@ from typing import Any, Final, TypeVar
 from twisted.internet.defer import CancelledError, Deferred, DeferredList
 from twisted.logger import Logger
 
-from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import tidy
-from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code
-from bulletin.core.wire.publications import Published
 from bulletin.language import N_, Complaint
 from bulletin.roles.client.board import Board
 from bulletin.roles.client.connection import Connection, passes
@@ -25,9 +22,6 @@ T = TypeVar("T")
 
 PAUSE: Final = 1.0
 """Seconds until the board is asked again for what a session can't do without."""
-
-RECENT: Final = 20
-"""Messages of a conversation among which a sent one is looked for."""
 
 _log = Logger()
 
@@ -145,14 +139,6 @@ class SessionBoard(Board):
         if near is None:
             raise Complaint(N_("There is no user {user}."), user=name)
         raise Complaint(N_("There is no user {user}. Do you mean {near}?"), user=name, near=near)
-
-    async def fetch(self, stream: Stream, seq: int) -> Published | None:
-        """One post, if it can be had.  Of somebody else's inbox, it must be one of the last ones of the conversation with its owner."""
-        if stream.kind is StreamKind.CHANNEL or stream.name == self.user:
-            page = await self.page(stream, since=seq - 1, limit=1)
-        else:
-            page = await self.page(stream, self.user, limit=RECENT)
-        return next((post for post in page.posts if (post.stream, post.seq) == (stream.name, seq)), None)
 
     # Coroutines
 

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from bulletin.core.board.commands import Value
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.settings import RULES, TOPIC, TOPIC_BYTES_MAX
+from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
 from bulletin.core.client.naming import tidy
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
@@ -23,6 +23,7 @@ from bulletin.roles.client import commands
 from bulletin.roles.client.command import Argument
 from bulletin.roles.client.commands import CHANNEL, EMOJI, FILE, NUMBER, USER
 from bulletin.roles.client.connection import Trouble
+from bulletin.roles.client.files import split_file_lines
 from bulletin.roles.client.interactive.lines import (
     COMMANDS,
     COUNT,
@@ -31,10 +32,12 @@ from bulletin.roles.client.interactive.lines import (
     OPTIONAL_USER,
     POST,
     TEXT,
+    Order,
     command,
     find,
     names_of,
     quoted,
+    understand,
     usage,
     word_of,
 )
@@ -151,10 +154,10 @@ def _add_change(change: str, portuguese: str, *further: str) -> None:
 
     async def carry_out(session: Session, user: str = "", **given: Any) -> None:
         session.outbox.here()
-        setting, value = setting_of(change, given)
+        setting, value = setting_of(change, given | {"TEXT": ""} if given.get("TEXT") == "-" else given)
         await _set(session, setting, await session.board.find_user(user) if user else "", value)
 
-    arguments = (USER if need == "USER" else Argument(need, need) for need in needs)
+    arguments = (USER if need == "USER" else Argument(need, need, free=need == "TEXT") for need in needs)
     command(portuguese, change, phrase, *arguments, further=further, listed=False)(carry_out)
 
 
@@ -167,6 +170,21 @@ _add_change("member", "membro", "invite", "convidar")
 _add_change("moderator", "moderador", "op")
 _add_change("owner", "dono")
 _add_change("remove", "remover", "kick")
+_add_change("title", "titulo")
+_add_change("archive", "arquivar")
+_add_change("unarchive", "desarquivar")
+_add_change("keep-days", "guardar-dias")
+_add_change("keep-posts", "guardar-posts")
+
+
+@command("apagar-canal", "delete-channel", N_("delete the channel with all its posts"), CHANNEL, listed=False)
+async def delete_channel(session: Session, channel: str) -> None:
+    # Typing the exact name of the current channel is the confirmation.
+    if channel != session.outbox.here():
+        raise Complaint(N_("Nothing was deleted. Enter the channel first, then type its exact name."))
+    await session.board.set(REMOVED, True, channel=channel)
+    session.show.notice(N_("{channel} is deleted."), channel=channel)
+    await leave(session, channel)
 
 
 # Messages
@@ -200,8 +218,12 @@ async def message(session: Session, user: str, text: str) -> None:
 
 
 @command("responder", "reply", N_("answer message #NUMBER"), NUMBER, TEXT, echoed=False, listed=False)
-async def reply(session: Session, seq: int, text: str) -> None:
-    session.outbox.send(Publish(session.board.user, session.outbox.here(), text, reply=seq))
+async def reply(session: Session, seq: int, text: str, partner: str = "") -> None:
+    if partner:
+        answered = await session.board.received(partner, seq)
+        session.outbox.send(Send(session.board.user, partner, text, reply=answered.clock))
+    else:
+        session.outbox.send(Publish(session.board.user, session.outbox.here(), text, reply=seq))
 
 
 @command(
@@ -212,34 +234,53 @@ async def reply(session: Session, seq: int, text: str) -> None:
     EMOJI,
     listed=False,
 )
-async def react(session: Session, seq: int, emoji: str) -> None:
-    stream = Stream(StreamKind.CHANNEL, session.outbox.here())
-    post = await session.board.fetch(stream, seq)
-    reacted = post is not None and session.board.user in dict(post.reactions).get(emoji, ())
-    await session.board.react(stream.name, seq, emoji, remove=reacted)
+async def react(session: Session, seq: int, emoji: str, partner: str = "") -> None:
+    board = session.board
+    stream = (
+        Stream(StreamKind.INBOX, board.user) if partner else Stream(StreamKind.CHANNEL, session.outbox.here())
+    )
+    post = await (board.received(partner, seq) if partner else board.fetch(stream, seq))
+    reacted = post is not None and any(
+        board.user in users and _bare(other) == _bare(emoji) for other, users in post.reactions
+    )
+    await board.react(stream.name, seq, emoji, remove=reacted)
     await _show_again(session, stream, seq)
 
 
+def _bare(emoji: str) -> str:
+    """An emoji without the variation selector, which only some keyboards add."""
+    return emoji.replace("\ufe0f", "")
+
+
 @command("arquivo", "file", N_("send a file, perhaps with a text"), PATH, OPTIONAL_TEXT, listed=False)
-async def file(session: Session, paths: tuple[Path, ...], text: str | None) -> None:
-    await session.board.publish(session.outbox.here(), text or "", files=paths)
+async def file(session: Session, paths: tuple[Path, ...], text: str | None, partner: str = "") -> None:
+    if partner:
+        posted = await session.board.send(partner, text or "", files=paths)
+        session.show.posted(N_("Sent to {stream} as number {seq}."), partner, posted)
+    else:
+        await session.board.publish(session.outbox.here(), text or "", files=paths)
 
 
 @command("baixar", "download", N_("save the files of message #NUMBER"), NUMBER, listed=False)
-async def download(session: Session, seq: int) -> None:
-    await commands.download(session, session.outbox.here(), seq)
+async def download(session: Session, seq: int, partner: str = "") -> None:
+    place = partner or session.outbox.here()
+    if partner:  # each direction of a conversation has its own numbers
+        post = await session.board.fetch(Stream(StreamKind.INBOX, session.board.user), seq)
+        if post is not None and post.user == partner and post.files:
+            place = session.board.user
+    await commands.download(session, place, seq)
 
 
 @command("apagar", "delete", N_("delete your last message, or message #NUMBER"), POST)
-async def delete(session: Session, seq: int | None) -> None:
-    await _amend(session, *await _meant(session, seq), "")
+async def delete(session: Session, seq: int | None, partner: str = "") -> None:
+    await _amend(session, *await _meant(session, seq, partner), "")
 
 
 @command("editar", "edit", N_("edit your last message, or message #NUMBER"), POST, OPTIONAL_TEXT)
-async def edit(session: Session, seq: int | None, text: str | None) -> None:
-    if seq is None:
+async def edit(session: Session, seq: int | None, text: str | None, partner: str = "") -> None:
+    if seq is None and not partner:
         _refuse_doubtful(session, text or "")
-    stream, seq = await _meant(session, seq or None)
+    stream, seq = await _meant(session, seq or None, partner)
     if text:
         await _amend(session, stream, seq, text)
         return
@@ -247,9 +288,31 @@ async def edit(session: Session, seq: int | None, text: str | None) -> None:
     if post is None or post.deleted:
         raise Refused(Refusal(Code.NO_SUCH_POST), "")
     here = stream == Stream(StreamKind.CHANNEL, session.outbox.channel or "")
-    number = seq if here else LAST  # the last one may be elsewhere, where a number can't name it
+    number = seq if here or partner else LAST  # the last one may be elsewhere, where a number can't name it
+    prefix = f"{session.show.command('with')} {quoted(partner)} " if partner else ""
+    written, _ = split_file_lines(post.message or "", post.files)
     if session.show.screen is not None:
-        session.show.screen.offer(f"{session.show.command('edit')} #{number} {post.message}")
+        session.show.screen.offer(f"{prefix}{session.show.command('edit')} #{number} {written}")
+
+
+_FOR_CONVERSATIONS: Final = (reply, react, file, download, delete, edit)
+
+
+@command(
+    "com",
+    "with",
+    N_("use /reply, /react, /file, /download, /edit or /delete on private messages"),
+    USER,
+    Argument(N_("COMMAND"), "line", free=True),
+    listed=False,
+)
+async def with_(session: Session, user: str, line: str) -> None:
+    order = understand(line if line.startswith("/") else f"/{line}", session.show.language)
+    if not isinstance(order, Order) or order.command.run not in _FOR_CONVERSATIONS:
+        raise Complaint(
+            N_("Only /reply, /react, /file, /download, /edit and /delete work on private messages.")
+        )
+    await order.command.run(session, partner=await session.board.find_user(user), **order.values)
 
 
 def _refuse_doubtful(session: Session, text: str) -> None:
@@ -279,8 +342,12 @@ def _refuse_doubtful(session: Session, text: str) -> None:
         raise Complaint(sentence, edit=edit_, last=last)
 
 
-async def _meant(session: Session, seq: int | None) -> tuple[Stream, int]:
-    """The message to change: one of this channel by its number, or else the user's last one, wherever it is."""
+async def _meant(session: Session, seq: int | None, partner: str) -> tuple[Stream, int]:
+    """The message to change: one to a partner or of this channel by its number, or else the user's last one, wherever it is."""
+    if partner:
+        if seq is None:
+            raise Complaint(N_("Which message? Add its number, such as #12."))
+        return Stream(StreamKind.INBOX, partner), seq
     if seq is not None:
         return Stream(StreamKind.CHANNEL, session.outbox.here()), seq
     await session.outbox.settle(session.client.link.reach.timeout)
@@ -376,7 +443,7 @@ async def users(session: Session) -> None:
     _list(session, session.board.names.users, {})
 
 
-@command("ignorar", "ignore", N_("hide somebody's messages, or show them again"), OPTIONAL_USER)
+@command("ignorar", "ignore", N_("hide somebody's messages, or show them again"), OPTIONAL_USER, listed=False)
 async def ignore(session: Session, user: str | None) -> None:
     ignored = session.show.ignored
     if not user:

@@ -178,8 +178,8 @@ def _record(line: Line) -> dict[str, Any]:
     match line.request:
         case Publish(_, channel, message, reply=reply, secret=secret):
             record |= {"channel": channel, "message": message, "reply": reply, "secret": secret}
-        case Send(_, receiver, message, secret=secret):
-            record |= {"receiver": receiver, "message": message, "secret": secret}
+        case Send(_, receiver, message, reply=reply, secret=secret):
+            record |= {"receiver": receiver, "message": message, "reply": reply, "secret": secret}
         case CreateChannel(_, channel, careful):
             record |= {"create": channel, "careful": careful}
     if line.landmark is not None:
@@ -197,7 +197,9 @@ def _line(record: dict[str, Any]) -> Line:
             user, record["channel"], record["message"], reply=record.get("reply", 0), secret=secret
         )
     else:
-        request = Send(user, record["receiver"], record["message"], secret=secret)
+        request = Send(
+            user, record["receiver"], record["message"], reply=record.get("reply", 0), secret=secret
+        )
     body = requests.write(request, clock=0, timestamp=0.0, id=record["id"])
     if isinstance(refusal := requests.read(body).request, Refusal):
         raise refusal

@@ -1,0 +1,49 @@
+"""A program that uses ``bulletin.client`` on a real board."""
+
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.torture.board import Board
+
+BOT = """
+import sys
+from bulletin.client import run
+
+async def main(board):
+    await board.create("geral")
+    await board.present()
+    await board.publish("geral", "once", id="job 7")
+    for post in (await board.history("geral", since=1)).posts:
+        await board.edit("geral", post.seq, "after a restart")
+    await board.edit("geral", (await board.publish("geral", "working")).seq, "done")
+    print(*(post.message for post in (await board.history("geral")).posts), sep=",")
+
+run(main, user="robo", broker=sys.argv[1], timeout="60")
+"""
+
+
+class LibraryTests(SynchronousTestCase):
+    timeout = 300
+
+    def test_a_bot_without_a_password_edits_its_posts(self):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-library-")
+        self.addCleanup(folder.cleanup)
+        board = Board(Path(folder.name), servers=1)
+        self.addCleanup(board.destroy)
+        board.start()
+
+        def run_bot(machine):
+            home = f"{folder.name}/{machine}"
+            environment = os.environ | {"XDG_CONFIG_HOME": home, "XDG_STATE_HOME": home}
+            command = (sys.executable, "-c", BOT, board.broker_endpoint)
+            return subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
+
+        self.assertEqual(run_bot("a").stdout, "once,done\n")
+        self.assertEqual(run_bot("a").stdout, "once,after a restart,done\n")
+        # Another machine can repeat the post with an id of the bot's own, but can't edit the others.
+        self.assertRegex(run_bot("b").stderr, r"(?s) in edit\n.*Refused")
