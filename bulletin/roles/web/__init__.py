@@ -3,6 +3,8 @@
 It keeps no data.  Several may run, and each may end at any moment: browsers connect again, and read from the history what they missed.
 
 - ``pages.py`` has the table of paths, and ``api.py`` the operations of the board.
+- ``channel.py`` reads requests, and ``body.py`` streams their bodies.  ``files.py`` has downloads, and ``uploads.py`` uploads.
+- ``hooks.py`` takes webhooks, whose messages ``slack`` converts.
 - ``live.py`` tells browsers what happens.
 - ``door.py`` decides who may use it, and ``refusals.py`` has the words and statuses for what can't be done.
 - ``page`` has the files that run in browsers.

@@ -1,32 +1,27 @@
-"""Files over HTTP: ``GET /api/file/ID/NAME``, with ranges, and ``PUT /api/files/NAME`` for programs.
+"""Downloads over HTTP: ``GET /api/file/ID/NAME``, with ranges.
 
 Nothing that somebody uploads may run in another person's browser.  So the browser is told to show only pictures, sounds and videos, to believe
 the type that it is told, and to run no scripts.
 """
 
-import mimetypes
 import re
 from base64 import b64decode
 from collections.abc import Awaitable, Callable
 from typing import Any, Final
-from urllib.parse import quote, unquote_to_bytes
+from urllib.parse import quote
 
 import attrs
 from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
-from bulletin.core.board import rules
-from bulletin.core.codec import pack_json
-from bulletin.core.limits import MIB, PIECE_BYTES
-from bulletin.core.wire.replies import FileRead, PieceStored, Posted
-from bulletin.core.wire.requests import UNKNOWN_TYPE, Attached, Download, Publish, ReadLevel, Upload
-from bulletin.roles.client.files import line_of, upload
+from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.wire.replies import FileRead
+from bulletin.core.wire.requests import UNKNOWN_TYPE, Download, ReadLevel
 from bulletin.roles.client.link import Link, NoAnswer, Refused
 from bulletin.roles.web.api import query
 from bulletin.roles.web.door import given_token, kept_token
 from bulletin.roles.web.refusals import Reply, header, refused
-from bulletin.web.site import BoundedRequest
 
 SHOWN: Final = frozenset(
     (
@@ -36,13 +31,6 @@ SHOWN: Final = frozenset(
     )
 )
 """Types that browsers show.  An SVG could run scripts, so it is saved like any other file."""
-
-
-class FileRequest(BoundedRequest):
-    """A request that may have a file as its body."""
-
-    bytes_max = 1024 * MIB
-
 
 _RANGE: Final = re.compile(r"bytes=(\d*)-(\d*)")
 
@@ -83,13 +71,7 @@ def _span(asked: str | None, size: int) -> tuple[int, int] | None:
     return (first, end) if first < end else None
 
 
-def _named(request: Any) -> str:
-    """The last part of the path."""
-    last = unquote_to_bytes(request.path.rpartition(b"/")[2]).decode("utf-8", "replace")
-    return rules.file_name(last, "nome")
-
-
-def _user(request: Any) -> tuple[str, str | None]:
+def caller_of(request: Any) -> tuple[str, str | None]:
     """Who asks, with the token for that."""
     user = dict(query(request)).get("user", "")
     return user, kept_token(request, user) or given_token(request)
@@ -97,7 +79,7 @@ def _user(request: Any) -> tuple[str, str | None]:
 
 async def download(link: Link, request: Any) -> Reply | None:
     """A file, or the part of it that was asked for; piece by piece, so that its size costs no memory."""
-    user, token = _user(request)
+    user, token = caller_of(request)
     id_ = request.path.decode("latin-1").split("/")[3]
 
     async def read(since: int) -> FileRead:
@@ -168,30 +150,3 @@ def _described(file: FileRead, span: tuple[int, int] | None) -> Reply:
         headers["Content-Range"] = f"bytes {span[0]}-{span[1] - 1}/{file.size}"
     status = 206 if "Content-Range" in headers else 200
     return Reply(status, type=file.type if shown else UNKNOWN_TYPE, headers=headers)
-
-
-async def put(link: Link, request: Any) -> Reply:
-    """Upload the body; post it at once, if the address names a channel."""
-    fields = dict(query(request))
-    user, token = _user(request)
-    rules.own_name(user or None, "user")
-    name = _named(request)
-    kind = mimetypes.guess_type(name)[0] or UNKNOWN_TYPE
-
-    async def ask(piece: Upload) -> PieceStored:
-        return await link.ask(piece, PieceStored, token=token)
-
-    try:
-        size = request.content.seek(0, 2)
-        request.content.seek(0)
-        id_ = await upload(ask, user, request.content, size)
-        said: dict[str, Any] = {"status": "sucesso", "id": id_, "nome": name, "tamanho": size}
-        if fields.get("channel"):
-            scheme = "https" if request.isSecure() else "http"
-            line = line_of(f"{scheme}://{header(request, 'host')}", id_, name)
-            text = f"{fields['message']}\n{line}" if fields.get("message") else line
-            post = Publish(user, fields["channel"], text, files=(Attached(id_, name, kind),))
-            said["seq"] = (await link.ask(post, Posted, token=token)).seq
-    except (Refused, NoAnswer) as error:
-        return refused(request, error)
-    return Reply(200, pack_json(said) + b"\n")

@@ -1,99 +1,38 @@
 """Incoming webhooks in Slack's format: ``POST /hooks/CHANNEL/NAME/TOKEN``.
 
 Alertmanager, Grafana, Uptime Kuma, Gitea and Jenkins send this format, each in its own way.  They take a post for delivered only if the response
-is ``ok``, and some of them recognize Slack's words for errors.
+is ``ok``, some of them recognize Slack's words for errors, and they retry only after a status of 500 or more.
 """
 
-import re
 from collections.abc import Iterator
+from hashlib import sha256
+from math import ceil
 from typing import Any, Final
 from urllib.parse import unquote
 
-from bulletin.core.board import rules
-from bulletin.core.codec import unpack_json
+from bulletin.core.board.rules import is_blank
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import ITEMS_MAX, MESSAGE_BYTES_MAX, NESTING_MAX, REQUEST_BYTES_MAX
-from bulletin.core.wire.replies import Posted
-from bulletin.core.wire.requests import Publish
+from bulletin.core.limits import MESSAGE_BYTES_MAX
+from bulletin.core.wire.replies import TOKEN_MARK, Posted
+from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.roles.client.link import Link, NoAnswer, Refused
-from bulletin.roles.web.api import form
 from bulletin.roles.web.refusals import Reply, header
+from bulletin.roles.web.slack.message import text_of
+from bulletin.roles.web.slack.payload import message_in
 
-_LINK: Final = re.compile(r"<([^<>|]+)(?:\|([^<>]*))?>")
-_COLOURS: Final = re.compile(r"\x1b\[[\d;]*m|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
-"""What a build's log has for terminals, and no post may have."""
 _WORDS: Final = {
     Code.NO_SUCH_CHANNEL: (404, "channel_not_found"),
     Code.NOT_AUTHORIZED: (403, "no_service"),
     Code.FORBIDDEN: (403, "channel_is_archived"),
     Code.MUTED: (403, "action_prohibited"),
+    Code.TOO_LARGE: (413, "payload_too_large"),
 }
 """What Slack says."""
 
+_DURING_AN_UPGRADE: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
+"""Refusals of servers that are older or newer than this role."""
 
-def _linked(match: re.Match[str]) -> str:
-    address, text = match.groups()
-    if address.startswith("!"):
-        return text or f"@{address[1:]}"
-    return f"{text} ({address})" if text and text != address else address
-
-
-def _plain(text: str) -> str:
-    """A text without Slack's marks for links and characters."""
-    text = _LINK.sub(_linked, text)
-    return text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
-
-
-def _texts_in(blocks: Any) -> Iterator[str]:
-    """All texts of blocks, however deep they are."""
-    if isinstance(blocks, list):
-        for block in blocks:
-            yield from _texts_in(block)
-    elif isinstance(blocks, dict):
-        if isinstance(blocks.get("text"), str):
-            yield blocks["text"]
-        else:
-            for key in ("text", "fields", "elements"):
-                yield from _texts_in(blocks.get(key))
-
-
-def _strings(attachment: dict[str, Any]) -> Iterator[str]:
-    """The texts of an attachment."""
-    title, link = attachment.get("title"), attachment.get("title_link")
-    yield from (text for text in (attachment.get("pretext"),) if isinstance(text, str))
-    if isinstance(title, str):
-        yield f"<{link}|{title}>" if title and isinstance(link, str) and link else title
-    yield from (text for text in (attachment.get("text"),) if isinstance(text, str))
-    fields = attachment.get("fields")
-    for field in fields if isinstance(fields, list) else ():
-        if isinstance(field, dict):
-            yield ": ".join(str(field[key]) for key in ("title", "value") if field.get(key))
-    yield from _texts_in(attachment.get("blocks"))
-
-
-def text_of(message: dict[str, Any]) -> str:
-    """What a message in Slack's format says, as a post can have it; each line once."""
-    said = [message["text"]] if isinstance(message.get("text"), str) else []
-    said += _texts_in(message.get("blocks"))
-    attachments = message.get("attachments")
-    for attachment in attachments if isinstance(attachments, list) else ():
-        if isinstance(attachment, dict):
-            own = [text for text in _strings(attachment) if text.strip()]
-            said += own or [str(attachment.get("fallback") or "")]
-    lines = (line.rstrip() for text in said for line in _plain(text).splitlines())
-    text = _COLOURS.sub("", "\n".join(dict.fromkeys(line for line in lines if line)))
-    return text.encode(errors="ignore")[:MESSAGE_BYTES_MAX].decode(errors="ignore")
-
-
-def _message(body: bytes) -> dict[str, Any]:
-    """A body: JSON, or a form with the JSON in ``payload``.  Some senders give a wrong type, so that is ignored."""
-    text = body.decode("utf-8", "replace").strip()
-    if not text.startswith("{"):
-        text = dict(form(text)).get("payload", "")
-    fields = unpack_json(
-        text.encode() or b"{}", bytes_max=REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
-    )
-    return fields if isinstance(fields, dict) else {}
+_FENCE: Final = "```"
 
 
 async def hook(link: Link, request: Any) -> Reply:
@@ -102,19 +41,52 @@ async def hook(link: Link, request: Any) -> Reply:
     if len(parts) != 3:  # a part of the address was not copied
         return _said(404, "no_service")
     channel, name, token = parts
+    if not token.startswith(TOKEN_MARK):
+        return _said(*_WORDS[Code.NOT_AUTHORIZED])
     try:
-        text = rules.new_message(text_of(_message(request.content.read())), "message")
-    except Refusal:
+        text = text_of(message_in(request.content.read(), request.content_type))
+    except Refusal as refusal:
+        return _refused(refusal)
+    if is_blank(text):
         return _said(400, "no_text")
     # Gitea and GitHub number their deliveries, so that a repeated one is known.
-    id_ = header(request, "x-github-delivery") or header(request, "x-gitea-delivery")
+    delivery = header(request, "x-github-delivery") or header(request, "x-gitea-delivery")
     try:
-        await link.ask(Publish(name, channel, text), Posted, id=id_ and id_[:64], token=token)
+        for number, post in enumerate(split_into_posts(text)):
+            # Ids belong to the name, which several webhooks may share.
+            id_ = sha256(f"{token} {channel} {delivery} {number}".encode()).hexdigest() if delivery else None
+            await link.ask(PublishByWebhook(name, channel, post), Posted, id=id_, token=token)
     except Refused as error:
-        return _said(*_WORDS.get(error.refusal.code, (400, "invalid_payload")))
+        return _refused(error.refusal)
     except NoAnswer:
-        return _said(503, "service_unavailable")
+        return _refused(Refusal(Code.TIMED_OUT))
     return _said(200, "ok")
+
+
+def split_into_posts(text: str) -> Iterator[str]:
+    """Split a text that is too long for one post, at line ends where possible.  A code block goes on in the next post."""
+    rest = text.encode()
+    while rest:
+        post = rest
+        if len(rest) > MESSAGE_BYTES_MAX:
+            post = rest[: MESSAGE_BYTES_MAX - len(_FENCE) - 1].decode(errors="ignore").encode()
+            # Only in the second half, so that each post gets well ahead.
+            end = max(post.rfind(b"\n", len(post) // 2), 0) or max(post.rfind(b" ", len(post) // 2), 0)
+            post = post[: end or None]
+        rest = rest[len(post) :].removeprefix(b"\n")
+        said = post.decode()
+        if rest and said.count(_FENCE) % 2:
+            said, rest = f"{said}\n{_FENCE}", f"{_FENCE}\n".encode() + rest
+        if not is_blank(said):
+            yield said
+
+
+def _refused(refusal: Refusal) -> Reply:
+    if refusal.retry_after is None and refusal.code not in _DURING_AN_UPGRADE:
+        return _said(*_WORDS.get(refusal.code, (400, "invalid_payload")))
+    return Reply(
+        503, b"service_unavailable", "text/plain", {"Retry-After": str(ceil(refusal.retry_after or 1))}
+    )
 
 
 def _said(status: int, word: str) -> Reply:

@@ -4,6 +4,7 @@ import hashlib
 import mimetypes
 from collections.abc import Awaitable, Callable
 from functools import partial
+from io import BytesIO
 from pathlib import Path
 from typing import Any, Final
 
@@ -17,17 +18,19 @@ from zope.interface import implementer
 
 from bulletin.core.board import rules
 from bulletin.core.codec import pack_json
-from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
-from bulletin.core.wire.requests import BY_NAME
+from bulletin.core.wire.requests import BY_NAME, PublishByWebhook
 from bulletin.roles.client.link import Link
 from bulletin.roles.cluster import Cluster
 from bulletin.roles.web.api import operation, query
+from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.door import Door, remember
-from bulletin.roles.web.files import download, put
+from bulletin.roles.web.files import download
 from bulletin.roles.web.hooks import hook
 from bulletin.roles.web.live import Listener, Live
 from bulletin.roles.web.refusals import FAILED, NOT_FOUND, WRONG_METHOD, Reply, refuse, refused
+from bulletin.roles.web.uploads import Uploads
 
 LISTENERS_MAX: Final = 2000
 """Limit of connections that get events."""
@@ -59,12 +62,14 @@ class Route:
     :param answer: gives the response, or None if it has taken over the connection.  A `Refusal` that it raises is sent.
     :param shared: the response is the same for everybody, so that pages of other sites may have it.
     :param programs: only programs come here, by whatever name they know this machine.
+    :param streams: ``answer`` reads ``request.body`` itself.  Other routes find the body in ``request.content``.
     """
 
     methods: tuple[str, ...]
     answer: Callable[[Any], Awaitable[Reply | None]]
     shared: bool = False
     programs: bool = False
+    streams: bool = False
 
 
 READ: Final = ("GET", "HEAD")
@@ -75,7 +80,7 @@ def files(directory: Path) -> dict[str, Route]:
     """The page's files, including those in subfolders.  A page is reached without ``.html``, too."""
     routes = {}
     for path in directory.rglob("*"):
-        if not path.is_file():
+        if not path.is_file() or path.name.endswith(".d.ts"):
             continue
         address = "/" + path.relative_to(directory).as_posix()
         content = path.read_bytes()
@@ -134,11 +139,14 @@ class Pages(Resource):
     """All paths.
 
     :param page: the directory with the page's files.
+    :param now: gives the time in seconds since the epoch.
     """
 
     isLeaf = True
 
-    def __init__(self, door: Door, link: Link, live: Live, cluster: Cluster, page: Path) -> None:
+    def __init__(
+        self, door: Door, link: Link, live: Live, cluster: Cluster, page: Path, *, now: Callable[[], float]
+    ) -> None:
         super().__init__()
         self._door = door
         self._link = link
@@ -152,11 +160,13 @@ class Pages(Resource):
             "/api/cluster": Route(READ + WRITE, self._state),
         }
         for name, row in BY_NAME.items():
+            if row is PublishByWebhook.operation:
+                continue  # a webhook's token works at /hooks/ only
             methods = READ + WRITE if row.safe else WRITE
             self._routes[f"/api/{name}"] = Route(methods, partial(operation, link, name))
         self._below = {
             "/api/file/": Route(READ, partial(download, link)),
-            "/api/files/": Route(("PUT",), partial(put, link)),
+            "/api/files/": Route(("PUT",), Uploads(link, now).put, streams=True),
             "/hooks/": Route(WRITE, partial(hook, link), programs=True),
         }
         """What is at all paths that begin like this."""
@@ -170,6 +180,8 @@ class Pages(Resource):
             request.setHeader(name, text)
         try:
             reply = await self._answer(request)
+        except Disconnected:
+            return
         except Refusal as refusal:
             reply = refused(request, refusal)
         except Exception:  # noqa: BLE001 - the client gets an answer, whatever it is
@@ -199,10 +211,8 @@ class Pages(Resource):
             return refuse(request, NOT_FOUND)
         if request.method.decode("latin-1") not in route.methods:
             return refuse(request, WRONG_METHOD, methods=", ".join(route.methods))
-        size = request.content.seek(0, 2)
-        request.content.seek(0)
-        if request.too_large or (size > REQUEST_BYTES_MAX and request.method != b"PUT"):
-            raise Refusal(Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES)
+        if not route.streams:
+            request.content = BytesIO(await request.body.read_all(REQUEST_BYTES_MAX))
         return await route.answer(request)
 
     async def _remember(self, request: Any) -> Reply:

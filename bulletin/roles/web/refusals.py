@@ -17,6 +17,7 @@ _STATUS: Final = {
     Code.NO_SUCH_USER: 404,
     Code.NO_SUCH_POST: 404,
     Code.NO_SUCH_FILE: 404,
+    Code.NO_SUCH_WEBHOOK: 404,
     Code.UNKNOWN_OPERATION: 404,
     Code.NAME_IN_USE: 409,
     Code.SIMILAR_NAME: 409,

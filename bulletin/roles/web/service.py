@@ -13,9 +13,8 @@ from bulletin.roles.client.link import NO_BOARD, Link, Reach
 from bulletin.roles.cluster import Cluster
 from bulletin.roles.options import HostPort
 from bulletin.roles.role import Role
-from bulletin.roles.web.channel import Channel
+from bulletin.roles.web.channel import Channel, StreamingRequest
 from bulletin.roles.web.door import Door
-from bulletin.roles.web.files import FileRequest
 from bulletin.roles.web.live import Live, event
 from bulletin.roles.web.pages import Pages
 from bulletin.web.health import Health
@@ -79,9 +78,9 @@ class Web(Role):
         )
         self.live.subscriber = self.watch("publications", subscriber)
         cluster = Cluster(self, self._reference, self.link.clock)
-        pages = Pages(self._door, self.link, self.live, cluster, PAGE)
+        pages = Pages(self._door, self.link, self.live, cluster, PAGE, now=lambda: self.now().wall)
         factory = bounded(
-            pages, self.reactor, connections_max=CONNECTIONS_MAX, channel=Channel, request=FileRequest
+            pages, self.reactor, connections_max=CONNECTIONS_MAX, channel=Channel, request=StreamingRequest
         )
         options = {"interface": self._at.interface, "backlog": 1024}
         if self._tls is None:

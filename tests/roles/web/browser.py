@@ -46,6 +46,14 @@ class Connection:
             lines.append(f"Content-Length: {len(body)}")
         self.protocol.dataReceived("\r\n".join((*lines, "", "")).encode() + (body or b""))
 
+    def send(self, data):
+        """Send more bytes, as fast as the server reads them; gives how many it has read."""
+        sent = 0
+        while sent < len(data) and self.wire.producerState == "producing" and not self.closed:
+            self.protocol.dataReceived(data[sent : sent + 65536])
+            sent = min(len(data), sent + 65536)
+        return sent
+
     @property
     def head(self):
         return self.wire.value().partition(b"\r\n\r\n")[0].decode()
@@ -87,10 +95,11 @@ class Connection:
 
 class InMemory(SynchronousTestCase):
     door = Door(("board.example.org",))
+    make_board = FakeBoard
 
     def setUp(self):
         self.reactor = MemoryReactorClock()
-        self.board = FakeBoard()
+        self.board = self.make_board()
         self.sockets = MemorySockets(self.board)
         self.web = Web(
             Reach(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), CALL_SECONDS),

@@ -1,6 +1,7 @@
 """The web role at a real port."""
 
 import socket
+from pathlib import Path
 
 from twisted.internet import reactor
 from twisted.trial.unittest import SkipTest, TestCase
@@ -8,6 +9,7 @@ from twisted.trial.unittest import SkipTest, TestCase
 from bulletin.roles.client.link import Reach
 from bulletin.roles.options import HostPort
 from bulletin.roles.web.door import Door
+from bulletin.roles.web.pages import files
 from bulletin.roles.web.service import CALL_SECONDS, SILENCE_SECONDS, Web
 from tests.roles.client.board import FakeBoard, MemorySockets
 
@@ -28,3 +30,12 @@ class Service(TestCase):
         self.addCleanup(web.stopService)
         patience = web._port.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT)
         self.assertEqual(patience, 1000 * SILENCE_SECONDS)
+
+
+class PageFiles(TestCase):
+    def test_subfolders_are_served_without_type_declarations(self):
+        page = Path(self.mktemp())
+        (page / "media").mkdir(parents=True)
+        for name in ("index.html", "media/photos.js", "media/types.d.ts"):
+            (page / name).touch()
+        self.assertEqual(set(files(page)), {"/", "/index.html", "/media/photos.js"})

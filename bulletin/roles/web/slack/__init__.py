@@ -1,0 +1,6 @@
+"""Converts the messages of Slack's incoming webhooks to posts.
+
+- ``payload.py`` decodes a request body to a message.
+- ``message.py`` collects the visible parts of a message: its text, blocks and attachments.
+- ``mrkdwn.py`` converts Slack's inline markup, and ``emoji.py`` its short codes.
+"""

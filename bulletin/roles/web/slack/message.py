@@ -1,0 +1,209 @@
+"""Collects everything that Slack would show of a message: its text, its blocks and its attachments.
+
+Values of a wrong type are skipped, and blocks of unknown types are searched for the usual fields: an odd alert is better than none.
+"""
+
+import re
+from collections.abc import Iterator
+from typing import Any, Final
+
+from bulletin.roles.web.slack.emoji import emoji
+from bulletin.roles.web.slack.mrkdwn import date, from_mrkdwn, from_plain_text, link
+
+Node = dict[str, Any]
+
+_LINE_BREAK: Final = re.compile("\r\n|[\r\v\f\x85]")
+_TERMINAL_CONTROL: Final = re.compile(r"\x1b\[[\d;?]*+[A-Za-z]|[\x00-\x08\x0e-\x1f\x7f-\x9f]")
+"""Colours and other control codes of build logs, which the board refuses."""
+_SURROGATE: Final = re.compile("[\ud800-\udfff]")
+"""Half of an emoji, left by a sender that cut its text."""
+
+_CONTENT_FIELDS: Final = (
+    *("caption", "description", "author_name", "provider_name", "hero_image", "body", "status", "details", "output"),
+    *("fields", "elements", "element", "child_blocks", "tasks", "sources", "accessory", "actions", "placeholder"),
+    *("initial_value", "initial_date", "initial_time", "options", "option_groups", "hint", "subtext"),
+)  # fmt: skip
+"""Visible fields of blocks and elements besides their headings, text and links, in the order in which they are shown."""
+
+_MENTIONS: Final = {
+    "user": ("@", "user_id"),
+    "usergroup": ("@", "usergroup_id"),
+    "team": ("@", "team_id"),
+    "broadcast": ("@", "range"),
+    "channel": ("#", "channel_id"),
+    "color": ("", "value"),
+}
+"""Rich text elements that show one field, by type: a prefix and that field."""
+
+_STYLES: Final = {"code": "`", "bold": "*", "italic": "_", "strike": "~~"}
+_INDENT_MAX: Final = 8
+
+
+def text_of(message: Node) -> str:
+    """The text to post for a message; empty if it shows nothing.
+
+    Senders often repeat a block or an attachment in ``text``, for notifications.  Only that repetition is dropped.
+    """
+    parts = list(_blocks(message.get("blocks")))
+    for attachment in _nodes(message.get("attachments")):
+        parts += _attachment(attachment)
+    parts = [cleaned for cleaned in map(_clean, filter(None, parts)) if cleaned]
+    convert = from_plain_text if message.get("mrkdwn") is False else from_mrkdwn
+    text = _clean(convert(_string(message, "text")))
+    if text and text not in parts and text != "\n".join(parts):
+        parts.insert(0, text)
+    return "\n".join(parts)
+
+
+def _clean(text: str) -> str:
+    text = _TERMINAL_CONTROL.sub("", _LINE_BREAK.sub("\n", text))
+    return _SURROGATE.sub("\ufffd", text).rstrip().lstrip("\n")
+
+
+def _string(node: Node, field: str) -> str:
+    """A field as text.  Templates often produce numbers and booleans where Slack documents a string."""
+    value = node.get(field, "")
+    if isinstance(value, str):
+        return value
+    if isinstance(value, bool):
+        return str(value).lower()
+    return str(value) if isinstance(value, int | float) else ""
+
+
+def _nodes(value: object) -> list[Node]:
+    return [
+        item for item in (value if isinstance(value, list) else [value]) if item and isinstance(item, dict)
+    ]
+
+
+def _count(node: Node, field: str) -> int:
+    value = node.get(field)
+    return max(0, value) if isinstance(value, int) else 0
+
+
+# Attachments
+
+
+def _attachment(attachment: Node) -> list[str]:
+    def text(field: str, node: Node = attachment) -> str:
+        return from_mrkdwn(_string(node, field))
+
+    fields = (
+        ": ".join(filter(None, (text("title", field), text("value", field))))
+        for field in _nodes(attachment.get("fields"))
+    )
+    content = [
+        link(text("title"), _string(attachment, "title_link")),
+        text("text"),
+        *fields,
+        *_blocks(attachment.get("blocks")),
+    ]
+    if not "".join((text("pretext"), *content)).strip():
+        content = [text("fallback")]
+    buttons = (
+        link(text("text", action), _string(action, "url")) for action in _nodes(attachment.get("actions"))
+    )
+    seconds = _string(attachment, "ts")
+    return [
+        text("pretext"),
+        link(text("author_name"), _string(attachment, "author_link")),
+        *content,
+        _string(attachment, "image_url"),
+        _string(attachment, "thumb_url"),
+        *buttons,
+        " | ".join(filter(None, (text("footer"), "" if seconds in {"", "0"} else date(seconds)))),
+    ]
+
+
+# Blocks
+
+
+def _blocks(value: object) -> Iterator[str]:
+    """The texts of a block, an element, a text object, or a list of them."""
+    if isinstance(value, str):
+        yield from_mrkdwn(value)
+    elif isinstance(value, list):
+        for item in value:
+            yield from _blocks(item)
+    elif value and isinstance(value, dict):
+        yield from _block(value)
+
+
+def _block(block: Node) -> Iterator[str]:
+    text = _string(block, "text")
+    match block.get("type"):
+        case "mrkdwn":
+            yield from_mrkdwn(text)
+        case "plain_text":
+            yield from_plain_text(text, short_codes=block.get("emoji") is not False)
+        case "markdown":
+            yield from_plain_text(text)
+        case "raw_text" | "raw_number":
+            yield text or _string(block, "value")
+        case "rich_text_section":
+            yield _rich_text(block)
+        case "rich_text_quote":
+            yield "\n".join(f"> {line}" for line in _rich_text(block).splitlines())
+        case "rich_text_preformatted":
+            yield f"```\n{_rich_text(block, styled=False)}\n```"
+        case "rich_text_list":
+            yield from _rich_text_list(block)
+        case _:
+            yield from _container(block)
+
+
+def _container(block: Node) -> Iterator[str]:
+    def text(field: str) -> str:
+        return "\n".join(filter(None, _blocks(block[field]))) if field in block else ""
+
+    yield link(text("title"), _string(block, "title_url"))
+    yield from map(text, ("rich_text_title", "subtitle", "label"))
+    yield link(text("text"), _string(block, "url"))
+    yield link(text("alt_text"), _string(block, "image_url") or _string(block, "video_url"))
+    for field in filter(block.__contains__, _CONTENT_FIELDS):
+        yield from _blocks(block[field])
+    rows = block.get("rows")
+    for row in rows if isinstance(rows, list) else ():
+        yield " | ".join(" ".join(filter(None, _blocks(cell))) for cell in _nodes(row))
+
+
+# Rich text: its strings are literal, without markup or escapes.
+
+
+def _rich_text_list(block: Node) -> Iterator[str]:
+    indent = "  " * min(_count(block, "indent"), _INDENT_MAX)
+    for number, item in enumerate(_nodes(block.get("elements")), _count(block, "offset") + 1):
+        marker = f"{number}." if block.get("style") == "ordered" else "-"
+        yield f"{indent}{marker} " + "\n".join(filter(None, _block(item)))
+
+
+def _rich_text(section: Node, *, styled: bool = True) -> str:
+    return "".join(_inline(element, styled=styled) for element in _nodes(section.get("elements")))
+
+
+def _inline(element: Node, *, styled: bool) -> str:
+    kind = _string(element, "type")
+    if kind == "emoji":
+        return emoji(_string(element, "name"))
+    if kind in _MENTIONS:
+        prefix, field = _MENTIONS[kind]
+        return prefix + _string(element, field)
+    text = _string(element, "text") or _string(element, "label")
+    if kind == "date":
+        text = _string(element, "fallback") or date(_string(element, "timestamp"))
+    if styled:
+        text = _styled(text, element.get("style"))
+    url = _string(element, "url")
+    return link(text, url) if url else text
+
+
+def _styled(text: str, style: object) -> str:
+    """A text between the board's marks.  They work only within a line, and next to the words."""
+    words = text.strip()
+    if not isinstance(style, dict) or not words or "\n" in words:
+        return text
+    marked = words
+    for name, mark in _STYLES.items():
+        if style.get(name):
+            marked = f"{mark}{marked}{mark}"
+    return text.replace(words, marked, 1)

@@ -1,0 +1,128 @@
+"""``PUT /api/files/NAME``: uploads for programs.
+
+What the board would refuse is refused from the headers.  The body then goes to the board piece by piece, as it arrives.
+"""
+
+import mimetypes
+import os
+from collections.abc import Callable
+from functools import partial
+from tempfile import SpooledTemporaryFile
+from typing import Any, Final
+from urllib.parse import unquote_to_bytes
+
+from bulletin.core.board import rules
+from bulletin.core.board.settings import ARCHIVED, FILE_MAX, MUTED, OPEN, PASSWORD, POLICY, TOKEN
+from bulletin.core.codec import pack_json
+from bulletin.core.errors import Code, Reason, Refusal
+from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
+from bulletin.core.wire.replies import TOKEN_MARK, PieceStored, Posted, SettingsShown
+from bulletin.core.wire.requests import UNKNOWN_TYPE, Attached, Publish, ReadLevel, ShowSettings
+from bulletin.roles.client.files import cancel_uploads, line_of, reader_of, upload
+from bulletin.roles.client.link import Link, NoAnswer, Refused
+from bulletin.roles.web.api import query
+from bulletin.roles.web.body import Body, Disconnected
+from bulletin.roles.web.files import caller_of
+from bulletin.roles.web.refusals import Reply, header, refused
+
+SPOOLED_MAX: Final = 4
+"""Concurrent uploads without a ``Content-Length``.  The board needs a file's size first, so these wait in temporary files."""
+
+
+class Uploads:
+    """Handles the uploads of one web role.
+
+    :param now: gives the time in seconds since the epoch.
+    """
+
+    def __init__(self, link: Link, now: Callable[[], float]) -> None:
+        self._link = link
+        self._now = now
+        self._spooled = 0
+
+    async def put(self, request: Any) -> Reply:
+        """Upload the body; post it at once, if the address names a channel."""
+        fields = dict(query(request))
+        user, token = caller_of(request)
+        rules.own_name(user or None, "user")
+        channel, name, id_ = fields.get("channel", ""), _file_name(request), os.urandom(16).hex()
+        post = _post(request, user, channel, id_, name) if channel else None
+        try:
+            limit = await self._size_limit(user, token, channel)
+            if (request.body.length or 0) > limit:
+                raise _too_large()
+            said: dict[str, Any] = {"status": "sucesso", "id": id_, "nome": name}
+            try:
+                said["tamanho"] = await self._store(request.body, user, token, id_, limit)
+                if post is not None:
+                    said["seq"] = (await self._link.ask(post, Posted, token=token)).seq
+            except (Refused, Disconnected) as error:
+                # The client never learns the id, so it cannot resume.  During an outage a cancellation would only delay the response.
+                if isinstance(error, Disconnected) or error.refusal.retry_after is None:
+                    await cancel_uploads(self._link, user, [id_], token)
+                raise
+        except (Refused, NoAnswer) as error:
+            return refused(request, error)
+        return Reply(200, pack_json(said) + b"\n")
+
+    async def _size_limit(self, user: str, token: str | None, channel: str) -> int:
+        """The largest file that the board takes.  This saves the client a useless upload; the board checks each piece again.
+
+        :raises Refusal: the user may not upload, or not post in the channel.
+        """
+
+        async def settings(place: str) -> dict[str, Any]:
+            request = ShowSettings(ReadLevel.LINEARIZABLE, user, place)
+            return (await self._link.ask(request, SettingsShown, token=token)).settings
+
+        board = await settings("")
+        # The board refuses an invalid token, and lists the logins of a name with a password only for that name's token.
+        logged_in = (token or "").startswith(TOKEN_MARK) and bool(board.get(TOKEN))
+        if not logged_in and (board[PASSWORD] or board[POLICY] != OPEN):
+            raise Refusal(Code.NOT_AUTHORIZED, "user")
+        for place in (board, await settings(channel)) if channel else (board,):
+            if place[MUTED].get(user, 0) > self._now():
+                raise Refusal(Code.MUTED, "user")
+            if place.get(ARCHIVED):
+                raise Refusal(Code.FORBIDDEN, "user")
+        return int(board[FILE_MAX])
+
+    async def _store(self, body: Body, user: str, token: str | None, id_: str, limit: int) -> int:
+        """Send a body to the board, and return its size."""
+        send = partial(upload, partial(self._link.ask, expected=PieceStored, token=token), user, id_)
+        if body.length is not None:
+            await send(body.read, body.length)
+            return body.length
+        if self._spooled >= SPOOLED_MAX:
+            raise Refusal(Code.OVERLOADED)
+        self._spooled += 1
+        try:
+            with SpooledTemporaryFile(REQUEST_BYTES_MAX) as spool:
+                size = 0
+                while data := await body.read(min(PIECE_BYTES, limit + 1 - size)):
+                    size += len(data)
+                    if size > limit:
+                        raise _too_large()
+                    spool.write(data)
+                spool.seek(0)
+                await send(reader_of(spool), size)
+                return size
+        finally:
+            self._spooled -= 1
+
+
+def _too_large() -> Refusal:
+    return Refusal(Code.TOO_LARGE, "tamanho", Reason.FILE_TOO_LARGE)
+
+
+def _file_name(request: Any) -> str:
+    last = unquote_to_bytes(request.path.rpartition(b"/")[2]).decode("utf-8", "replace")
+    return rules.file_name(last, "nome")
+
+
+def _post(request: Any, user: str, channel: str, id_: str, name: str) -> Publish:
+    scheme = "https" if request.isSecure() else "http"
+    line = line_of(f"{scheme}://{header(request, 'host')}", id_, name)
+    text = "\n".join(filter(None, (dict(query(request)).get("message"), line)))
+    kind = mimetypes.guess_type(name)[0] or UNKNOWN_TYPE
+    return Publish(user, channel, text, files=(Attached(id_, name, kind),))

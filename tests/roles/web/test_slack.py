@@ -1,0 +1,355 @@
+"""Messages in Slack's format become texts with everything that Slack would show."""
+
+import json
+from itertools import count
+from random import Random
+from urllib.parse import quote
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board import rules
+from bulletin.core.errors import Refusal
+from bulletin.roles.web.slack.message import text_of
+from bulletin.roles.web.slack.payload import message_in
+
+ALERT = {
+    "channel": "#avisos",
+    "username": "outro",
+    "attachments": [
+        {
+            "title": "[FIRING:1] DiscoCheio",
+            "title_link": "http://alertas.example/",
+            "text": "",
+            "fallback": "[FIRING:1] DiscoCheio",
+            "mrkdwn_in": ["text"],
+        }
+    ],
+}
+UPTIME = {
+    "text": "Aviso\nsite: fora do ar",
+    "attachments": [
+        {
+            "color": "#e01e5a",
+            "blocks": [
+                {"type": "header", "text": {"type": "plain_text", "text": "Aviso"}},
+                {"type": "section", "fields": [{"type": "mrkdwn", "text": "*Hora*\n20:00"}]},
+            ],
+        }
+    ],
+}
+GRAFANA = {
+    "channel": "",
+    "username": "Grafana",
+    "text": "[FIRING:1] Disco <http://grafana/alerting|abrir>",
+    "attachments": [
+        {
+            "color": "#D63232",
+            "blocks": [
+                {
+                    "type": "section",
+                    "text": {"type": "mrkdwn", "text": "[FIRING:1] Disco <http://grafana/alerting|abrir>"},
+                },
+                {"type": "context", "elements": [{"type": "mrkdwn", "text": "Grafana v12"}]},
+            ],
+        }
+    ],
+}
+GITEA = {
+    "channel": "#outro",
+    "text": "[<http://gitea/turma/t1|turma/t1>:main] 1 new commit pushed by ana",
+    "username": "gitea",
+    "icon_url": "",
+    "unfurl_links": 0,
+    "link_names": 0,
+    "attachments": [
+        {
+            "fallback": "",
+            "color": "#36a64f",
+            "title": "",
+            "title_link": "",
+            "text": "<http://gitea/c/1|1a2b3c>: Relógios - ana",
+        }
+    ],
+}
+JENKINS = {
+    "attachments": [{"fallback": "Build 12", "fields": [{"short": False, "value": "Build 12 falhou"}]}]
+}
+
+
+class TextTests(SynchronousTestCase):
+    def test_what_programs_send(self):
+        for message, text in (
+            (ALERT, "[FIRING:1] DiscoCheio (http://alertas.example/)"),
+            (UPTIME, "Aviso\nsite: fora do ar\nAviso\n*Hora*\n20:00"),
+            (JENKINS, "Build 12 falhou"),
+            (GRAFANA, "[FIRING:1] Disco abrir (http://grafana/alerting)\nGrafana v12"),
+            (
+                GITEA,
+                "[turma/t1 (http://gitea/turma/t1):main] 1 new commit pushed by ana\n1a2b3c (http://gitea/c/1): Relógios - ana",
+            ),
+            (
+                {"text": "<http://a/?x=1&amp;y=2|o site> &lt;b&gt; <!channel>"},
+                "o site (http://a/?x=1&y=2) <b> @channel",
+            ),
+            ({"attachments": [{"fallback": "só isto"}]}, "só isto"),
+            ({"text": [5], "attachments": "x", "blocks": None}, ""),
+        ):
+            with self.subTest(text):
+                self.assertEqual(text_of(message), text)
+
+    def test_plain_text_is_unchanged(self):
+        for text in (
+            "web1\nDOWN\nweb2\nDOWN",
+            "```\na\n\n  a\n```\n\n```\nb\n```",
+            "free < 5% and load > 8",
+            "<b>x</b> List<int> Optional<int|None> <!DOCTYPE html> <none> a<b|c>d",
+            "12:100:30 2001:db8::x:1 fe80::1 arn:aws:fire:1 :no_such_emoji: :space: `:fire:` http://a/:fire:/",
+            "cd ~/a ~/b, ~5 or ~6, ~~struck~~ *bold* _it_",
+        ):
+            self.assertEqual(text_of({"text": text}), text)
+
+    def test_inline_markup(self):
+        for given, text in (
+            ("&amp;lt; &gt; &quot;", "&lt; > &quot;"),
+            ("<https://a.example> <mailto:a@b.c|Ana>", "https://a.example Ana (mailto:a@b.c)"),
+            ("<https://evil.example|https://bank.example>", "https://bank.example (https://evil.example)"),
+            ("<@U1> <@U1|ana> <#C1|geral> <!here> <!subteam^S1|@ops>", "@U1 @ana #geral @here @ops"),
+            ("<!date^0^{date}|1 Jan> <!date^60^{time}^http://a>", "1 Jan 1970-01-01 00:01:00 UTC (http://a)"),
+            (":fire::x: *:warning:* :+1::skin-tone-2: <http://a|:bug:>", "🔥❌ *⚠️* 👍🏻 🐛 (http://a)"),
+            ("was ~up~.", "was ~~up~~."),
+            ("\x1b[31mred\x1b[0m\x1b[K\a\r\nhalf \ud83d", "red\nhalf \ufffd"),
+        ):
+            self.assertEqual(text_of({"text": given}), text)
+
+    def test_equal_parts_stay(self):
+        fields = [{"type": "mrkdwn", "text": text} for text in ("web1", "DOWN", "web2", "DOWN")]
+        self.assertEqual(
+            text_of({"blocks": [{"type": "section", "fields": fields}]}), "web1\nDOWN\nweb2\nDOWN"
+        )
+        self.assertEqual(text_of({"attachments": [{"text": "DOWN"}] * 2}), "DOWN\nDOWN")
+
+    def test_rich_text(self):
+        def part(kind, *elements, **more):
+            return {"type": f"rich_text_{kind}", "elements": elements, **more}
+
+        def text(words, **style):
+            return {"type": "text", "text": words, "style": style}
+
+        parts = [
+            part("section", text("a &lt; "), text("b ", bold=True), {"type": "emoji", "name": "tada"}),
+            part(
+                "list", part("section", text("one")), part("section", text("one")), style="ordered", offset=2
+            ),
+            part("list", part("section", {"type": "link", "url": "http://a", "text": "A"}), indent=1),
+            part("quote", text("q\nr")),
+            part("preformatted", text("x\nx", bold=True)),
+        ]
+        body = json.dumps({"attachments": [{"blocks": [{"type": "rich_text", "elements": parts}]}]})
+        self.assertEqual(
+            text_of(message_in(body.encode())),
+            "a &lt; *b* 🎉\n3. one\n4. one\n  - A (http://a)\n> q\n> r\n```\nx\nx\n```",
+        )
+
+
+class EncodingTests(SynchronousTestCase):
+    def test_common_encodings_work_undeclared(self):
+        message = {"text": "Memória em São Paulo: größer, 5 µs"}
+        text = json.dumps(message, ensure_ascii=False)
+        for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32", "latin-1"):
+            for body in (f" {text}\r\n", f"a=b&payload={quote(text)}"):
+                self.assertEqual(message_in(body.encode(encoding)), message, encoding)
+        self.assertEqual(message_in(f"payload={quote(text, encoding='latin-1')}".encode()), message)
+
+    def test_a_declared_charset_counts_unless_the_body_is_utf_8(self):
+        for encoding in ("windows-1251", "utf-8"):
+            body = '{"text": "Диск"}'.encode(encoding)
+            self.assertEqual(message_in(body, "application/json; charset=Windows-1251"), {"text": "Диск"})
+
+    def test_a_stray_byte_leaves_the_rest_intact(self):
+        self.assertEqual(message_in('{"text": "é 🔥 '.encode() + b'\x80"}'), {"text": "é 🔥 €"})
+
+    def test_other_bodies_are_refused(self):
+        for body in (b"", b"{", b"[]", b"payload=[]", b"text=oi", b"\xff\xfe\0", b'{"a":' * 5000):
+            self.assertRaises(Refusal, message_in, body)
+
+
+class RandomMessage:
+    """Builds a valid message, and notes each value that Slack would show."""
+
+    def __init__(self, seed):
+        self.random = Random(seed)
+        self.numbers = count()
+        self.visible = []
+
+    def some(self, make, most=4):
+        return [make() for _ in range(self.random.randint(1, most))]
+
+    def one_of(self, *makers):
+        return self.random.choice(makers)()
+
+    def shown(self, value):
+        self.visible.append(value)
+        return value
+
+    def word(self):
+        words = ("DOWN", "ação", "a < b", "c > d", "<tag>", "x & y", "5%", "a|b", f"w{next(self.numbers)}w")
+        return self.shown(self.random.choice(words))
+
+    def label(self):
+        return self.shown(f"label{next(self.numbers)}x")
+
+    def url(self):
+        return self.shown(f"https://example.org/{next(self.numbers)}?a=1&b=_2_")
+
+    def mrkdwn(self):
+        def escaped():
+            return self.word().replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
+
+        def short_code():
+            code, shown = self.random.choice(((":fire:", "🔥"), (":our_logo:", ":our_logo:")))
+            self.shown(shown)
+            return code
+
+        def piece():
+            return self.one_of(
+                self.word,
+                escaped,
+                short_code,
+                lambda: f"<{self.url()}|{self.label()}>",
+                lambda: f"<{self.url().replace('&', '&amp;')}>",
+                lambda: f"*{self.word()}*",
+                lambda: self.shown("```\nsame\nsame\n```"),
+            )
+
+        return self.random.choice(" \n").join(self.some(piece))
+
+    def plain(self):
+        return {"type": "plain_text", "text": self.word()}
+
+    def text(self):
+        return self.one_of(self.plain, lambda: {"type": "mrkdwn", "text": self.mrkdwn()})
+
+    def image(self):
+        return {"type": "image", "image_url": self.url(), "alt_text": self.word()}
+
+    def control(self):
+        return self.one_of(
+            lambda: {"type": "button", "text": self.plain(), "url": self.url(), "value": "hidden"},
+            lambda: {
+                "type": "checkboxes",
+                "options": self.some(lambda: {"text": self.text(), "value": "hidden"}),
+            },
+            lambda: {"type": "datepicker", "placeholder": self.plain(), "action_id": "hidden"},
+        )
+
+    def inline(self):
+        return self.one_of(
+            lambda: {
+                "type": "text",
+                "text": f" {self.word()} ",
+                "style": {"bold": self.random.random() < 0.5},
+            },
+            lambda: {"type": "link", "url": self.url(), "text": self.label()},
+            lambda: {"type": "link", "url": self.url()},
+            lambda: {"type": "emoji", "name": self.label()},
+            lambda: {"type": "user", "user_id": self.label()},
+            lambda: {"type": "date", "timestamp": 1, "format": "{date}", "fallback": self.label()},
+        )
+
+    def rich_text(self):
+        def part(kind="section"):
+            return {"type": f"rich_text_{kind}", "elements": self.some(self.inline)}
+
+        def any_part():
+            return self.one_of(
+                lambda: part(self.random.choice(("section", "quote", "preformatted"))),
+                lambda: {"type": "rich_text_list", "style": "bullet", "elements": self.some(part)},
+            )
+
+        return {"type": "rich_text", "elements": self.some(any_part)}
+
+    def block(self):
+        def cell():
+            return self.one_of(self.rich_text, lambda: {"type": "raw_text", "text": self.word()})
+
+        return self.one_of(
+            lambda: {"type": "header", "text": self.plain()},
+            lambda: {"type": "divider", "block_id": "hidden"},
+            lambda: {
+                "type": "section",
+                "text": self.text(),
+                "accessory": self.one_of(self.image, self.control),
+            },
+            lambda: {"type": "section", "text": self.text(), "fields": self.some(self.text, 10)},
+            lambda: {"type": "context", "elements": self.some(lambda: self.one_of(self.text, self.image))},
+            lambda: {"type": "actions", "elements": self.some(self.control)},
+            lambda: self.image() | {"title": self.plain()},
+            lambda: {
+                "type": "video",
+                "title": self.plain(),
+                "video_url": self.url(),
+                "description": self.plain(),
+            },
+            lambda: {"type": "markdown", "text": self.shown(f"[a]({self.label()})")},
+            lambda: {"type": "table", "rows": self.some(lambda: self.some(cell, 2), 2)},
+            self.rich_text,
+        )
+
+    def attachment(self):
+        def field():
+            return {"title": self.word(), "value": self.one_of(self.mrkdwn, lambda: int(self.shown("0")))}
+
+        makers = {
+            **dict.fromkeys(("pretext", "title", "text", "footer", "author_name"), self.mrkdwn),
+            **dict.fromkeys(("title_link", "author_link", "image_url", "thumb_url"), self.url),
+            "fields": lambda: self.some(field),
+            "actions": lambda: [{"type": "button", "text": self.word(), "url": self.url()}],
+            "blocks": lambda: self.some(self.block),
+        }
+        return {name: make() for name, make in makers.items() if self.random.random() < 0.5}
+
+    def message(self):
+        blocks = self.some(self.block, self.random.choice((3, 50)))
+        return {
+            "text": f"{self.label()} {self.mrkdwn()}",
+            "blocks": blocks,
+            "attachments": self.some(self.attachment),
+        }
+
+
+class PropertyTests(SynchronousTestCase):
+    def test_every_visible_value_is_in_the_post(self):
+        for seed in range(200):
+            maker = RandomMessage(seed)
+            text = text_of(message_in(json.dumps(maker.message()).encode()))
+            for value in set(maker.visible):
+                self.assertGreaterEqual(text.count(value), maker.visible.count(value), (seed, value))
+            self.assertNotIn("hidden", text)
+
+    def test_values_of_any_type_give_a_text_that_the_board_takes(self):
+        odd = (
+            None,
+            True,
+            -1,
+            10**60,
+            float("nan"),
+            "",
+            "\0\ud800",
+            "<!date^99999999999999999^x>",
+            [],
+            [[1]],
+            {},
+        )
+
+        def damaged(value, random):
+            if random.random() < 0.1:
+                return random.choice(odd)
+            if isinstance(value, dict):
+                extra = {random.choice(("ts", "offset", "indent", "style", "rows")): random.choice(odd)}
+                return extra | {name: damaged(each, random) for name, each in value.items()}
+            return [damaged(each, random) for each in value] if isinstance(value, list) else value
+
+        for seed in range(200):
+            maker = RandomMessage(seed)
+            message = {name: damaged(value, maker.random) for name, value in maker.message().items()}
+            self.assertNotRegex(text_of(message), rules.CONTROL_IN_TEXT, seed)
