@@ -152,7 +152,7 @@ def asked_by(request: Write) -> Asked:  # noqa: C901 - one case for each operati
         case Send(user, receiver, message):
             return Kind.SEND, user, receiver, message, _extras(request)
         case Upload(user, file, size, number, data):
-            return Kind.UPLOAD, user, file, data, Piece(number, size, evicts=number == 1).pack()
+            return Kind.UPLOAD, user, file, data, Piece(number, size).pack()
         case CancelUpload(user, file):
             return Kind.CANCEL_UPLOAD, user, file, "", None
         case PublishByWebhook(user, channel, message):
@@ -162,7 +162,7 @@ def asked_by(request: Write) -> Asked:  # noqa: C901 - one case for each operati
         case RevokeWebhook(user, channel, webhook):
             return Kind.WEBHOOK, user, channel, "", WebhookChange(webhook).pack()
         case React(user, inbox, stream, seq, emoji, removes):
-            return Kind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes, merges=True).pack()
+            return Kind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
         case Amend(user, inbox, stream, seq, message):
             return Kind.AMEND, user, stream, message, (inbox, seq)
         case Set(user, what, channel, which, value):
@@ -172,7 +172,7 @@ def asked_by(request: Write) -> Asked:  # noqa: C901 - one case for each operati
                 user,
                 "",
                 "",
-                Change(what, whose, "" if what == "senha" else which, value, what in ("topico", "titulo")),
+                Change(what, whose, "" if what == "senha" else which, value),
             )
     raise AssertionError(f"the model has no {type(request).__name__}")
 
@@ -286,7 +286,7 @@ class BoardModel:
         known = len(file.pieces)
         if file.gone or (file.owner, file.size) != (owner, piece.size) or piece.number > known + 1:
             return Made(Code.NO_SUCH_FILE)
-        if not known and not self._make_room(owner, piece, command.time):
+        if not known and not self._make_room(owner, piece, command):
             return Made(Code.NO_SPACE)
         if piece.number > known:
             file.pieces.append(command.message)
@@ -294,7 +294,7 @@ class BoardModel:
         self._files[command.target] = file
         return Made(seq=len(file.pieces))
 
-    def _make_room(self, owner: str, piece: Piece, time: float) -> bool:
+    def _make_room(self, owner: str, piece: Piece, command: Command) -> bool:
         """Whether a new file fits, if necessary without idle uploads.  These go only if that is enough."""
         setting, default = ("espaco_conta", OWN_FILES_BYTES) if owner else ("espaco_aberto", OPEN_FILES_BYTES)
         own = [file for _, file in sorted(self._files.items()) if file.owner == owner and not file.gone]
@@ -302,10 +302,10 @@ class BoardModel:
         idle = [
             file
             for file in own
-            if piece.evicts
+            if command.revision
             and file.size
             and not file.stream
-            and file.touched + (600 if file.whole else 30) <= time
+            and file.touched + (600 if file.whole else 30) <= command.time
         ]
         if free + sum(file.size for file in idle) < piece.size:
             return False
@@ -389,7 +389,7 @@ class BoardModel:
 
     def _set(self, asker: Asker, command: Command) -> Made:
         change = Change.unpack(command.detail)
-        refused = self._refuse(asker, change, command.time)
+        refused = self._refuse(asker, change, command)
         if refused is not None:
             return Made(refused)
         self.accounts.set(change, command.time)
@@ -402,22 +402,23 @@ class BoardModel:
             self._drop_files(change.whose, range(self._gone(change.whose) + 1))
         return Made()
 
-    def _refuse(self, asker: Asker, change: Change, time: float) -> Code | None:
+    def _refuse(self, asker: Asker, change: Change, command: Command) -> Code | None:
         """Why a setting can't be changed so."""
         of_user = change.what in ("lido", "ficha", "senha")
         if change.whose and not of_user and self._there(change.whose) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
         named = [change.which] if change.what in ("papel", "silenciado", "administrador") else []
-        if change.what == "silenciado" and self.accounts.is_webhook_name(change.which):
+        is_muted = change.which in self.accounts.of("silenciado", change.whose)
+        if change.what == "silenciado" and (is_muted or self.accounts.is_webhook_name(change.which)):
             named = []
         for user in [change.whose] * of_user + named:
             if self._kinds.get(user) is not StreamKind.INBOX:
                 return Code.NO_SUCH_USER
         if not self.accounts.sets(asker, change):
             return Code.FORBIDDEN
-        return (
-            change.is_text and self.accounts.writes_text(asker, change.whose, time)
-        ) or self._refuse_value(change)
+        is_text = command.revision and change.what in ("topico", "titulo")
+        refused = self.accounts.writes_text(asker, change.whose, command.time) if is_text else None
+        return refused or self._refuse_value(change)
 
     def _refuse_value(self, change: Change) -> Code | None:
         value: Any = change.value

@@ -60,6 +60,11 @@ OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     requests.React("ana", False, "geral", 3, "👍"),
     requests.Amend("ana", True, "bia", 3, "", "s"),
     requests.Set("ana", "titulo", "geral", "", "Geral"),
+    requests.CancelUpload("ana", FILE),
+    requests.CreateWebhook("ana", "geral", "alertas", "bib_" + FILE),
+    requests.ListWebhooks(ReadLevel.LOCAL, "ana", "geral"),
+    requests.RevokeWebhook("ana", "geral", FILE),
+    requests.PublishByWebhook("alertas", "geral", "oi"),
 )
 OUTBOX = b"""{"id": "k:1", "user": "ana", "channel": "geral", "message": "oi"}
 {"id": "k:2", "user": "ana", "receiver": "bia", "message": "a\\nb"}

@@ -78,6 +78,17 @@ class StrangerTests(BoardTestCase):
                 {"user": caio, "dst": bia, "seq": 1, "emoji": "👍"},
             ),
             "upload": ({"user": ana, "file": "0" * 32, "size": 0, "part": 1},),
+            "cancel_upload": ({"user": ana, "file": self.file},),
+            "create_webhook": (
+                {"user": caio, "channel": public, "name": fresh("falso"), "key": "bib_" + "k" * 32},
+                {"channel": private, "name": fresh("falso"), "key": "bib_" + "k" * 32},
+            ),
+            "webhooks": ({"channel": public}, {"user": ana, "channel": private}, {}),
+            "revoke_webhook": ({"channel": public, "webhook": "0" * 32}, {"webhook": "0" * 32}),
+            "hook": (
+                {"user": fresh("falso"), "channel": public, "message": "falso"},
+                {"user": caio, "channel": private, "message": "falso"},
+            ),
             "download": ({"file": self.file}, {"user": ana, "file": self.file}),
             "set": (
                 {"user": caio, "channel": public, "setting": "titulo", "value": "falso"},

@@ -5,7 +5,7 @@ from random import Random
 import attrs
 
 from bulletin.core.board.board import Board
-from bulletin.core.board.commands import Amendment, Change, Command, Kind, Proof, Scope, encode
+from bulletin.core.board.commands import Amendment, Change, Command, Extras, Kind, Piece, Proof, Scope, encode
 from bulletin.core.board.outcome import Applied
 from bulletin.core.board.settings import GONE
 from bulletin.core.log.port import EntryKind, encode_batch, position_of
@@ -90,6 +90,12 @@ class Scribe:
 
     def send(self, receiver, text, user="ana", **more):
         return self._command(Kind.SEND, user, receiver, text, **more)
+
+    def post_with_file(self, channel, text, file, name):
+        """The commands that upload an empty file, and post it."""
+        piece = attrs.evolve(self._command(Kind.UPLOAD, "ana", file), detail=Piece(1, 0).pack())
+        extras = Extras(files=([file, name, "text/plain", 0, 0],))
+        return piece, attrs.evolve(self.post(channel, text), detail=extras.pack())
 
     def amend(self, channel, seq, text, user="ana"):
         """Edit a post of a channel; without a text, delete it."""

@@ -99,6 +99,19 @@ class Searches:
         self.write(self.scribe.amend("geral", 2, "mate"))
         self.assertEqual((self.found("chá"), self.found("mate")), ([], ["mate"]))
 
+    def test_files_are_found_by_their_names_and_not_by_their_addresses(self):
+        file = "ab" * 16
+        text = f"vejam\nplano.pdf https://mural.example/api/file/{file}/plano.pdf"
+        self.write(*self.scribe.post_with_file("geral", text, file, "plano.pdf"))
+        self.write(self.scribe.post("geral", "https://example.org/api/file/docs"))
+        self.assertEqual((self.found("plano.pdf"), self.found("vejam plano")), ([text], [text]))
+        self.assertEqual(self.found("api"), ["https://example.org/api/file/docs"])
+        self.assertEqual((self.found("mural"), self.found(file)), ([], []))
+        self.write(self.scribe.amend("geral", 1, "corrigido"))
+        self.assertEqual(self.found("plano"), ["corrigido"])
+        self.write(self.scribe.amend("geral", 1, ""))
+        self.assertEqual(self.found("plano"), [])
+
     def test_nothing_that_is_typed_is_an_error(self):
         self.write(self.scribe.post("geral", "and or not near ana"))
         for text in (

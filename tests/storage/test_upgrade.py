@@ -4,6 +4,7 @@ Each was stored by its own version, and copied while the server ran, so its last
 """
 
 import tarfile
+from contextlib import closing
 from pathlib import Path
 
 import apsw
@@ -80,6 +81,20 @@ class UpgradeTests(SynchronousTestCase):
         self.assertEqual(messages, [f"texto {number}" for number in range(12)])
         disk.stop()
         self.check_whole(disk)
+
+    def test_files_of_version_9_are_found_by_their_names(self):
+        disk = SqliteHarness.hasty(self)
+        scribe = disk.begin()
+        commands = scribe.channel("geral"), *scribe.post_with_file("geral", "vejam", "ab" * 16, "plano.pdf")
+        disk.write(scribe.persist(commands), scribe.apply())
+        disk.stop()
+        with closing(apsw.Connection(str(disk.directory / "board.sqlite"))) as connection:
+            connection.execute("DROP TABLE attachments; UPDATE meta SET value = 9 WHERE key = 'compatible'")
+            connection.pragma("user_version", 9)
+        disk.tuning["search"] = True
+        disk.start()
+        self.assertEqual([post.message for post in disk.search("plano").posts], ["vejam"])
+        disk.stop()
 
     def test_one_that_does_not_come_to_an_end(self):
         """The database is as it was, and the next start does it again."""

@@ -17,7 +17,8 @@ about a character (``isprintable``, ``casefold``).  It has names, heads, setting
 Traps:
 
 - **A new rule applies to old entries, too.**  During an upgrade, one server may have applied an entry that another still has to apply.
-  So the same command must have the same result in both versions; new behaviour needs a new kind, detail or setting.
+  So the same command must have the same result in both versions; new behaviour needs a new kind, detail or setting, or a
+  new ``REVISION`` (``commands``).
 - The digest covers the *outcomes*, also of repetitions, which write no rows.  So equal logs give equal digests; equal tables may not.
 - The number of remembered operations decides which repetitions are recognised.  So it must be the same on all servers.
 """

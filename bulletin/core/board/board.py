@@ -303,7 +303,7 @@ class Board:
         if kind is _LOGIN or kind is _CREATE:
             return None, None, self._enrol(command, proof, detail, position), 0
         self._check_right(command, proof)
-        actor = Actor(command.user, proof, command.time, self._clock)
+        actor = Actor(command.user, proof, command.time, self._clock, command.revision)
         if isinstance(detail, Piece):
             stream = self._changes.begin_piece(actor, command.target, detail, position)
             if detail.number <= stream.seq:  # it was sent again

@@ -68,7 +68,7 @@ WEBHOOKS_MAX: Final = 100
 """Maximum number of a channel's webhooks."""
 
 UPLOAD_IDLE_SECONDS: Final = 30.0
-"""An unfinished upload that got no piece for this long can be evicted.  The result of log entries depends on it, so it must not change."""
+"""An unfinished upload that got no piece for this long can be evicted.  Another value needs a new revision of the rules."""
 
 DRAFT_IDLE_SECONDS: Final = 600.0
 """The same for a complete file that no post names: its sender may still be typing."""
@@ -80,12 +80,13 @@ _UNTOLD: Final = (INVITE, PASSWORD, TOPIC)
 
 
 class Actor(NamedTuple):
-    """Who does something, how the name is proven, and when: the time and the clock are those of the command."""
+    """Who does something, how the name is proven, and when: time, clock and revision are those of the command."""
 
     user: str
     proof: Proof
     time: float
     clock: int
+    revision: int = 0
 
     @property
     def owner(self) -> str:
@@ -140,7 +141,7 @@ class Changes:
         self._check_names(change)
         if not may_change(self._settings, actor.user, actor.proof, change):
             raise Refusal(Code.FORBIDDEN, "ajuste")
-        if change.is_text:
+        if actor.revision >= 1 and change.what in (TOPIC, TITLE):
             self._check_writer(actor, change.whose)
         what, whose, value = change.what, change.whose, change.value
         if what == GONE:
@@ -184,7 +185,11 @@ class Changes:
             raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
         if rule.place in (Place.OWN, Place.USER) and not self._exists(StreamKind.INBOX, whose):
             raise Refusal(Code.NO_SUCH_USER, "user")
-        mutes_webhook = change.what == MUTED and self._settings.is_webhook_name(change.which)
+        # A webhook's name is no user.  It can be muted, and unmuted even after the webhook is gone.
+        mutes_webhook = change.what == MUTED and (
+            self._settings.is_webhook_name(change.which)
+            or change.which in self._settings.all_of(MUTED, whose)
+        )
         if rule.names and not mutes_webhook and not self._exists(StreamKind.INBOX, change.which):
             raise Refusal(Code.NO_SUCH_USER, "qual")
 
@@ -305,7 +310,7 @@ class Changes:
             raise Refusal(Code.TOO_LARGE, "tamanho")
         space = self._limit(OWN_SPACE if actor.owner else OPEN_SPACE)
         lacking = settings.files.used[actor.owner] + piece.size - space
-        evicted = self._evictable(actor, lacking) if lacking > 0 and piece.evicts else []
+        evicted = self._evictable(actor, lacking) if lacking > 0 and actor.revision >= 1 else []
         if lacking > 0 and not evicted:
             raise Refusal(Code.NO_SPACE, "tamanho")
         if self._state.full(StreamKind.FILE) or settings.size >= SETTINGS_MAX:
@@ -416,7 +421,7 @@ class Changes:
             raise Refusal(Code.FORBIDDEN, "seq")
         place = place_of(stream.name, reaction.seq)
         known = self._settings.all_of(REACTION, place)
-        key_of = emoji_key if reaction.merges else str
+        key_of = emoji_key if actor.revision >= 1 else str
         emojis = {*map(emoji_of, known), reaction.emoji}
         spellings = sorted(emoji for emoji in emojis if key_of(emoji) == key_of(reaction.emoji))
         own = [which for emoji in spellings if (which := f"{emoji} {actor.user}") in known]

@@ -1,6 +1,7 @@
 """The commands in the log, one for each operation.
 
-A command is one MessagePack array: the number of the format, then the fields of :class:`Command` in their order.  Format 1 has no detail.
+A command is one MessagePack array: the number of the format, then the fields of :class:`Command` in their order.  Format 1 has no detail,
+and only format 3 has a revision.
 Some commands have more data, called their detail: a login with a password, a change of a post, a setting.  A detail is an array, too, which
 is packed once more in the command; new fields go to its end, with a default.
 
@@ -128,12 +129,10 @@ class Piece(Detail):
 
     :param number: from 1.
     :param size: of the whole file, in bytes.
-    :param evicts: whether the owner's idle uploads are removed if this file lacks space.  False in the commands of earlier versions.
     """
 
     number: int
     size: int
-    evicts: bool = False
 
 
 @value
@@ -141,14 +140,12 @@ class Reaction(Detail):
     """Detail of a reaction to a post with an emoji, or of its removal.
 
     :param inbox: whether it is a private message.
-    :param merges: whether emojis that differ only in U+FE0F count as one.  False in the commands of earlier versions.
     """
 
     inbox: bool
     seq: int
     emoji: str
     removes: bool = False
-    merges: bool = False
 
 
 @value
@@ -168,14 +165,12 @@ class Change(Detail):
     """Detail of the change of a setting: see :mod:`bulletin.core.board.settings`.
 
     :param value: None removes the setting.
-    :param is_text: whether it is a text for readers, which mutes and archives restrict.  False in the commands of earlier versions.
     """
 
     what: str
     whose: str
     which: str
     value: Value
-    is_text: bool = False
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
@@ -188,7 +183,15 @@ class Change(Detail):
 
 PLAIN: Final = 1
 DETAILED: Final = 2
-"""The two formats: without and with a detail."""
+REVISED: Final = 3
+"""The formats: without a detail, with one, and with a detail and a revision."""
+
+REVISION: Final = 1
+"""The latest revision of the rules.  A command is applied by the rules of its own revision, so old entries keep their results.
+
+In revision 1, a new upload evicts idle ones, emojis that differ only in U+FE0F are one reaction, and mutes and archives restrict topics
+and titles.  The revision is not part of a command's content: a request that is repeated after an upgrade gets its first answer.
+"""
 
 SALT_BYTES: Final = 16
 
@@ -261,6 +264,7 @@ class Command:
     :param bound: the error bound of ``time`` in seconds, or None while it was never synchronised.
     :param salt: random bytes, for the text's hash.
     :param detail: the packed :class:`Detail`, or empty.
+    :param revision: see :data:`REVISION`.  It is 0 in commands without a detail, whose rules have not changed.
     """
 
     kind: Kind
@@ -277,11 +281,15 @@ class Command:
     bound: float | None
     salt: bytes
     detail: bytes = b""
+    revision: int = 0
 
     @property
     def operation(self) -> OperationId:
         return OperationId(self.scope, self.user if self.scope is Scope.USER else "", self.id)
 
+
+_COMMON_FIELDS: Final = 12
+"""A command of format N has N fields more than this."""
 
 _KINDS: Final = {int(kind): kind for kind in Kind}
 _SCOPES: Final = {int(scope): scope for scope in Scope}
@@ -302,7 +310,8 @@ _pack: Final = msgpack.Packer().pack
 
 def encode(command: Command) -> bytes:
     values = _values_of(command)
-    packed: bytes = _pack((DETAILED, *values) if command.detail else (PLAIN, *values[:-1]))
+    format_ = REVISED if command.revision else DETAILED if command.detail else PLAIN
+    packed: bytes = _pack((format_, *values[: _COMMON_FIELDS + format_]))
     return packed
 
 
@@ -313,13 +322,15 @@ def decode(data: bytes) -> Command:
     """
     try:
         fields = msgpack.unpackb(data, max_array_len=256)
-        if fields[0] not in (PLAIN, DETAILED) or len(fields) != 13 + fields[0]:
+        if fields[0] not in (PLAIN, DETAILED, REVISED) or len(fields) != 1 + _COMMON_FIELDS + fields[0]:
             raise ValueError(f"format {fields[0]}")
         _, kind, scope, id_, user, proof, *others = fields
         proven = proof if type(proof) is bytes else _PROOFS[proof]
         command = Command(_KINDS[kind], _SCOPES[scope], id_, user, proven, *others)
         if not 0 <= command.clock <= CLOCK_MAX:
             raise ValueError("a clock that can't be counted on from")
+        if not 0 <= command.revision <= REVISION:
+            raise ValueError(f"revision {command.revision} of the rules")
     except (TypeError, LookupError, msgpack.UnpackException) as error:
         raise ValueError(f"not a command: {error!r}") from error
     return command

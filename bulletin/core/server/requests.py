@@ -18,6 +18,7 @@ import attrs
 
 from bulletin.core.board.board import Board
 from bulletin.core.board.commands import (
+    REVISION,
     SALT_BYTES as COMMAND_SALT_BYTES,
     Amendment,
     Change,
@@ -40,7 +41,7 @@ from bulletin.core.board.history import Page, PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.rights import may_read, refusal
 from bulletin.core.board.rules import is_blank, look
-from bulletin.core.board.settings import INVITE, PASSWORD, RULES, TITLE, TOPIC, Place
+from bulletin.core.board.settings import INVITE, PASSWORD, RULES, TITLE, Place
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.outlets import Publisher
@@ -420,6 +421,7 @@ class Requests:
                     self._time.bound(now),
                     self._salts[begin:end],
                     b"" if detail is None else detail.pack(),
+                    0 if detail is None else REVISION,
                 )
             )
         )
@@ -491,7 +493,7 @@ class Requests:
             raise Refusal(Code.NO_SUCH_POST, "seq", definite=not is_known)
         now = self.now()
         if isinstance(asked, React):
-            reaction = Reaction(asked.inbox, asked.seq, asked.emoji, asked.removes, merges=True)
+            reaction = Reaction(asked.inbox, asked.seq, asked.emoji, asked.removes)
             return await self.command(request, now, Kind.REACT, asked.stream, "", reaction)
         has_secret = secret_hash(asked.secret.encode()) == post.secret
         is_owned = has_secret and self._time.read(now) - post.received <= OWNED_SECONDS
@@ -569,7 +571,7 @@ def _change_of(asked: Set) -> Change:
             return Change(asked.what, asked.user, asked.which, value)
         case Place.USER:
             return Change(asked.what, asked.which, "", value)
-    return Change(asked.what, asked.channel, asked.which, value, is_text=asked.what in (TOPIC, TITLE))
+    return Change(asked.what, asked.channel, asked.which, value)
 
 
 def _extras_of(asked: Publish | Send) -> Extras | None:
@@ -590,7 +592,7 @@ _PLAIN: Final[dict[type, Callable[[Any], tuple[Kind, str, str, Detail | None]]]]
         Kind.UPLOAD,
         asked.file,
         asked.data,
-        Piece(asked.number, asked.size, evicts=asked.number == 1),
+        Piece(asked.number, asked.size),
     ),
     CancelUpload: lambda asked: (Kind.CANCEL_UPLOAD, asked.file, "", None),
     PublishByWebhook: lambda asked: (Kind.PUBLISH, asked.channel, asked.message, None),

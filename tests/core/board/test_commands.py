@@ -6,6 +6,7 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import (
+    REVISION,
     Amendment,
     Change,
     Entrance,
@@ -80,13 +81,18 @@ class CommandsTests(SynchronousTestCase):
         ):
             self.assertRaises(ValueError, detail_of, command)
 
+    def test_a_revision_is_kept_and_an_unknown_one_is_refused(self):
+        command = evolve(POST, kind=Kind.UPLOAD, detail=Piece(1, 3).pack(), revision=REVISION)
+        self.assertEqual(decode(encode(command)), command)
+        self.assertRaises(ValueError, decode, encode(evolve(command, revision=REVISION + 1)))
+
     def test_what_the_board_could_not_go_on_from_is_refused(self):
         good = msgpack.unpackb(encode(POST))
         for place, given_ in (
             *(
                 (0, 2),
                 (0, 3),
-                (1, 9),
+                (1, max(Kind) + 1),
                 (1, []),
                 (2, 9),
                 (5, 9),

@@ -178,6 +178,14 @@ class PostTests(ConversingCase):
         self.assertNotIn("reacoes", self.page()[0])
         self.refused("mensagem_inexistente", "react", user="bia", channel="geral", seq=seq, emoji="👍")
 
+    def test_an_emoji_is_the_same_with_and_without_a_variation_selector(self):
+        react = {"channel": "geral", "seq": self.post()}
+        for user, emoji in (("ana", "👍"), ("ana", "👍\ufe0f"), ("bia", "\u2764"), ("ana", "\u2764\ufe0f")):
+            self.done("react", user=user, emoji=emoji, **react)
+        self.assertEqual(self.page()[0]["reacoes"], {"👍": ["ana"], "\u2764\ufe0f": ["bia", "ana"]})
+        self.done("react", user="ana", emoji="👍\ufe0f", remove=True, **react)
+        self.assertEqual(list(self.page()[0]["reacoes"]), ["\u2764\ufe0f"])
+
     def test_reactions_to_private_messages(self):
         seq = self.done("message", user="ana", receptor="bia", message="oi")["seq"]
         self.done("react", user="bia", receptor="bia", seq=seq, emoji="👍")

@@ -28,6 +28,9 @@ from bulletin.core.wire.replies import (
     Received,
     SettingsShown,
     UserNames,
+    Webhook,
+    WebhookCreated,
+    WebhookList,
     read,
     refuse,
     write,
@@ -49,6 +52,10 @@ EXAMPLES = {
     PieceStored: PieceStored(2),
     FileRead: FileRead("plano.pdf", "application/pdf", 3, ("AAAA",), more=False),
     Noted: Noted(),
+    WebhookCreated: WebhookCreated("0f" * 16),
+    WebhookList: WebhookList(
+        (Webhook("0f" * 16, "geral", "alertas", "ana", 1.5), Webhook("1e" * 16, "", "antigo", "", 2.5))
+    ),
     SettingsShown: SettingsShown({"topico": "Avisos", "papel": {"ana": "dono"}}),
 }
 RESULTS = {name: EXAMPLES[result] for name, result in replies.RESULTS.items()}

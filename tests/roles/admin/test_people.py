@@ -1,4 +1,4 @@
-"""``policy``, ``users``, ``log``, ``page`` and ``limits`` as commands, on a whole board in memory."""
+"""``policy``, ``users``, ``log``, ``page``, ``limits`` and ``webhooks`` as commands, on a whole board in memory."""
 
 import io
 import json
@@ -58,6 +58,25 @@ class PeopleTests(SynchronousTestCase):
         admin.now = lambda: self.cluster.now
         admin.startService()
         return ended[0], [json.loads(line) for line in self.out.getvalue().splitlines()]
+
+    def test_webhooks_of_channels_and_legacy_ones_are_listed_revoked_and_logged(self):
+        key = "bib_" + "k" * 32
+        self.done("create_webhook", user="ana", channel="geral", name="alertas", key=key)
+        legacy = self.done("login", user="antigo", password="segredo", device="webhook")["token"]
+        _, listed = self.admin("webhooks")
+        found = [(webhook["name"], webhook["channel"]) for webhook in listed]
+        self.assertEqual(found, [("alertas", "geral"), ("antigo", None)])
+        self.assertEqual(self.admin("webhooks", "--channel", "geral"), (0, listed[:1]))
+        self.assertEqual(self.admin("webhooks", "revoke", "0" * 32)[0], 1)
+        self.assertEqual(self.admin("webhooks", "revoke")[0], 2)
+        for webhook, token in zip(listed, (key, legacy), strict=True):
+            self.assertEqual(self.admin("webhooks", "revoke", webhook["id"])[0], 0)
+            self.refused(
+                "nao_autorizado", "hook", user=webhook["name"], channel="geral", message="x", token=token
+            )
+        self.assertEqual(self.admin("webhooks"), (0, []))
+        acts = [(act["act"], act["which"]) for act in self.admin("log")[1]]
+        self.assertEqual(acts, [("gancho", "alertas"), ("gancho", "antigo")])
 
     def test_policy(self):
         self.assertEqual(self.admin("policy"), (0, [{"policy": "open"}]))

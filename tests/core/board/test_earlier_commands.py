@@ -1,0 +1,58 @@
+"""Commands that earlier versions wrote keep their results: one server may apply them before an upgrade, and another one after it."""
+
+import msgpack
+from attrs import evolve
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.board import Board
+from bulletin.core.board.commands import Kind, Proof
+from tests.core.board.scripts import Driver, create, login, publish
+
+HEART, RED_HEART = "\u2764", "\u2764\ufe0f"
+
+
+class EarlierCommandTests(SynchronousTestCase):
+    def setUp(self):
+        self.driver = Driver(Board.empty(10, 10))
+        self.driver.entry(login("1", "ana"), create("2", "geral"))
+        self.post = self.driver.one(publish("3", "ana", "geral")).post
+
+    def apply(self, kind, target, detail, user="ana", **fields):
+        """The code of a command's refusal, or nothing."""
+        command = publish(f"n{self.driver.index}", user, target, "", **fields)
+        return self.driver.answer(evolve(command, kind=kind, detail=msgpack.packb(detail))).code
+
+    def react(self, user, *detail, **fields):
+        return self.apply(Kind.REACT, "geral", [False, 1, *detail], user, **fields)
+
+    def reactions(self):
+        return self.driver.board.settings.shown(self.post).reactions
+
+    def test_stored_spellings_of_an_emoji_are_shown_and_removed_as_one(self):
+        for user, emoji in (("ana", HEART), ("bia", RED_HEART), ("ana", RED_HEART)):
+            self.react(user, emoji)
+        self.assertEqual(self.reactions(), ((RED_HEART, ("ana", "bia")),))
+        self.react("ana", HEART, True, revision=1)
+        self.assertEqual(self.reactions(), ((RED_HEART, ("bia",)),))
+
+    def test_an_earlier_reaction_counts_each_spelling_for_the_limit(self):
+        for emoji in (HEART, *map(chr, range(0x1F600, 0x1F600 + 19))):
+            self.react("ana", emoji)
+        self.assertEqual(self.react("bia", RED_HEART), "cheio")
+        self.assertEqual(self.react("bia", RED_HEART, revision=1), "")
+
+    def test_an_earlier_piece_evicts_nothing(self):
+        self.apply(Kind.SET, "", ["espaco_aberto", "", "", 200_000], proof=Proof.ADMINISTRATOR)
+        self.assertEqual(self.apply(Kind.UPLOAD, "a" * 32, [1, 200_000]), "")
+        self.assertEqual(self.apply(Kind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0), "sem_espaco")
+        self.assertEqual(self.apply(Kind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0, revision=1), "")
+
+    def test_a_request_that_is_repeated_after_an_upgrade_gets_its_first_answer(self):
+        detail = msgpack.packb([False, 1, HEART])
+        earlier = evolve(publish("r", "ana", "geral", ""), kind=Kind.REACT, detail=detail)
+        self.assertEqual(self.driver.answer(earlier), self.driver.answer(evolve(earlier, revision=1)))
+
+    def test_an_earlier_topic_ignores_mutes(self):
+        self.apply(Kind.SET, "", ["silenciado", "geral", "ana", 60], proof=Proof.ADMINISTRATOR)
+        self.assertEqual(self.apply(Kind.SET, "", ["topico", "geral", "", "spam"]), "")
+        self.assertEqual(self.apply(Kind.SET, "", ["topico", "geral", "", "spam"], revision=1), "silenciado")

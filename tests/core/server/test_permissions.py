@@ -1,0 +1,273 @@
+"""Every operation, by every kind of caller, in every state of a channel, against what docs/security.md and docs/protocol.md allow."""
+
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.commands import token_id
+from bulletin.core.board.settings import RULES, Level
+from bulletin.core.wire.requests import BY_NAME
+from tests.core.server.cluster import Cluster
+from tests.core.server.test_accounts import AccountsTestCase
+
+CHANNEL = "sala"
+TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
+FILE, KEY, OTHER_KEY = "f" * 32, "bib_" + "k" * 32, "bib_" + "o" * 32
+
+# Callers. Each name is also that of its user.
+
+STRANGER = {"stranger"}
+"""A name without a password."""
+ADMINISTRATOR = {"administrator"}
+"""Has no role in the channel."""
+OWNERS = {"owner"} | ADMINISTRATOR
+MODERATORS = {"moderator"} | OWNERS
+SILENCED = {"muted", "banned", "muted_everywhere"}
+"""Members who must not write."""
+MEMBERS = {"owner", "moderator", "member"} | SILENCED
+ACCOUNTS = MEMBERS | ADMINISTRATOR | {"outsider", "former_member"}
+PEOPLE = ACCOUNTS | STRANGER
+WEBHOOK, LEGACY = {"webhook"}, {"legacy_webhook"}
+"""The key of the channel's webhook; a member's token with the device ``webhook``."""
+IMPOSTORS = {"no_token", "made_up_token", "revoked_token"}
+"""They use the owner's name."""
+CALLERS = PEOPLE | WEBHOOK | LEGACY | IMPOSTORS
+NOBODY: set[str] = set()
+
+STATES = {
+    "public": (),
+    "ownerless": ({"setting": "papel", "which": "owner", "channel": CHANNEL},),
+    "private": ({"setting": "privado", "value": True, "channel": CHANNEL},),
+    "archived": ({"setting": "arquivado", "value": True, "channel": CHANNEL},),
+    "accounts": ({"setting": "politica", "value": "contas"},),
+    "invite": ({"setting": "politica", "value": "convite"},),
+}
+"""The settings that lead to each state.  The last two are a public channel on a board with that policy."""
+STATES["private_archived"] = STATES["private"] + STATES["archived"]
+STATES["ownerless_archived"] = STATES["ownerless"] + STATES["archived"]
+STATES["deleted"] = (*STATES["private"], {"setting": "removido", "value": True, "channel": CHANNEL})
+
+Allowed = Mapping[str, set[str]]
+
+
+def allow(usually: set[str], **exceptions: set[str]) -> Allowed:
+    """Who may do something, by state."""
+    assert set(exceptions) <= set(STATES)
+    return dict.fromkeys(STATES, usually) | exceptions
+
+
+def in_channel(usually: set[str], **exceptions: set[str]) -> Allowed:
+    """The same for an operation that needs the channel to exist."""
+    return allow(usually, deleted=NOBODY, **exceptions)
+
+
+def writing(usually: set[str], **exceptions: set[str]) -> Allowed:
+    """The same for an operation that an archived channel refuses."""
+    return in_channel(
+        usually, archived=NOBODY, private_archived=NOBODY, ownerless_archived=NOBODY, **exceptions
+    )
+
+
+def named(callers: set[str]) -> Allowed:
+    """The same for a write outside the channel."""
+    return allow(callers, accounts=callers - STRANGER, invite=callers - STRANGER)
+
+
+ANONYMOUS = {"no_token"}
+"""Without a token, a read is a stranger's, whatever name it has."""
+READERS = PEOPLE | ANONYMOUS
+WRITERS = PEOPLE - SILENCED
+INSIDERS = (MEMBERS | ADMINISTRATOR) - SILENCED
+
+LIST = allow(READERS, invite=ACCOUNTS)
+READ = in_channel(READERS, private=MEMBERS, private_archived=MEMBERS, invite=ACCOUNTS)
+WRITE = writing(WRITERS, private=INSIDERS, accounts=WRITERS - STRANGER, invite=WRITERS - STRANGER)
+HOOK = writing(WRITERS - STRANGER | WEBHOOK | LEGACY, private=INSIDERS | WEBHOOK | LEGACY)
+OWN = in_channel(OWNERS, ownerless=ADMINISTRATOR, ownerless_archived=ADMINISTRATOR)
+MODERATE = in_channel(MODERATORS, ownerless=MODERATORS - {"owner"}, ownerless_archived=MODERATORS - {"owner"})
+ADMINISTER = allow(ADMINISTRATOR)
+
+
+class Row(NamedTuple):
+    """An attempt, and who may succeed in it.
+
+    :param fields: ``...`` stands for something of the caller's own: see `PermissionTests.own`.
+    :param shows: the attempt succeeds only if the reply has this text.
+    """
+
+    operation: str
+    fields: dict[str, Any]
+    allowed: Allowed
+    shows: str = ""
+
+
+def setting(name: str, value: object, allowed: Allowed, **fields: object) -> Row:
+    return Row("set", {"setting": name, "value": value, **fields}, allowed)
+
+
+HERE = {"channel": CHANNEL}
+TABLE = (
+    *(
+        row
+        for level in ({"leitura": "local"}, {"leitura": "linearizavel"})
+        for row in (
+            Row("history", HERE | level, READ, TEXT),
+            Row("history", {"user": "member"} | level, allow({"member"}), LETTER),
+            Row("history", {"user": "member", "with": "owner"} | level, allow({"member", "owner"}), LETTER),
+            Row("search", {"text": "cofre"} | HERE | level, READ, TEXT),
+            Row("search", {"text": "cofre"} | level, READ, TEXT),
+            Row("search", {"text": "lista"} | level, READ, FILE_NAME),
+            Row("search", {"text": "você"} | level, allow({"member", "owner"}), LETTER),
+            Row("download", {"file": FILE} | level, READ, FILE_NAME),
+            Row("settings", HERE | level, READ, TOPIC),
+            Row("channels", level, READ, TITLE),
+        )
+    ),
+    Row("users", {}, LIST),
+    Row("channels", {}, LIST),
+    Row("settings", {}, LIST),
+    Row("settings", {"log": True}, ADMINISTER),
+    Row("webhooks", HERE, in_channel(OWNERS, ownerless=READERS, ownerless_archived=READERS), token_id(KEY)),
+    Row("webhooks", {}, ADMINISTER, "legacy_webhook"),
+    Row("login", {}, named(PEOPLE)),
+    Row("present", {}, named(PEOPLE)),
+    Row("channel", {"channel": "outra"}, named(PEOPLE - {"muted_everywhere"})),
+    Row("message", {"to": "bystander", "message": "oi"}, named(PEOPLE - {"muted_everywhere"})),
+    Row("upload", {"file": "e" * 32, "size": 0, "part": 1}, named(PEOPLE - {"muted_everywhere"})),
+    Row("cancel_upload", {"file": "e" * 32}, named(PEOPLE)),
+    Row("cancel_upload", {"file": FILE}, allow(NOBODY) | {"deleted": PEOPLE}),
+    Row("publish", {"message": "oi"} | HERE, WRITE),
+    Row("hook", {"message": "oi"} | HERE, HOOK),
+    Row("hook", {"message": "oi", "channel": "geral"}, allow(ACCOUNTS - {"muted_everywhere"} | LEGACY)),
+    Row("react", {"seq": 1, "emoji": "👍"} | HERE, WRITE),
+    Row("edit", {"seq": ..., "message": "oi", "secret": "s"} | HERE, WRITE),
+    Row("edit", {"seq": 1, "message": "oi", "secret": "s"} | HERE, allow(NOBODY)),
+    Row("delete", {"seq": ..., "secret": "s"} | HERE, WRITE),
+    Row("delete", {"seq": 1} | HERE, writing(MODERATORS, ownerless=MODERATORS - {"owner"})),
+    Row(
+        "create_webhook",
+        {"name": "novo", "key": "bib_" + "n" * 32} | HERE,
+        writing(OWNERS, ownerless=WRITERS),
+    ),
+    Row(
+        "revoke_webhook",
+        {"webhook": token_id(OTHER_KEY)} | HERE,
+        in_channel(OWNERS, ownerless=WRITERS, ownerless_archived=WRITERS),
+    ),
+    Row("revoke_webhook", {"webhook": ...}, ADMINISTER),
+    setting("topico", "outro", MODERATE | {"ownerless": WRITERS}, **HERE),
+    setting("silenciado", 1, MODERATE, which="bystander", **HERE),
+    setting("papel", "membro", OWN, which="bystander", **HERE),
+    setting("titulo", "Outro", OWN, **HERE),
+    setting("guardar_dias", 30, OWN, **HERE),
+    setting("guardar_posts", 1000, OWN, **HERE),
+    setting("lido", 1, allow(ACCOUNTS), which=CHANNEL),
+    setting("ficha", None, allow(ACCOUNTS), which="0" * 32),
+    setting("silenciado", 1, ADMINISTER, which="bystander"),
+    setting("administrador", True, ADMINISTER, which="bystander"),
+    setting("senha", None, ADMINISTER, which="bystander"),
+    setting("pagina", "https://board.example.org", ADMINISTER),
+    setting("convite", "código", ADMINISTER),
+    *(setting(limit, 1 << 30, ADMINISTER) for limit in ("arquivo_max", "espaco_conta", "espaco_aberto")),
+    # These change the state, so they are last.
+    setting("privado", True, OWN, **HERE),
+    setting("arquivado", True, OWN, **HERE),
+    setting("removido", True, OWN, **HERE),
+    setting("politica", "contas", ADMINISTER),
+)
+
+REFUSALS = {"nao_autorizado", "sem_permissao", "silenciado", "canal_inexistente", "arquivo_inexistente"}
+
+
+class TableTests(SynchronousTestCase):
+    def test_every_operation_has_a_row(self):
+        operations = {operation.names[1] for operation in BY_NAME.values()}
+        self.assertEqual({row.operation for row in TABLE}, operations)
+
+    def test_every_setting_has_a_row(self):
+        settings = {name for name, rule in RULES.items() if rule.level is not Level.SERVER}
+        self.assertEqual({row.fields["setting"] for row in TABLE if row.operation == "set"}, settings)
+
+
+class PermissionTests(AccountsTestCase):
+    """Has one test for each caller and state."""
+
+    def setUp(self):
+        self.cluster = Cluster(7, size=1)
+        self.cluster.form()
+
+    def prepare(self, caller, state):
+        """Fill the board, and return the caller's credentials."""
+        tokens = {
+            user: self.token(user) for user in sorted({"owner", "member", "bystander"} | {caller} & ACCOUNTS)
+        }
+        tokens["legacy_webhook"] = self.token("legacy_webhook", device="webhook")
+        self.spare_legacy_token = self.token("legacy_webhook", device="webhook")
+        owner, bystander = ({"user": user, "token": tokens[user]} for user in ("owner", "bystander"))
+        self.done("channel", channel="geral")
+        self.done("channel", **HERE, **owner)
+        self.done("upload", file=FILE, size=0, part=1, **bystander)
+        self.done("publish", message=TEXT, files=[{"id": FILE, "name": FILE_NAME}], **HERE, **bystander)
+        self.done("message", to="member", message=LETTER, **owner)
+        for key in (KEY, OTHER_KEY):
+            self.done("create_webhook", name="webhook", key=key, **HERE, **owner)
+
+        if caller in IMPOSTORS:
+            token = {"no_token": None, "made_up_token": "bib_made_up", "revoked_token": self.token("owner")}[
+                caller
+            ]
+            self.done("set", setting="ficha", which=token_id(token or ""), **owner)
+            credentials, author = {"user": "owner", "token": token}, owner
+        else:
+            credentials = author = {"user": caller, "token": (tokens | {"webhook": KEY}).get(caller)}
+        operation = "hook" if caller in WEBHOOK | LEGACY else "publish"
+        self.own_seq = self.done(operation, message="meu", secret="s", **HERE, **author)["seq"]
+        self.done("history", **HERE)  # the tables have the posts now, but will lag behind the settings
+
+        member = {"setting": "papel", "which": caller, "value": "membro"} | HERE
+        mute = {"setting": "silenciado", "which": caller, "value": 3600}
+        own_settings = {
+            "member": [member],
+            "legacy_webhook": [member],
+            "former_member": [member, member | {"value": None}],
+            "moderator": [member | {"value": "moderador"}],
+            "muted": [member, mute | HERE],
+            "banned": [member, mute | HERE | {"value": 1e10}],
+            "muted_everywhere": [member, mute],
+            "administrator": [{"setting": "administrador", "which": caller, "value": True}],
+        }
+        texts = {"setting": "titulo", "value": TITLE} | HERE, {"setting": "topico", "value": TOPIC} | HERE
+        for fields in (*texts, *own_settings.get(caller, ()), *STATES[state]):
+            self.assertEqual(self.administer("set", **fields)["status"], "sucesso")
+        return credentials
+
+    def own(self, field):
+        """The caller's post, or a legacy token that no row needs."""
+        return {"seq": self.own_seq, "webhook": token_id(self.spare_legacy_token)}[field]
+
+    def check(self, caller, state):
+        credentials, wrong = self.prepare(caller, state), []
+        for row in TABLE:
+            fields = {name: self.own(name) if value is ... else value for name, value in row.fields.items()}
+            answer = self.ask(row.operation, **credentials | fields)
+            succeeded = "erro" not in answer and row.shows in str(answer)
+            is_other_error = "erro" in answer and answer["erro"] not in REFUSALS
+            if succeeded != (caller in row.allowed[state]) or is_other_error:
+                wrong.append((row.operation, row.fields, answer.get("erro", "success")))
+            if caller not in READ[state] and row.fields != {"log": True}:
+                wrong += [
+                    (row.operation, "shows", text)
+                    for text in (TEXT, TITLE, TOPIC, FILE_NAME)
+                    if text in str(answer)
+                ]
+        self.assertEqual(wrong, [])
+
+
+for _caller in sorted(CALLERS):
+    for _state in STATES:
+        setattr(
+            PermissionTests,
+            f"test_{_caller}_in_{_state}",
+            lambda self, caller=_caller, state=_state: self.check(caller, state),
+        )

@@ -1,0 +1,108 @@
+"""Private texts stay private while a server's tables lag behind its memory, and in the hints of refusals."""
+
+from tests.core.server.test_conversing import PHOTO, ConversingCase
+
+
+class PrivateChannelCase(ConversingCase):
+    def setUp(self):
+        super().setUp()
+        self.owner = {"user": "ana", "token": self.token("ana"), "channel": "chefia"}
+        self.done("channel", **self.owner)
+        self.set("privado", True)
+
+    def set(self, setting, value, **fields):
+        self.done("set", setting=setting, value=value, **self.owner, **fields)
+
+
+class LaggingTablesTests(PrivateChannelCase):
+    def setUp(self):
+        super().setUp()
+        self.upload(PHOTO, b"x", token=self.owner["token"])
+        self.post(PHOTO, message="cofre 4711", **self.owner)
+        self.cluster.run(1)
+
+    def assert_never_shown(self, **reader):
+        """Read locally from all servers, for longer than the tables lag."""
+        end = self.cluster.time + 0.6
+        while self.cluster.time < end:
+            asked = [
+                self.cluster.send(operation, leitura="local", **fields, **reader)
+                for operation, fields in (
+                    ("search", {"text": "cofre"}),
+                    ("search", {"text": "cofre", "channel": "chefia"}),
+                    ("history", {"channel": "chefia"}),
+                    ("download", {"file": PHOTO}),
+                )
+                for _ in self.cluster.servers
+            ]
+            self.cluster.until(lambda asked=asked: all(one.reply for one in asked))
+            for one in asked:
+                self.assertNotIn("cofre", str(one.data.get("messages")))
+                self.assertNotIn("partes", one.data)
+
+    def test_a_deleted_channel(self):
+        self.set("removido", True)
+        self.assert_never_shown()
+
+    def test_a_deleted_channel_that_is_created_again(self):
+        self.set("removido", True)
+        self.done("channel", channel="chefia")
+        self.assert_never_shown()
+
+    def test_a_post_that_was_deleted_before_the_channel_became_public(self):
+        self.done("delete", seq=1, **self.owner)
+        self.set("privado", None)
+        self.assert_never_shown()
+
+    def test_a_text_that_was_replaced_before_somebody_joined(self):
+        bia = self.token("bia")
+        self.done("publish", message="cofre 0815", **self.owner)
+        self.done("delete", seq=1, **self.owner)
+        self.cluster.run(1)
+        self.done("edit", seq=2, message="nada", **self.owner)
+        self.set("papel", "membro", which="bia")
+        self.assert_never_shown(token=bia)
+
+    def test_a_channel_that_is_created_and_deleted_during_a_search(self):
+        held = []
+        for server in self.cluster.servers:
+            self.patch(server.store, "search", lambda *asked, store=server.store: held.append((store, asked)))
+        search = self.cluster.send("search", text="senha")
+        self.cluster.until(lambda: held)
+        store, (query, done) = held[0]
+        self.owner["channel"] = "breve"
+        self.done("channel", **self.owner)
+        self.set("privado", True)
+        self.done("publish", message="senha 1234", **self.owner)
+        self.cluster.run(0.5)
+        pages = []
+        type(store).search(store, query, pages.append)
+        self.set("removido", True)
+        self.cluster.settle()
+        self.assertEqual([post.message for post in pages[0].posts], ["senha 1234"])
+        store.search = type(store).search.__get__(store)
+        done(pages[0])
+        self.cluster.until(lambda: search.reply)
+        self.assertEqual(search.data["messages"], [])
+
+
+class HintTests(PrivateChannelCase):
+    def test_only_members_see_the_title_and_whether_it_is_archived(self):
+        self.set("titulo", "Demissões")
+        self.set("arquivado", True)
+        listed = self.done("channels", token=self.owner["token"])
+        self.assertEqual((listed["titulos"], listed["arquivados"]), ({"chefia": "Demissões"}, ["chefia"]))
+        for token in (None, self.token("bia")):
+            self.assertFalse(
+                {"titulos", "titles", "arquivados", "archived"} & set(self.done("channels", token=token))
+            )
+
+    def test_a_guessed_title_does_not_lead_to_the_channel(self):
+        self.set("titulo", "Demissões")
+        guess = {"channel": "Demissões", "message": "oi", "text": "oi", "conferir": True}
+        for operation in ("history", "search", "settings", "publish", "channel", "webhooks"):
+            self.assertNotIn("chefia", str(self.ask(operation, user="bia", **guess)), operation)
+            self.assertNotIn(
+                "chefia", str(self.ask(operation, user="ana", token="bib_made_up", **guess)), operation
+            )
+        self.assertEqual(self.ask("history", **self.owner | guess)["parecido"], "chefia")

@@ -1,0 +1,151 @@
+"""The life of webhooks and legacy webhook tokens, on a whole board in memory.  Who may do what is in ``test_permissions``."""
+
+from bulletin.core.board import changes
+from bulletin.core.board.commands import Proof, token_id
+from bulletin.core.server import reads
+from bulletin.core.store.records import post_key
+from bulletin.storage.tables import read_posts
+from tests.core.server.test_accounts import AccountsTestCase
+
+KEY, OTHER_KEY = "bib_" + "k" * 32, "bib_" + "o" * 32
+
+
+class WebhookTestCase(AccountsTestCase):
+    def setUp(self):
+        super().setUp()
+        self.owner = {"user": "ana", "token": self.token("ana"), "channel": "obras"}
+        self.done("channel", **self.owner)
+        self.done("set", setting="privado", value=True, **self.owner)
+
+    def create(self, **fields):
+        return self.done("create_webhook", **self.owner | {"name": "alertas", "key": KEY} | fields)["webhook"]
+
+    def post(self, **fields):
+        """The code of the refusal, or None."""
+        post = {"user": "alertas", "channel": "obras", "message": "caiu", "token": KEY}
+        return self.ask("hook", **post | fields).get("erro")
+
+
+class WebhookTests(WebhookTestCase):
+    def test_it_posts_until_it_is_revoked(self):
+        id_ = self.create()
+        self.assertIsNone(self.post())
+        (post,) = self.done("history", **self.owner)["messages"]
+        self.assertEqual((post["user"], post["message"]), ("alertas", "caiu"))
+        listed = self.done("webhooks", **self.owner)
+        (webhook,) = listed["webhooks"]
+        shown = [webhook[field] for field in ("id", "channel", "name", "creator")]
+        self.assertEqual(shown, [id_, "obras", "alertas", "ana"])
+        self.assertNotIn(KEY, str(listed))
+        self.done("revoke_webhook", webhook=id_, **self.owner)
+        self.assertEqual(self.post(), "nao_autorizado")
+        self.assertEqual(self.done("webhooks", **self.owner)["webhooks"], [])
+        self.refused("gancho_inexistente", "revoke_webhook", webhook=id_, **self.owner)
+
+    def test_its_posts_are_marked_and_its_name_is_no_user(self):
+        self.create()
+        self.post()
+        self.done("history", **self.owner)
+        self.cluster.run(1)
+        self.assertNotIn("alertas", self.done("users")["users"])
+        server = self.cluster.leader
+        (number,) = (head.number for head in server.replica.board.heads() if head.name == "obras")
+        ((_, post),) = read_posts(server.disk.database, [post_key(number, 1)])
+        self.assertIs(post.proof, Proof.WEBHOOK)
+
+    def test_the_key_fits_only_its_name_and_channel(self):
+        self.create()
+        self.create(key=OTHER_KEY, name="builds")
+        for fields in ({"user": "builds"}, {"user": "bia"}, {"user": "ana"}, {"channel": "geral"}):
+            self.assertEqual(self.post(**fields), "nao_autorizado", fields)
+
+    def test_a_name_without_a_password_needs_a_valid_token_too(self):
+        for token in (None, "x", "bib_made_up"):
+            self.assertEqual(self.post(user="bia", channel="geral", token=token), "nao_autorizado")
+        self.assertEqual(self.texts(channel="geral"), [])
+
+    def test_it_ends_with_its_channel(self):
+        self.create()
+        self.done("set", setting="removido", value=True, **self.owner)
+        self.assertEqual(self.post(), "canal_inexistente")
+        self.done("channel", **self.owner)
+        self.assertEqual(self.post(), "nao_autorizado")
+        self.done("login", user="alertas")
+
+    def test_it_outlives_its_creators_account_and_a_restart(self):
+        self.create()
+        self.administer("set", setting="senha", which="ana")
+        self.cluster.run(1)
+        for server in self.cluster.servers:
+            server.disk.sync()
+            server.kill()
+        self.cluster.form()
+        self.assertIsNone(self.post())
+        self.refused("nome_em_uso", "login", user="alertas")
+        self.cluster.settle()
+        self.assertEqual(len(self.cluster.digests()), 1)
+
+    def test_it_cannot_pose_as_an_account(self):
+        for name, code in (
+            ("ana", "nome_em_uso"),
+            ("ana\u200b", "nome_parecido"),
+            ("servers", "nome_reservado"),
+        ):
+            self.refused(code, "create_webhook", name=name, key=KEY, **self.owner)
+
+    def test_nobody_takes_its_name_while_any_webhook_has_it(self):
+        first, second = self.create(), self.create(key=OTHER_KEY)
+        self.done("revoke_webhook", webhook=first, **self.owner)
+        self.refused("nome_em_uso", "login", user="alertas", password="minha")
+        self.refused("nome_em_uso", "publish", user="alertas", channel="geral", message="falso")
+        self.done("revoke_webhook", webhook=second, **self.owner)
+        self.token("alertas")
+
+    def test_it_may_have_the_name_of_its_channel(self):
+        id_ = self.create(name="obras")
+        self.assertIsNone(self.post(user="obras"))
+        self.done("revoke_webhook", webhook=id_, **self.owner)
+        self.assertEqual(self.post(user="obras"), "nao_autorizado")
+
+    def test_its_name_can_be_muted_and_unmuted(self):
+        id_ = self.create()
+        self.done("set", setting="silenciado", which="alertas", value=60, **self.owner)
+        self.assertEqual(self.post(), "silenciado")
+        self.done("revoke_webhook", webhook=id_, **self.owner)
+        self.done("set", setting="silenciado", which="alertas", **self.owner)
+        self.create()
+        self.assertIsNone(self.post())
+
+    def test_a_retry_does_not_bring_back_a_revoked_webhook(self):
+        id_ = self.create(id="1")
+        self.done("revoke_webhook", webhook=id_, **self.owner)
+        self.assertEqual(self.create(id="1"), id_)
+        self.assertEqual(self.post(), "nao_autorizado")
+
+    def test_a_key_must_be_long_and_fit_into_an_address(self):
+        for key in ("bib_curta", "k" * 36, KEY + "/", KEY + "\n", 7):
+            self.refused("campo_invalido", "create_webhook", name="alertas", key=key, **self.owner)
+
+    def test_limits(self):
+        self.patch(changes, "WEBHOOKS_MAX", 2)
+        self.patch(reads, "WEBHOOKS_LISTED_MAX", 1)
+        first, _ = self.create(), self.create(key=OTHER_KEY)
+        self.refused("cheio", "create_webhook", name="alertas", key=KEY + "3", **self.owner)
+        listed = self.administer("webhooks")
+        self.assertEqual(([webhook["id"] for webhook in listed["webhooks"]], listed["more"]), ([first], True))
+
+
+class LegacyTokenTests(WebhookTestCase):
+    def test_an_administrator_lists_and_revokes_it(self):
+        token = self.token("alertas", device="webhook")
+        self.assertIsNone(self.post(channel="geral", token=token))
+        self.assertEqual(self.post(token=token), "sem_permissao")
+        (listed,) = self.administer("webhooks")["webhooks"]
+        self.assertEqual((listed["name"], listed["channel"]), ("alertas", ""))
+        self.administer("revoke_webhook", webhook=listed["id"])
+        self.assertEqual(self.post(channel="geral", token=token), "nao_autorizado")
+
+    def test_an_ordinary_token_is_not_revoked_as_a_webhook(self):
+        answer = self.administer("revoke_webhook", webhook=token_id(self.owner["token"]))
+        self.assertEqual(answer["erro"], "gancho_inexistente")
+        self.done("history", **self.owner)
