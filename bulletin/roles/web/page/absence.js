@@ -1,23 +1,31 @@
 // What happened on the board while this page was not connected, and who is new there.
 
-import { Refused, insist, read } from './ask.js';
+import { Refused, ignoreRefusal, insist, read } from './ask.js';
 
 export class Absence {
   constructor(board) {
     this.board = board;
     this.lastUser = null; // the board lists people in the order in which they came
     this.searched = new Set(); // channels in which news() has looked since the connection was lost
+    this.authors = new Set(); // unknown names for which the board was asked once
+    this.listsAsked = this.listShown = 0;
   }
 
   begin() {
     this.searched.clear();
   }
 
-  /** Titles of channels, and which ones are archived. `changed`: a channel whose settings are others now, or that is gone. */
-  async titles(changed) {
-    const { channels, more, titulos: titles = {}, arquivados: archived = [] } = await insist(() => read('channels'));
+  /** Reads the titles of channels, and which ones are archived. The result: the last numbers of the readable ones, and those that are gone. */
+  async channels() {
+    const known = [...this.board.channels.keys()]; // one that is created during the request may be missing in the answer
+    const asked = ++this.listsAsked;
+    const { channels, seqs = [], more, titulos: titles = {}, arquivados: archived = [] } = await insist(() => read('channels'));
+    if (asked < this.listShown) return { numbers: [], gone: [] }; // a newer answer came first
+    this.listShown = asked;
     Object.assign(this.board, { titles: new Map(Object.entries(titles)), archived: new Set(archived) });
-    if (changed && !more && !channels.includes(changed)) this.board.drop(changed);
+    const listed = new Set(channels);
+    const numbers = channels.map((name, index) => [name, seqs[index]]).filter(([, seq]) => Number.isInteger(seq));
+    return { numbers, gone: more ? [] : known.filter((name) => !listed.has(name)) };
   }
 
   /** Whether another, new board is in the place of the one that this page knew. Events may be late, the history never is. */
@@ -51,10 +59,30 @@ export class Absence {
     }
   }
 
+  /** Unread private posts may have been deleted. */
+  async unreadInbox() {
+    const { board } = this;
+    const firsts = [...board.received].map(([person, numbers]) => numbers.find((seq) => seq > (board.read[`@${person}`] ?? 0)) ?? Infinity);
+    for (let next = Math.min(...firsts); next <= board.inbox; ) {
+      const page = await insist(() => read('history', { user: board.user, since: next - 1, limit: 500 }));
+      for (const post of page.messages) board.changed(post);
+      next = page.more ? page.messages.at(-1).seq + 1 : Infinity;
+    }
+  }
+
   /** People who are new since the last time. One question at a time, however long it takes. */
   people() {
     this.asking ??= this.#askPeople().finally(() => (this.asking = null));
     return this.asking;
+  }
+
+  /** An unknown author is a new person, or a webhook, which can't be written to. The result: whether the board was asked. */
+  async author(name) {
+    if (this.board.people.has(name) || this.authors.has(name)) return false;
+    this.authors.add(name);
+    await this.asking; // that answer may be older than the post
+    await this.people();
+    return true;
   }
 
   async #askPeople() {
@@ -72,7 +100,8 @@ export class Absence {
     const names = [...board.channels.keys()].filter((name) => board.unread(`#${name}`) && !this.searched.has(name));
     for (const channel of names.slice(0, 20)) {
       this.searched.add(channel);
-      const page = await insist(() => read('history', { channel, since: board.read[`#${channel}`] ?? 0, limit: 100 }));
+      const page = await insist(() => read('history', { channel, since: board.read[`#${channel}`] ?? 0, limit: 100 })).catch(ignoreRefusal);
+      if (!page) continue;
       if (page.apagado_ate) board.see(`#${channel}`, page.apagado_ate);
       for (const post of page.messages) board.changed(post);
     }

@@ -18,6 +18,11 @@ export class Refused extends Error {
   }
 }
 
+/** For reads in the background: if a channel is gone or closed to this person, the list of channels tells. */
+export function ignoreRefusal(error) {
+  if (!(error instanceof Refused)) throw error;
+}
+
 /** Random bytes in hexadecimal. Browsers have crypto.randomUUID only with HTTPS. */
 export const random = (bytes) => Array.from(crypto.getRandomValues(new Uint8Array(bytes)), (byte) => byte.toString(16).padStart(2, '0')).join('');
 

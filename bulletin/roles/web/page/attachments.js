@@ -1,22 +1,27 @@
 // Files that people choose, drop or paste. They go to the board while their owner still writes.
 
+import { pause } from './ask.js';
+import { speak } from './attention.js';
 import { CLOSE, FILE, arrange, element, find, icon } from './dom.js';
 import { size } from './files.js';
+import { prepare } from './media/prepare.js';
 import { reason } from './question.js';
 import { say } from './sentences.js';
-import { isPhoto, prepare, upload } from './upload.js';
+import { cancelUpload, upload } from './upload.js';
 
 const MOST = 20; // files of a post
+const CANCEL_WAIT = 5; // seconds at most that the next upload waits for a cancellation
 
 export class Attachments {
   /** here() is the open conversation. Each has its own files. changed() is called after the person did something with them. */
   constructor(user, here, changed) {
     Object.assign(this, { user, here, changed });
-    this.all = []; // {key, place, file, whole, share, …}; `sent` is there when the board has the file
+    this.all = []; // {key, place, file, whole, share, …}; `sent` is there when the board has the file, `question` while it waits for consent
     this.count = 0;
     this.problem = '';
     this.waiting = new Map(); // conversation: what to do when its files are up
     this.queue = Promise.resolve();
+    this.cancelling = Promise.resolve();
     const chooser = find('files');
     find('attach').onclick = () => chooser.click();
     chooser.onchange = () => {
@@ -27,6 +32,7 @@ export class Attachments {
     find('composer').addEventListener('paste', (event) => this.#paste(event));
     this.#takeDrops(find('conversation'));
     addEventListener('beforeunload', (event) => this.all.length && event.preventDefault());
+    addEventListener('pagehide', (event) => event.persisted || this.all.forEach((item) => this.#cancel(item)));
   }
 
   /** Cells of a spreadsheet come as a text and as its picture: then people want the text. With a file, some systems copy its name. */
@@ -54,7 +60,7 @@ export class Attachments {
 
   #of = (place) => this.all.filter((each) => each.place === place);
 
-  #item = (place, file) => ({ key: `${++this.count}`, place, file, whole: find('whole').checked, share: 0 });
+  #item = (place, file, isPhoto = false) => ({ key: `${++this.count}`, place, file, isPhoto, whole: find('whole').checked, share: 0 });
 
   add(files) {
     const place = this.here();
@@ -68,43 +74,69 @@ export class Attachments {
 
   /** Files that the board has, with a text that it refused. */
   giveBack(place, files) {
-    this.all.push(...files.map((sent) => ({ ...this.#item(place, { name: sent.nome, size: sent.tamanho }), share: 1, sent })));
+    this.all.push(...files.map((sent) => ({ ...this.#item(place, { name: sent.nome, size: sent.tamanho }), share: 1, id: sent.id, sent })));
     this.show();
   }
 
   /** One file after the other, so that the first ones arrive soon. */
   #send() {
     this.queue = this.queue.then(async () => {
-      const item = this.all.find((each) => !each.sent && !each.problem);
+      const item = this.all.find((each) => !each.sent && !each.problem && !each.question);
       if (!item) return;
-      const wanted = () => this.all.includes(item);
       try {
-        const { content, preview, ...about } = await prepare(item.file, item.whole);
-        item.preview = preview;
+        const { content, about, preview, isPhoto, uncleaned } = await prepare(item.file, item.whole);
+        Object.assign(item, { preview, isPhoto });
+        if (uncleaned && !item.consented) item.question = say(uncleaned === 'video' ? 'videoHasLocation' : 'photoNotCleaned');
         this.show();
-        const told = (share) => {
-          Object.assign(item, { share, state: '' });
-          this.show();
-        };
-        const delayed = ({ code }) => {
-          item.state = say(code === 'disco_cheio' ? 'diskFull' : 'waitingForBoard');
-          this.show();
-        };
-        const id = await upload(this.user, content, { wanted, told, delayed });
-        if (id) item.sent = { id, ...about, tamanho: content.size };
+        if (!item.question) await this.#upload(item, content, about);
       } catch (error) {
         item.problem = error instanceof DOMException ? say('unreadableFile') : this.#problem(error);
         this.waiting.delete(item.place); // the person decides what to do without this file
       }
+      if (item.problem || !this.all.includes(item)) this.#cancel(item);
       this.#send();
       this.show();
       this.#finish(item.place);
     });
   }
 
+  async #upload(item, content, about) {
+    await this.cancelling; // this file may need the space of one that was removed
+    const id = await upload(this.user, content, {
+      wanted: () => this.all.includes(item),
+      started: (begun) => (item.id = begun),
+      told: (share) => {
+        Object.assign(item, { share, state: '' });
+        this.show();
+      },
+      delayed: ({ code }) => {
+        item.state = say(code === 'disco_cheio' ? 'diskFull' : 'waitingForBoard');
+        this.show();
+      },
+    });
+    if (id) item.sent = { id, ...about, tamanho: content.size };
+  }
+
+  #cancel({ id }) {
+    if (id) this.cancelling = Promise.all([this.cancelling, Promise.race([cancelUpload(this.user, id), pause(CANCEL_WAIT)])]);
+  }
+
+  /** An upload in progress is cancelled by #send() instead, after its current piece: that might arrive after the cancellation. */
+  #discard(item) {
+    if (item.sent) this.#cancel(item);
+  }
+
+  #consent(item) {
+    Object.assign(item, { question: '', consented: true });
+    this.#send();
+    this.show();
+    this.changed();
+  }
+
   #problem = (error) => (error.code === 'grande_demais' ? say('fileTooLarge') : reason(error));
 
   #remove(item) {
+    this.#discard(item);
     this.all = this.all.filter((each) => each !== item);
     this.waiting.delete(item.place); // the person may have changed the plan
     this.show();
@@ -113,8 +145,9 @@ export class Attachments {
 
   /** Photos as they are, or smaller: those that are there begin anew. */
   #startAgain() {
-    const again = ({ place, file }) => file instanceof File && isPhoto(file) && place === this.here();
-    this.all = this.all.map((item) => (again(item) ? this.#item(item.place, item.file) : item));
+    const again = ({ place, file, isPhoto, sent, id }) => file instanceof File && (isPhoto || !(sent || id)) && place === this.here();
+    for (const item of this.all.filter(again)) this.#discard(item);
+    this.all = this.all.map((item) => (again(item) ? this.#item(item.place, item.file, item.isPhoto) : item));
     this.#send();
     this.show();
   }
@@ -141,15 +174,19 @@ export class Attachments {
   show() {
     const items = this.#of(this.here());
     find('attached').hidden = !items.length;
-    find('attached-state').textContent = this.problem || (this.waiting.has(this.here()) ? say('sendsLater') : '');
-    find('whole').parentElement.hidden = !items.some(({ file }) => file instanceof File && isPhoto(file));
+    const later = items.some(({ question }) => question) ? 'answerFirst' : 'sendsLater';
+    find('attached-state').textContent = this.problem || (this.waiting.has(this.here()) ? say(later) : '');
+    find('whole').parentElement.hidden = !items.some(({ isPhoto }) => isPhoto);
     if (!items.length) find('whole').checked = false;
     arrange(find('attached').querySelector('ul'), items, (item) => this.#row(item), (row, item) => {
-      const [sign, about, progress] = row.children;
+      const [sign, about, progress, consent] = row.children;
       if (item.preview && !sign.contains(item.preview)) sign.replaceChildren(item.preview);
-      about.lastElementChild.textContent = item.problem || item.state || size(item.file.size);
+      if (item.question && consent.hidden) speak(`${item.file.name}: ${item.question}`);
+      consent.hidden = !item.question;
+      row.classList.toggle('asking', Boolean(item.question));
+      about.lastElementChild.textContent = item.problem || item.question || item.state || size(item.file.size);
       row.classList.toggle('failed', Boolean(item.problem));
-      progress.hidden = Boolean(item.sent || item.problem);
+      progress.hidden = Boolean(item.sent || item.problem || item.question);
       progress.value = item.share;
     });
   }
@@ -158,6 +195,7 @@ export class Attachments {
     element('span', { className: 'sign' }, icon(FILE)),
     element('span', {}, element('bdi', {}, item.file.name), element('small')),
     element('progress', { max: 1, 'aria-label': item.file.name }),
+    element('button', { type: 'button', className: 'consent', hidden: true, onclick: () => this.#consent(item) }, say('sendAnyway')),
     element('button', { type: 'button', className: 'plain icon', title: say('removeFile'), 'aria-label': say('removeWho', { name: item.file.name }), onclick: () => this.#remove(item) }, icon(CLOSE)),
   );
 }

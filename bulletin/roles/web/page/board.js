@@ -69,13 +69,13 @@ export class Board {
   /** False: this post was known. */
   post(post) {
     const author = post.src ?? post.user;
-    this.people.add(author);
     if (post.type !== 'user') {
       this.#note(post);
       if (post.seq <= (this.channels.get(post.channel) ?? 0)) return false;
       this.channels.set(post.channel, post.seq);
       return true;
     }
+    this.people.add(author);
     const received = this.received.get(author) ?? [];
     if (received.includes(post.seq)) return false;
     if (author !== this.user && !post.deleted) this.received.set(author, [...received, post.seq]); // a note to oneself is no news

@@ -2,17 +2,20 @@
 
 import { Absence } from './absence.js';
 import { Account } from './account.js';
-import { Refused, Unavailable, insist, read, write } from './ask.js';
+import { Refused, Unavailable, ignoreRefusal, insist, read, write } from './ask.js';
 import { notify, speak, title } from './attention.js';
 import { Board } from './board.js';
 import { Composer, notice } from './composer.js';
 import { Conversation } from './conversation.js';
 import { find } from './dom.js';
 import { chooseEmoji } from './emojis.js';
-import { divided, inWords, withLines } from './files.js';
+import { inWords, withLines } from './files.js';
 import { Log } from './log.js';
 import { timesCalled } from './markup.js';
+import { captionOf } from './media/caption.js';
 import { Outbox } from './outbox.js';
+import { retryFiles } from './pictures.js';
+import { place } from './posts.js';
 import { question, reason } from './question.js';
 import { Search, placeOf } from './search.js';
 import { say } from './sentences.js';
@@ -20,8 +23,10 @@ import { FOR_GOOD, moment } from './settings.js';
 import { Sidebar, address, createChannel } from './sidebar.js';
 import { local, onChange } from './storage.js';
 import { follow } from './stream.js';
+import { Refresher } from './sync/refresher.js';
 import { beginning } from './text.js';
 import { Topic } from './topic.js';
+import { cancelUpload } from './upload.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it
 const PRESENT = 20000; // ms between two times that the page says that its person is there
@@ -40,19 +45,22 @@ export class Chat {
     this.absence = new Absence(this.board);
     this.account = new Account(this.board);
     this.topic = new Topic(this.board, this.account, () => this.conversation?.show());
-    this.search = new Search(user, () => this.conversation?.name, (post) => this.#look(post));
+    this.search = new Search(this.board, () => this.conversation?.name, (post) => this.#look(post));
     this.fetching = Promise.resolve();
     this.wanted = null; // the post at which the next conversation opens
     this.conversation = null;
     this.problem = '';
     this.offline = false;
+    this.inboxLoaded = false;
     this.log = new Log(find('scroller'), find('list'), () => this.conversation?.moved());
     this.sidebar = new Sidebar(this.board, this.account, { current: () => this.conversation?.name, go: (name) => this.go(name), ready: () => this.composer.focus() });
     this.composer = new Composer(user, {
       send: (name, text, more) => this.#write(name, text, more),
       people: () => [...this.board.people].filter((name) => name !== user),
       editLast: () => this.#editLast(),
+      latest: (post) => this.conversation?.answered(place(post)),
     });
+    this.refresher = new Refresher({ lists: () => this.#refreshLists(), posts: (complete) => this.#refreshPosts(complete) });
     this.#listen();
     this.#lost();
     this.route();
@@ -71,10 +79,8 @@ export class Chat {
     document.addEventListener('visibilitychange', () => {
       if (document.hidden) return;
       this.conversation?.moved();
-      this.#people();
       this.#present();
     });
-    setInterval(() => this.#people(), 30000);
     setInterval(() => this.#present(), PRESENT);
     find('password').onclick = () => this.account.changePassword(() => {
       this.conversation?.show();
@@ -132,7 +138,7 @@ export class Chat {
       this.#numbers({ [data.channel]: data.seq });
       if (!this.conversation) this.route();
     }
-    else if (kind === 'settings') this.absence.titles(data.channel).then(() => this.#people());
+    else if (kind === 'settings') this.refresher.lists();
     if (kind !== 'alive') this.show();
   }
 
@@ -151,19 +157,23 @@ export class Chat {
     this.board.here.clear();
     this.#present();
     this.loading = this.account.load(channels);
-    const [known] = await Promise.all([this.loading, this.absence.titles()]);
+    const [known, { gone }] = await Promise.all([this.loading, this.absence.channels()]);
     find('password').hidden = false; // it is known now whether the dialog has to ask for the old one
     if (await this.absence.isAnotherBoard(this.board.heads(known.channels, known.read))) {
       this.#startAnew();
       return;
     }
+    for (const channel of gone) this.board.drop(channel);
     this.outbox.flush();
+    this.topic.load();
     await Promise.all([this.absence.inbox(inbox), this.absence.people()]);
+    this.inboxLoaded = true;
     this.topic.show(); // it is known now who this person is
     if (this.conversation && this.board.exists(this.conversation.name)) this.conversation.catchUp(true);
     else this.route();
+    retryFiles();
     this.show();
-    await this.absence.news();
+    await Promise.all([this.refresher.posts(true), this.absence.news()]);
     this.show();
   }
 
@@ -173,16 +183,36 @@ export class Chat {
     location.reload();
   }
 
-  /** Nobody announces new people, and what was read on other devices. */
-  async #people() {
-    if (document.hidden || !this.board.ready) return;
-    const [{ channels, read: elsewhere }] = await Promise.all([this.account.load(), this.absence.people(), this.topic.load()]);
-    this.#numbers(channels);
+  /** Channels, people, permissions, the topic, and what was read on other devices. */
+  async #refreshLists() {
+    if (!this.board.ready) return;
+    const [{ channels, read: elsewhere }, { numbers, gone }] = await Promise.all([this.account.load(), this.absence.channels(), this.absence.people(), this.topic.load()]);
+    if (!this.losing) for (const channel of gone) this.board.drop(channel); // else it may be another board: #connected() finds out
+    this.#numbers({ ...Object.fromEntries(numbers.filter(([channel]) => !this.board.secret.has(channel))), ...channels });
     this.board.readElsewhere(elsewhere);
-    this.conversation?.lookAgain();
+    this.topic.show(); // with the permissions that the account has now
     const name = this.conversation?.name ?? named(location.hash);
     if (name && this.board.exists(name) !== Boolean(this.conversation)) this.route(); // this person is a member now, or no longer
     this.show();
+  }
+
+  /** The open conversation, search results, and unread posts. `complete`: also those that are not in view. */
+  async #refreshPosts(complete) {
+    if (!this.board.ready) return;
+    const jobs = [this.conversation?.refresh(complete), this.search.refresh(), this.#lastPrivatePost()];
+    if (complete) {
+      this.absence.begin();
+      jobs.push(this.absence.news(), this.absence.unreadInbox());
+    }
+    await Promise.all(jobs.map((job) => job?.catch(ignoreRefusal)));
+    this.show();
+  }
+
+  /** The web server can't read the inbox of a name with a password, so it doesn't notice when a publication for it is lost. */
+  async #lastPrivatePost() {
+    if (!this.account.proven || !this.inboxLoaded) return;
+    const { messages: [last] } = await insist(() => read('history', { user: this.user, limit: 1 }));
+    if (last) this.#fetch({ seq: last.seq }, false);
   }
 
   async #present() {
@@ -207,6 +237,7 @@ export class Chat {
 
   #changed(post) {
     this.board.changed(post);
+    this.search.revised(post);
     if (this.conversation?.name === placeOf(post, this.user)) this.conversation.revised(post);
   }
 
@@ -227,7 +258,9 @@ export class Chat {
     };
     this.fetching = this.fetching.then(next).catch((error) => {
       if (!(error instanceof Refused)) throw error;
-      if (channel) this.board.channels.delete(channel); // this person is no member any more
+      if (!channel) return;
+      this.board.channels.delete(channel); // this person is no member any more
+      this.refresher.lists();
     });
   }
 
@@ -237,6 +270,7 @@ export class Chat {
     const fresh = this.board.post(post);
     const here = this.conversation?.name === name;
     if (here) this.conversation.live(post);
+    this.absence.author(author).then((asked) => asked && this.show());
     if (!fresh || author === this.user) return;
     const isMentioned = () => name[0] === '#' && timesCalled(post.message, this.user, this.board.people) > 0;
     const mentioned = isMentioned();
@@ -290,19 +324,19 @@ export class Chat {
     await conversation.readAgain(post);
   }
 
-  #edit(post, begin = divided(post).text) {
-    const { text: written, lines } = divided(post);
+  #edit(post, begin = captionOf(post)) {
+    const files = post.arquivos ?? [];
     this.composer.edit(begin, async (text) => {
-      if (text === written) return;
+      if (text === captionOf(post)) return;
       try {
-        await this.#amend('edit', post, { message: lines ? `${text}\n${lines}` : text });
+        await this.#amend('edit', post, { message: withLines(text, files) });
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
         this.problem = error.message;
         this.#edit(post, text);
       }
       this.show();
-    });
+    }, files.length > 0);
   }
 
   #editLast() {
@@ -347,7 +381,9 @@ export class Chat {
 
   #refused({ to, text, files = [], reply }, error) {
     const answered = reply && this.conversation?.name === to && this.conversation.answered(reply);
-    this.composer.giveBack(to, text, error.code === 'arquivo_inexistente' ? [] : files, answered); // after a day the board has them no more
+    const expired = error.code === 'arquivo_inexistente'; // after a day, or when the board needed the space
+    if (expired) for (const { id } of files) cancelUpload(this.user, id);
+    this.composer.giveBack(to, text, expired ? [] : files, answered);
     this.problem = say('refused', { name: this.board.shown(to), reason: error.message });
     this.conversation?.show();
     this.show();
@@ -475,6 +511,8 @@ export class Chat {
     setTimeout(() => {
       this.due = false;
       this.sidebar.show();
+      this.search.show();
+      this.composer.showAnswered();
       const { conversation } = this;
       const { calls, unread } = this.board.news();
       title(conversation && this.board.shown(conversation.name), calls, unread);

@@ -6,12 +6,13 @@ import { Drafts } from './drafts.js';
 import { inWords } from './files.js';
 import { isProgram } from './markup.js';
 import { place } from './posts.js';
+import { say } from './sentences.js';
 import { beginning, complete } from './text.js';
 
 export class Composer {
-  /** editLast() is called for the person's last post. */
-  constructor(user, { send, people, editLast }) {
-    Object.assign(this, { user, send, people, editLast });
+  /** editLast() is called for the person's last post. latest(post) gives a post of the open conversation as it is now, if that is known. */
+  constructor(user, { send, people, editLast, latest }) {
+    Object.assign(this, { user, send, people, editLast, latest });
     this.answers = new Map(); // conversation: the post that is answered there
     this.attachments = new Attachments(user, () => this.name, () => this.focus());
     this.drafts = new Drafts(user, () => this.name);
@@ -41,7 +42,7 @@ export class Composer {
     find('editing').hidden = true;
     this.text.value = this.drafts.get(name);
     this.attachments.show();
-    this.#showAnswered();
+    this.showAnswered();
     this.#changed();
     this.focus();
   }
@@ -52,9 +53,10 @@ export class Composer {
     this.text.setAttribute('aria-label', label);
   }
 
-  /** Has a post edited; save(text) gets what becomes of it. The draft waits. */
-  edit(text, save) {
+  /** Has a post edited; save(text) gets what becomes of it. The draft waits. A post with files needs no text. */
+  edit(text, save, hasFiles) {
     this.save = save;
+    this.editedHasFiles = hasFiles;
     find('editing').hidden = false;
     this.text.value = text;
     this.#changed();
@@ -66,21 +68,22 @@ export class Composer {
     if (this.save) this.open(this.name);
     const call = (answered) => (answered?.type === 'channel' && answered.user !== this.user ? `@${answered.user} ` : '');
     const before = call(this.answers.get(this.name));
-    if (post) this.answers.set(this.name, post);
+    if (post) this.answers.set(this.name, { ...post });
     else this.answers.delete(this.name);
     const { value } = this.text;
     this.text.value = call(post) + (value.startsWith(before) ? value.slice(before.length) : value);
-    this.#showAnswered();
+    this.showAnswered();
     this.#changed();
     this.text.focus();
   }
 
-  #showAnswered() {
+  showAnswered() {
     const post = this.answers.get(this.name);
+    if (post) Object.assign(post, this.latest(post));
     find('answering').hidden = !post;
     const [who, words] = find('answering').querySelectorAll('bdi, span');
     who.textContent = post ? (post.src ?? post.user) : '';
-    words.textContent = post ? beginning(inWords(post), 150) : '';
+    words.textContent = !post ? '' : post.deleted ? say('deleted') : beginning(inWords(post), 150);
   }
 
   /** A phone would cover half of the posts with its keyboard. */
@@ -90,7 +93,7 @@ export class Composer {
 
   /** The board refused this text. */
   giveBack(name, text, files, answered) {
-    if (answered) this.answers.set(name, answered);
+    if (answered) this.answers.set(name, { ...answered });
     this.drafts.giveBack(name, text);
     this.attachments.giveBack(name, files);
     if (name === this.name) this.open(name);
@@ -99,7 +102,7 @@ export class Composer {
   #submit() {
     const text = this.text.value; // as it is: program text begins with blanks
     const { name, save } = this;
-    if (!text.trim() && (save || !this.attachments.any())) return;
+    if (!text.trim() && !(save ? this.editedHasFiles : this.attachments.any())) return;
     if (save) {
       this.open(this.name);
       save(text);
@@ -117,7 +120,7 @@ export class Composer {
     this.answers.delete(name);
     if (this.save || name !== this.name) return;
     this.text.value = '';
-    this.#showAnswered();
+    this.showAnswered();
     this.#changed();
   }
 

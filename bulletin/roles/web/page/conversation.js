@@ -3,7 +3,7 @@
 import { insist, read } from './ask.js';
 import { PAGE, Posts, place, rows } from './posts.js';
 
-const SEEN = 30; // private posts in which the page looks for new reactions
+const REREAD = 500; // posts in a page that is read again: the most that the board gives
 const DRAW = 100; // ms between two drawings of what others write: a busy channel must leave time for everything else
 
 export class Conversation {
@@ -51,12 +51,14 @@ export class Conversation {
     const here = this.posts.items.find((post) => place(post) === number);
     if (here || this.others.has(number)) return here ?? this.others.get(number);
     this.others.set(number, undefined);
-    this.#read({ since: number - 1, limit: 1 }).then((page) => {
-      const post = page?.messages[0];
-      this.others.set(number, post && place(post) === number ? post : { deleted: true }); // it was too old for the channel
-      this.#drawSoon();
-    });
+    this.#read({ since: number - 1, limit: 1 }).then((page) => this.others.get(number) ?? this.#quoted(number, page));
     return undefined;
+  }
+
+  #quoted(number, page) {
+    const post = page?.messages[0];
+    this.others.set(number, post && place(post) === number ? post : { deleted: true }); // it was too old for the channel
+    this.#drawSoon();
   }
 
   /** Shows the post with this number. */
@@ -125,9 +127,9 @@ export class Conversation {
   /** A post was edited or deleted. A page that is on its way may have it as it was before. */
   revised(post) {
     this.queue.then(() => {
-      if (this.others.has(place(post))) this.others.set(place(post), post);
-      else if (!this.posts.changed(post)) return;
-      this.#drawSoon();
+      const quoted = this.others.has(place(post));
+      if (quoted) this.others.set(place(post), post);
+      if (this.posts.changed(post) || quoted) this.#drawSoon();
     });
   }
 
@@ -136,10 +138,39 @@ export class Conversation {
     return this.#load(() => ({ since: place(post) - 1, limit: 1 }), (page) => page.messages.forEach((each) => this.revised(each)));
   }
 
-  /** Nobody announces what the other person of a private conversation does with one's own posts. */
-  lookAgain() {
-    const since = this.posts.items.at(-SEEN) ?? this.posts.items[0];
-    if (this.name[0] === '@' && since) this.#load(() => ({ since: place(since) - 1, limit: SEEN }), (page) => page.messages.forEach((each) => this.revised(each)));
+  /** Reads the posts in view again, and those that they quote. `complete`: all that are loaded. */
+  async refresh(complete) {
+    if (complete || this.name[0] === '@') this.catchUp(complete); // nobody announces what this person writes on another device
+    await this.queue;
+    const inView = this.log.inView();
+    const posts = this.posts.items.filter((post) => complete || inView.has(`post ${place(post)}`));
+    if (!posts.length) return;
+    await this.#reread(place(posts[0]), place(posts.at(-1)));
+    await this.#rereadQuotes(new Set(posts.map((post) => post.responde)));
+    if (!this.open) return;
+    if (!this.posts.items.length && !this.posts.atEnd) await this.#open({ since: 0, limit: PAGE }); // all that were loaded have expired
+    else this.moved(); // the reader may have reached an end meanwhile
+  }
+
+  async #reread(first, last) {
+    for (let next = first; next <= last && this.open; ) {
+      await this.#load(() => ({ since: next - 1, before: last + 1, limit: REREAD }), ({ messages, more, apagado_ate: gone }) => {
+        const end = more && messages.length ? place(messages.at(-1)) : last;
+        this.posts.replace(next, end, messages, gone);
+        next = end + 1;
+        this.#drawSoon();
+      });
+    }
+  }
+
+  /** Quoted posts that are not `wanted` wait for their turn. Those that no loaded post needs are forgotten, so that they can't get old. */
+  async #rereadQuotes(wanted) {
+    const needed = new Set(this.posts.items.map((post) => post.responde));
+    for (const post of this.posts.items) needed.delete(place(post));
+    for (const [number, post] of [...this.others]) {
+      if (!needed.has(number)) this.others.delete(number);
+      else if (wanted.has(number) && !post?.deleted) await this.#load(() => ({ since: number - 1, limit: 1 }), (page) => this.#quoted(number, page));
+    }
   }
 
   #drawSoon() {

@@ -1,22 +1,15 @@
 // The files of a post, and the lines that stand for them in its text. Values in, values out.
 
+import { captionOf } from './media/caption.js';
 import { wanted } from './sentences.js';
 
-export const path = ({ id, nome }) => `api/file/${id}/${encodeURIComponent(nome)}`;
+export const path = ({ id, nome }) => `api/file/${id}/${encodeURIComponent(nome).replace(/^\.\.?$/, '_')}`; // browsers resolve . and ..
 
 /** For clients that know no files: a line with the name and the address of each. */
 export const withLines = (text, files) => [text, ...files.map((file) => `${file.nome} ${new URL(path(file), location.href)}`)].filter(Boolean).join('\n');
 
-/** What somebody wrote, and the lines for the files, which other clients may have added, too. */
-export function divided({ message, arquivos: files = [] }) {
-  const lines = files.length ? message.split('\n') : [];
-  const stands = lines.map((line) => files.some(({ id, nome }) => line === nome || line.includes(`/api/file/${id}/`)));
-  const those = (which) => lines.filter((_, index) => stands[index] === which).join('\n');
-  return files.length ? { text: those(false), lines: those(true) } : { text: message, lines: '' };
-}
-
 /** A post in words: what somebody wrote, or else the names of the files. */
-export const inWords = (post) => divided(post).text.trim() || (post.arquivos ?? []).map(({ nome }) => nome).join(', ') || post.message;
+export const inWords = (post) => captionOf(post).trim() || (post.arquivos ?? []).map(({ nome }) => nome).join(', ') || post.message;
 
 /** A size in bytes for a person. */
 export function size(bytes) {

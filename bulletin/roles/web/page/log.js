@@ -3,8 +3,9 @@
 import { Actions } from './actions.js';
 import { speak } from './attention.js';
 import { arrange, copy, element, find } from './dom.js';
-import { divided, inWords } from './files.js';
+import { inWords } from './files.js';
 import { blocks, parts, timesCalled } from './markup.js';
+import { captionOf } from './media/caption.js';
 import { filesOf } from './pictures.js';
 import { language, say, wanted } from './sentences.js';
 import { beginning, hue, initial } from './text.js';
@@ -113,6 +114,12 @@ export class Log {
     return this.#posts().filter((child) => this.#top(child) + Math.min(child.offsetHeight, 80) <= end).at(-1)?.dataset.key;
   }
 
+  /** The keys of the posts that are on the screen. */
+  inView() {
+    const shown = this.#posts().filter((child) => this.#top(child) + child.offsetHeight > 0 && this.#top(child) < this.height());
+    return new Set(shown.map((child) => child.dataset.key));
+  }
+
   #posts = () => [...this.list.querySelectorAll('.post:not(.waiting)')];
 
   #top(child) {
@@ -158,7 +165,7 @@ function create(row) {
 /** `shown`: the post's files, if they are there. */
 function content(row, context, shown) {
   const { post } = row;
-  const text = post ? divided(post).text : row.entry.text;
+  const text = post ? captionOf(post) : row.entry.text;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
   const number = post ? post.responde : row.entry.reply;
   const time = new Date(row.time * 1000);
@@ -188,9 +195,12 @@ function quote(number, { answered, look }) {
   return result;
 }
 
+/** Without U+FE0F, a sign such as the heart is drawn as a black glyph. */
+const inColor = (emoji) => emoji.replace(/^\P{Emoji_Presentation}$/u, '$&\ufe0f');
+
 function reactions(post, { me, react }) {
   const chips = Object.entries(post.reacoes).map(([emoji, names]) => {
-    const chip = element('button', { type: 'button', className: 'plain', title: names.join(', '), 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, emoji, element('span', {}, names.length));
+    const chip = element('button', { type: 'button', className: 'plain', title: names.join(', '), 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, names.length));
     chip.dataset.action = emoji;
     chip.disabled = post.src === me && post.dst !== me;
     return chip;

@@ -1,7 +1,8 @@
 // Shows the files of posts: pictures, which open large, videos and sounds; all else can be saved.
 
-import { CLOSE, FILE, SAVE, element, icon } from './dom.js';
+import { CLOSE, FILE, SAVE, element, find, icon } from './dom.js';
 import { path, size } from './files.js';
+import { overflowOf } from './media/dimensions.js';
 import { say } from './sentences.js';
 
 const WIDE = 480; // pixels at most of a picture that is alone; several stand in rows
@@ -26,7 +27,7 @@ export function filesOf(files, user, waiting) {
     const kind = kindOf(file);
     if (!kind || waiting) return chip(file, address(file));
     const player = element(kind, { src: address(file), controls: true, preload: 'metadata', 'aria-label': file.nome });
-    player.onerror = () => player.replaceWith(chip(file, address(file))); // the browser doesn't know this format
+    player.onerror = () => showInstead(player, chip(file, address(file)), () => show(file));
     return player;
   };
   const row = element('div', { className: pictures.length > 1 ? 'row many' : 'row' }, ...pictures.map((file) => picture(file, address(file), pictures.length === 1, waiting)));
@@ -35,19 +36,37 @@ export function filesOf(files, user, waiting) {
 
 /** Its place is reserved, so that nothing moves when it comes. */
 function picture(file, href, alone, waiting) {
-  const [width, height] = file.largura && file.altura ? [file.largura, file.altura] : UNKNOWN;
+  const [width, whole] = file.largura && file.altura ? [file.largura, file.altura] : UNKNOWN;
+  const tall = overflowOf({ width, height: whole }) === 'tall';
+  const height = tall ? 1.5 * width : whole; // only its top is shown
   const scale = alone ? Math.min(1, WIDE / width, HIGH / height) : ROW / height;
   const image = element('img', { width: Math.round(width * scale), height: Math.round(height * scale), alt: file.nome, loading: 'lazy', decoding: 'async' });
   const link = element('a', { className: 'picture', href, title: file.nome, target: '_blank' }, image);
+  image.classList.toggle('tall', tall);
   if (waiting) return link;
+  // Programs that upload a picture don't always say its size.
+  image.onload = () => image.classList.toggle('tall', overflowOf({ width: image.naturalWidth, height: image.naturalHeight }) === 'tall');
   image.src = href;
-  image.onerror = () => link.replaceWith(chip(file, href));
+  image.onerror = () => showInstead(link, chip(file, href), () => picture(file, href, alone, false));
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // another tab
     event.preventDefault();
     enlarge(link);
   };
   return link;
+}
+
+const retries = new WeakMap(); // a chip that stands for a picture or a player: what creates that again
+
+/** The browser doesn't know a file's format, or the connection was lost. */
+function showInstead(failed, substitute, create) {
+  failed.replaceWith(substitute);
+  retries.set(substitute, create);
+}
+
+/** Loads the pictures, videos and sounds again that failed to load. */
+export function retryFiles() {
+  for (const each of document.querySelectorAll('#list .file')) if (retries.has(each)) each.replaceWith(retries.get(each)());
 }
 
 const chip = (file, href) => element('a', { className: 'file', href, download: file.nome },
@@ -59,6 +78,14 @@ const chip = (file, href) => element('a', { className: 'file', href, download: f
 /** One picture on the whole screen. The arrows lead to the others of the conversation. */
 function enlarge(link) {
   const image = element('img', { alt: '' });
+  const frame = element('div', { className: 'frame' }, image);
+  image.onload = () => {
+    const overflow = overflowOf({ width: image.naturalWidth, height: image.naturalHeight });
+    frame.className = `frame ${overflow}`;
+    frame.tabIndex = overflow ? 0 : -1;
+    frame.scrollTo(0, 0);
+    if (overflow) frame.focus(); // the keyboard scrolls it
+  };
   const name = element('bdi');
   const save = element('a', { className: 'icon', title: say('saveFile'), 'aria-label': say('saveFile') }, icon(SAVE));
   const button = (label, drawing, onclick) => element('button', { type: 'button', className: `plain icon ${label}`, title: say(label), 'aria-label': say(label), onclick }, icon(drawing));
@@ -80,13 +107,17 @@ function enlarge(link) {
   };
   const dialog = element('dialog', { className: 'large', 'aria-label': say('picture') },
     element('header', {}, name, save, button('close', CLOSE, () => dialog.close())),
-    before, image, after);
+    before, frame, after);
   dialog.onkeydown = ({ key }) => {
     const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
-    if (step) move(step);
+    if (step && !(frame.matches('.wide:focus') && frame.scrollWidth > frame.clientWidth)) move(step);
   };
   dialog.onclick = ({ target }) => target === dialog && dialog.close(); // beside the picture
+  // Its post was deleted, or the reader has lost the right to see it.
+  const removal = new MutationObserver(() => link.isConnected || dialog.close());
+  removal.observe(find('list'), { childList: true, subtree: true });
   dialog.onclose = () => {
+    removal.disconnect();
     dialog.remove();
     link.focus();
   };

@@ -70,6 +70,15 @@ export class Posts {
     return index >= 0;
   }
 
+  /** The board's present posts from place `first` to `last` replace the loaded ones. Those up to `gone` have expired. */
+  replace(first, last, messages, gone = 0) {
+    const [from, to] = [Math.max(first, this.first), Math.min(last, this.last)]; // the loaded part may have moved meanwhile
+    if (gone && gone + 1 >= this.first) this.atStart = true;
+    const within = (post) => place(post) >= from && place(post) <= to;
+    const kept = this.items.filter((post) => !within(post) && place(post) > gone);
+    this.items = [...kept, ...messages.filter(within)].sort((a, b) => place(a) - place(b));
+  }
+
   #dropOldest() {
     if (this.items.length <= MOST) return;
     this.items = this.items.slice(-MOST);

@@ -1,7 +1,7 @@
 // Finds posts by their words.
 
-import { read } from './ask.js';
-import { element, find } from './dom.js';
+import { Unavailable, read } from './ask.js';
+import { arrange, element, find } from './dom.js';
 import { inWords } from './files.js';
 import { reason } from './question.js';
 import { say, wanted } from './sentences.js';
@@ -16,9 +16,12 @@ export const placeOf = (post, me) => (post.type === 'user' ? `@${post.src === me
 
 export class Search {
   /** here() is the conversation on the screen; open(post) shows a post in its own. */
-  constructor(user, here, open) {
-    Object.assign(this, { user, open });
+  constructor(board, here, open) {
+    Object.assign(this, { board, user: board.user, open });
     this.asked = 0;
+    this.busy = false; // the person waits for an answer
+    this.query = null; // what the results answer
+    this.results = [];
     const field = find('search-text');
     const only = find('search-here');
     only.onchange = () => this.#ask();
@@ -33,6 +36,7 @@ export class Search {
       this.channel = name.slice(1);
       find('search').showModal();
       field.select();
+      this.refresh();
     };
     find('search-form').onsubmit = (event) => {
       event.preventDefault();
@@ -42,7 +46,7 @@ export class Search {
       clearTimeout(this.due);
       this.due = setTimeout(() => this.#ask(), PAUSE);
     };
-    find('search-more').onclick = () => this.#ask(this.last);
+    find('search-more').onclick = () => this.#ask(this.results.at(-1));
   }
 
   /** `before`: go on after this post. */
@@ -50,28 +54,65 @@ export class Search {
     clearTimeout(this.due);
     const text = find('search-text').value.trim();
     const number = ++this.asked;
+    const query = text && { text, limit: PAGE, ...(find('search-here').checked && { channel: this.channel }) };
     let page = { messages: [], more: false };
     let problem = '';
+    this.busy = true;
     try {
-      const place = find('search-here').checked && { channel: this.channel };
-      if (text) page = await read('search', { text, limit: PAGE, ...place, ...(before && { before: before.clock }) });
-      if (text && !page.messages.length && !before) problem = say('nothingFound');
+      if (query) page = await read('search', { ...query, ...(before && { before: before.clock }) });
     } catch (error) {
       problem = reason(error);
     }
     if (number !== this.asked) return; // something else was typed meanwhile
-    const items = page.messages.map((post) => this.#item(post));
-    if (before) find('found').append(...items);
-    else find('found').replaceChildren(...items);
-    this.last = page.messages.at(-1) ?? this.last;
-    find('search-more').hidden = !page.more;
-    find('search-state').textContent = problem;
+    Object.assign(this, { query, busy: false });
+    this.#found([...(before ? this.results : []), ...page.messages], page.more, problem);
   }
 
-  #item(post) {
-    const place = placeOf(post, this.user);
+  /** Searches again, as far back as the results go. */
+  async refresh() {
+    if (!find('search').open || !this.query || this.busy) return;
+    const number = ++this.asked;
+    const oldest = this.results.at(-1)?.clock ?? Infinity;
+    const results = [];
+    let page = { more: false };
+    let problem = '';
+    try {
+      do {
+        page = await read('search', { ...this.query, ...(results.length && { before: results.at(-1).clock }) });
+        results.push(...page.messages);
+      } while (page.more && results.at(-1)?.clock > oldest && number === this.asked);
+    } catch (error) {
+      if (error instanceof Unavailable) return; // the next refresh tries again
+      problem = reason(error);
+    }
+    if (number === this.asked) this.#found(results, page.more, problem);
+  }
+
+  /** A post was edited or deleted. */
+  revised(post) {
+    if (!this.results.some(({ clock }) => clock === post.clock)) return;
+    this.results = this.results.map((each) => (each.clock === post.clock ? post : each));
+    this.show();
+    this.refresh(); // it may no longer have the words
+  }
+
+  #found(results, more, problem) {
+    this.results = results;
+    find('search-more').hidden = !more;
+    find('search-state').textContent = problem || (this.query && !results.length ? say('nothingFound') : '');
+    this.show();
+  }
+
+  /** Leaves out deleted posts, and those of channels that this person can't read any more. */
+  show() {
+    const readable = this.results.filter((post) => !post.deleted && (post.type === 'user' || this.board.channels.has(post.channel)));
+    const rows = readable.map((post) => ({ post, place: this.board.shown(placeOf(post, this.user)) }));
+    arrange(find('found'), rows.map((row) => ({ ...row, key: JSON.stringify([row.post.clock, row.post.editada, row.place]) })), (row) => this.#item(row));
+  }
+
+  #item({ post, place }) {
     const button = element('button', { type: 'button', className: 'plain' },
-      element('span', { className: 'muted' }, element('bdi', {}, `${place[0] === '#' ? place : place.slice(1)}`), ` · ${moment.format(post.recebido * 1000)}`),
+      element('span', { className: 'muted' }, element('bdi', {}, place), ` · ${moment.format(post.recebido * 1000)}`),
       element('span', { className: 'excerpt' }, element('b', {}, element('bdi', {}, post.src ?? post.user), ': '), element('bdi', {}, beginning(inWords(post), 400))),
     );
     button.onclick = () => {

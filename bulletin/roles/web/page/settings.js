@@ -31,13 +31,6 @@ export class Settings {
   }
 
   #open() {
-    const { channel, settings } = this.topic;
-    find('settings-title').textContent = this.board.shown(`#${channel}`);
-    find('settings-name').defaultValue = settings.titulo || channel;
-    find('settings-archived').defaultChecked = settings.arquivado;
-    find('settings-topic').defaultValue = settings.topico;
-    find('settings-private').defaultChecked = settings.privado;
-    find('settings-days').defaultValue = settings.guardar_dias ?? '';
     for (const form of this.dialog.querySelectorAll('form')) form.reset();
     for (const problem of this.dialog.querySelectorAll('.error')) problem.textContent = '';
     this.dialog.showModal();
@@ -48,9 +41,23 @@ export class Settings {
     this.dialog.close();
   }
 
-  /** Brings all but the fields up to date: somebody may be typing in them. */
+  /** A field that this person has changed stays as it is. */
+  #fill() {
+    const { channel, settings } = this.topic;
+    find('settings-title').textContent = this.board.shown(`#${channel}`);
+    for (const [name, value] of [['name', settings.titulo || channel], ['topic', settings.topico ?? ''], ['days', `${settings.guardar_dias ?? ''}`]]) {
+      const field = find(`settings-${name}`);
+      if (field.value === field.defaultValue && field.value !== value) field.value = field.defaultValue = value;
+    }
+    for (const [name, value] of [['archived', settings.arquivado], ['private', settings.privado]]) {
+      const field = find(`settings-${name}`);
+      if (field.checked === field.defaultChecked) field.checked = field.defaultChecked = Boolean(value);
+    }
+  }
+
   show() {
     if (!this.dialog.open) return;
+    this.#fill();
     const { owns, moderates, describes, hasOwner, settings } = this.topic;
     find('settings-note').textContent = hasOwner || owns ? '' : say('noOwner');
     find('settings-posts').textContent = settings.guardar_posts ? say('keepPosts', { count: settings.guardar_posts }) : '';

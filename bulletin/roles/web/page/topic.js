@@ -11,6 +11,7 @@ export class Topic {
     Object.assign(this, { user: board.user, account, changed });
     this.channel = '';
     this.settings = {};
+    this.asked = this.shown = 0;
     this.dialog = new Settings(this, board);
   }
 
@@ -26,9 +27,11 @@ export class Topic {
   async load() {
     const { channel } = this;
     if (!channel) return;
+    const asked = ++this.asked;
     try {
       const answer = await insist(() => read('settings', { channel }), () => channel === this.channel);
-      if (!answer) return;
+      if (!answer || asked < this.shown) return; // an older answer must not come last
+      this.shown = asked;
       this.settings = answer.settings;
       this.show();
     } catch (error) {

@@ -1,0 +1,138 @@
+// @ts-check
+// Finds and removes camera metadata, such as the GPS position, in a file's bytes. Names and media types are often wrong or missing.
+
+/**
+ * `raw` stands for TIFF, cameras' raw formats, JPEG XL and JPEG 2000.
+ * @typedef {'jpeg' | 'heif' | 'avif' | 'png' | 'webp' | 'raw' | 'video'} Format
+ * @typedef {{type: string, start: number, end: number, data: Uint8Array}} Chunk
+ */
+
+/** @type {[Format, RegExp][]} The first match counts. They are tested against one character for each byte. */
+const SIGNATURES = [
+  ['jpeg', /^\xff\xd8\xff/],
+  ['png', /^\x89PNG/],
+  ['webp', /^RIFF.{4}WEBP/s],
+  ['avif', /^.{4}ftyp(?:.{4}){0,6}avi[fs]/s],
+  ['heif', /^.{4}ftyp(?:he[iv][cxms]|m[is]f[12])/s],
+  ['raw', /^(?:II[*+U]\0|MM\0[*+]|IIR[OS]|MMOR|FUJIFILMCCD|\xff\n|.{4}(?:ftypcrx |JXL \r\n|jP {2}\r\n))/s],
+  ['video', /^\0.{3}(?:ftyp|moov|wide|mdat)/s],
+];
+
+const METADATA_BYTES_MAX = 16 * 1024 * 1024;
+const BOXES_MAX = 100; // a fragmented video has thousands, but its `moov` is among the first
+const EXIF_ORIENTATION = 0x0112;
+const WEBP_METADATA_FLAGS = 0b1100;
+
+/** @param {Blob} blob */
+const bytesOf = async (blob) => new Uint8Array(await blob.arrayBuffer());
+/** @param {Uint8Array} bytes */
+const viewOf = (bytes) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+/** @param {Uint8Array} bytes A short run. */
+const characters = (bytes) => String.fromCharCode(...bytes);
+/** @param {Blob} blob @param {RegExp} pattern Of ASCII characters. */
+const contains = async (blob, pattern) => pattern.test(new TextDecoder('latin1').decode(await bytesOf(blob)));
+
+/**
+ * @param {Blob} file
+ * @returns {Promise<Format | undefined>} Undefined for a format that cameras don't write.
+ */
+export async function formatOf(file) {
+  const head = characters(await bytesOf(file.slice(0, 36)));
+  return SIGNATURES.find(([, signature]) => signature.test(head))?.[0];
+}
+
+/**
+ * A top-level box of an MP4, QuickTime or AVIF file. Only box headers are read, so a large video costs little.
+ * @param {Blob} file
+ * @param {string} type
+ * @returns {Promise<Blob>} Empty if there is none.
+ */
+async function box(file, type) {
+  for (let start = 0, count = 0; start + 16 <= file.size && count < BOXES_MAX; count += 1) {
+    const header = await bytesOf(file.slice(start, start + 16));
+    const declared = viewOf(header).getUint32(0);
+    const size = declared === 1 ? Number(viewOf(header).getBigUint64(8)) : declared || file.size - start;
+    if (characters(header.subarray(4, 8)) === type) return file.slice(start, start + size).slice(-METADATA_BYTES_MAX);
+    start += size;
+  }
+  return new Blob();
+}
+
+/**
+ * Whether an MP4 or QuickTime video says where it was recorded, in one of the ways in which phones and action cameras do.
+ * @param {Blob} file
+ */
+export const videoHasLocation = async (file) => contains(await box(file, 'moov'), /\xa9xyz|\0.loci|quicktime\.location|gpmd/s);
+
+/**
+ * Whether an AVIF image has Exif or XMP data.
+ * @param {Blob} file
+ */
+export const avifHasMetadata = async (file) => contains(await box(file, 'meta'), /Exif|application\/rdf\+xml/);
+
+/**
+ * A PNG or WebP image without its Exif, XMP and IPTC data. The pixels stay as they are.
+ * @param {Blob} file
+ * @param {'png' | 'webp'} format
+ * @returns {Promise<Blob | null>} Null if that takes more than dropping chunks: the file is damaged, or Exif data rotates it.
+ */
+export async function withoutMetadata(file, format) {
+  const bytes = await bytesOf(file);
+  const chunks = chunksOf(bytes, format);
+  if (!chunks || chunks.some(({ type, data }) => type.toUpperCase() === 'EXIF' && isRotated(data))) return null;
+  const kept = chunks.filter((chunk) => !isMetadata(chunk));
+  if (kept.length === chunks.length) return file;
+  if (format === 'webp') {
+    viewOf(bytes).setUint32(4, kept.reduce((sum, { start, end }) => sum + end - start, 4), true);
+    const features = kept.find(({ type }) => type === 'VP8X');
+    if (features) features.data[0] &= ~WEBP_METADATA_FLAGS;
+  }
+  return new Blob([bytes.subarray(0, chunks[0].start), ...kept.map(({ start, end }) => bytes.subarray(start, end))], { type: file.type });
+}
+
+/**
+ * @param {Uint8Array} bytes
+ * @param {'png' | 'webp'} format
+ * @returns {Chunk[] | null} Null if the file ends in the middle of one.
+ */
+function chunksOf(bytes, format) {
+  const png = format === 'png';
+  /** @type {Chunk[]} */
+  const chunks = [];
+  for (let start = png ? 8 : 12; start < bytes.length && chunks.at(-1)?.type !== 'IEND'; ) {
+    if (start + 8 > bytes.length) return null;
+    const [sizeAt, typeAt] = png ? [start, start + 4] : [start + 4, start];
+    const size = viewOf(bytes).getUint32(sizeAt, !png);
+    const end = start + 8 + size + (png ? 4 : size % 2); // a checksum, or padding
+    if (end > bytes.length) return null;
+    chunks.push({ type: characters(bytes.subarray(typeAt, typeAt + 4)), start, end, data: bytes.subarray(start + 8, start + 8 + size) });
+    start = end;
+  }
+  return chunks;
+}
+
+/**
+ * Other text chunks stay: diagram editors keep the drawing's source in them.
+ * @param {Chunk} chunk
+ */
+function isMetadata({ type, data }) {
+  if (['tEXt', 'zTXt', 'iTXt'].includes(type)) return /^(?:XML:com\.adobe\.xmp|Raw profile type (?!icc)|exif:)/i.test(characters(data.subarray(0, 32)));
+  return ['eXIf', 'EXIF', 'XMP '].includes(type);
+}
+
+/**
+ * Whether Exif data says that the image is to be rotated or mirrored.
+ * @param {Uint8Array} data
+ */
+function isRotated(data) {
+  const tiff = viewOf(characters(data.subarray(0, 4)) === 'Exif' ? data.subarray(6) : data);
+  if (tiff.byteLength < 8) return false;
+  const littleEndian = tiff.getUint8(0) === 'I'.charCodeAt(0);
+  const directory = tiff.getUint32(4, littleEndian);
+  if (directory + 2 > tiff.byteLength) return false;
+  const end = Math.min(tiff.byteLength, directory + 2 + 12 * tiff.getUint16(directory, littleEndian));
+  for (let entry = directory + 2; entry + 12 <= end; entry += 12) {
+    if (tiff.getUint16(entry, littleEndian) === EXIF_ORIENTATION) return tiff.getUint16(entry + 8, littleEndian) > 1;
+  }
+  return false;
+}

@@ -1,0 +1,35 @@
+// What the board sends to the page: see docs/protocol.md and docs/http.md.
+
+interface Attachment {
+  id: string;
+  nome: string;
+  tipo: string;
+  tamanho: number;
+  largura?: number;
+  altura?: number;
+}
+
+interface Post {
+  type: 'channel' | 'user';
+  id: string;
+  seq: number;
+  clock: number;
+  user: string;
+  channel?: string;
+  src?: string;
+  dst?: string;
+  message: string;
+  recebido: number;
+  editada?: number;
+  deleted?: boolean;
+  responde?: number;
+  arquivos?: Attachment[];
+  reacoes?: Record<string, string[]>;
+}
+
+/** A page of a history or of search results. */
+interface PostPage {
+  messages: Post[];
+  more: boolean;
+  apagado_ate?: number;
+}

@@ -1,0 +1,59 @@
+"""A network between a browser and the web role that a test can cut."""
+
+import socket
+from contextlib import suppress
+from socketserver import BaseRequestHandler, ThreadingTCPServer
+from threading import Lock, Thread
+from urllib.parse import urlsplit
+
+
+def _copy(source, target):
+    with suppress(OSError):  # a cut ends the copying, and so does either side
+        while data := source.recv(65536):
+            target.sendall(data)
+    _disconnect(target)
+
+
+def _disconnect(connection):
+    with suppress(OSError):  # it is closed already
+        connection.shutdown(socket.SHUT_RDWR)
+
+
+class Relay(ThreadingTCPServer):
+    """Passes connections on to a page. Give it to a ``Person`` in place of that page."""
+
+    daemon_threads = True
+    request_queue_size = 64
+
+    def __init__(self, page):
+        super().__init__(("127.0.0.1", 0), BaseRequestHandler)
+        self.address = f"http://127.0.0.1:{self.server_address[1]}"
+        self._target = ("127.0.0.1", urlsplit(page.address).port)
+        self._lock = Lock()
+        self._connections = []
+        self._is_cut = False
+        Thread(target=self.serve_forever, daemon=True).start()
+
+    def finish_request(self, request, _address):
+        with self._lock:
+            if self._is_cut:
+                return
+            self._connections.append(request)
+        with socket.create_connection(self._target) as upstream:
+            Thread(target=_copy, args=(upstream, request), daemon=True).start()
+            _copy(request, upstream)
+
+    def cut(self):
+        """End all connections, and accept none until :meth:`restore`."""
+        with self._lock:
+            self._is_cut = True
+            while self._connections:
+                _disconnect(self._connections.pop())
+
+    def restore(self):
+        self._is_cut = False
+
+    def stop(self):
+        self.cut()
+        self.shutdown()
+        self.server_close()

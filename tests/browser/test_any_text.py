@@ -1,0 +1,44 @@
+"""No name and no post breaks the page."""
+
+from tests.browser.test_chat import BrowserCase
+
+BREAK_STRIKETHROUGH = """
+    const create = document.createElement.bind(document);
+    document.createElement = (name) => {
+      if (name === 's') throw new Error('planted fault');
+      return create(name);
+    };
+"""
+
+
+class AnyTextTests(BrowserCase):
+    def test_no_name_or_post_hides_anything(self):
+        """JavaScript objects have properties of these names, so a careless lookup finds something for them."""
+        channels = ["__proto__", "constructor", "hasOwnProperty"]
+        for channel in channels:
+            self.page.write("channel", channel=channel)
+        reader = self.person("toString")
+        reader.log_in("/#constructor")
+
+        def publish(text):
+            return self.page.write("publish", user="valueOf", channel="constructor", message=text)["seq"]
+
+        seq = publish("the constructor of my_class")
+        publish("~~old~~ [plan](https://a.example/b)")
+        reader.sees(["the constructor of my_class", "old plan (a.example)"])
+        self.assertEqual([each.text for each in reader.all("#channels bdi")], channels)
+        self.assertEqual(reader.find("#title").text, "#constructor")
+        self.assertEqual(reader.find(".text s").text, "old")
+        self.assertEqual(reader.find(".text a").get_property("href"), "https://a.example/b")
+
+        for user, emoji in (("toString", "❤"), ("valueOf", "❤\ufe0f")):
+            self.page.write("react", user=user, channel="constructor", seq=seq, emoji=emoji)
+        reader.until(lambda: reader.find(".reactions button span").text == "2", "one reaction of two people")
+        reader.find(".reactions [aria-pressed=true]").click()
+        reader.until(lambda: reader.find(".reactions [aria-pressed=false] span").text == "1", "the other's")
+        self.assertEqual(reader.complaints(), [])
+
+        reader.run(BREAK_STRIKETHROUGH)
+        publish("~~fails to render~~")
+        publish("*still here*")
+        reader.sees(["~~fails to render~~", "still here"])

@@ -1,0 +1,154 @@
+"""Everything on the screen follows the board, also after a lost connection or a lost publication."""
+
+from contextlib import contextmanager
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.people import Person
+from tests.browser.relay import Relay
+from tests.browser.test_chat import BrowserCase
+
+MANUAL_TIMER = """
+    const every = setInterval;
+    window.setInterval = (job, interval) => (interval < 30000 ? every(job, interval) : (window.halfAMinutePasses = job));
+"""
+"""The periodic refresh runs only when the test says so, so it can't hide a reconnection that refreshes nothing."""
+
+
+class StayingCurrentTests(BrowserCase):
+    def setUp(self):
+        super().setUp()
+        self.tokens = {
+            user: self.page.write("login", user=user, password="segredos")["token"] for user in ("ana", "bia")
+        }
+        self.relay = Relay(self.page)
+        self.addCleanup(self.relay.stop)
+        self.ana = Person(self.relay, "ana")
+        self.addCleanup(self.ana.quit)
+        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
+
+    def test_the_screen_follows_the_board(self):
+        """One board and one browser for all of it: starting them takes longer than each part."""
+        self.write("channel", channel="geral")
+        for number in range(1, 201):
+            self.write("publish", channel="geral", message=f"post {number}")
+        self.ana.open("/#geral")
+        self.ana.find("#login-name").send_keys("ana", Keys.ENTER)
+        self.ana.find("#login-password").send_keys("segredos", Keys.ENTER)
+        self.ana.find("#text")
+        self.older_pages()
+        for name, outage in (("offline", self.lost_connection), ("silent", self.lost_publications)):
+            self.posts_quotes_and_reactions(name, outage)
+            self.search_results_and_channels(name, outage)
+            self.private_messages(name, outage)
+        expected = ("/api/", "net::ERR_")
+        self.assertEqual([each for each in self.ana.complaints() if not any(map(each.count, expected))], [])
+
+    def write(self, operation, user="bia", **fields):
+        return self.page.write(operation, user=user, token=self.tokens[user], **fields)
+
+    @contextmanager
+    def lost_connection(self):
+        self.relay.cut()
+        yield
+        self.relay.restore()
+
+    @contextmanager
+    def lost_publications(self):
+        """The browser stays connected, and hears of no change."""
+        if self.board.proxy.alive:
+            self.board.proxy.kill()
+        yield
+        self.ana.run("halfAMinutePasses()")
+
+    def shows(self, selector, expected):
+        script = "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)"
+        self.ana.until(lambda: self.ana.run(script, selector) == expected, f"{selector} shows {expected}")
+
+    def go(self, channel):
+        self.ana.run("halfAMinutePasses()")
+        self.ana.find(f"#channels [href='#{channel}']").click()
+        self.shows("#title", [f"#{channel}"])
+
+    def older_pages(self):
+        ana = self.ana
+        ana.sees(["post 200"])
+        scroll_up = "document.getElementById('scroller').scrollTop = 0"
+        ana.until(lambda: ana.run(scroll_up) or 1 in ana.numbers(), "the first post")
+        with self.lost_connection():
+            for seq in (1, 100, 200):
+                self.write("edit", channel="geral", seq=seq, message=f"edited {seq}")
+        ana.sees(["edited 1", "edited 100", "edited 200"])
+        with self.lost_connection():
+            self.write("set", channel="geral", setting="guardar_posts", value=100)
+            ana.until(
+                lambda: self.write("history", channel="geral").get("apagado_ate") == 100, "expired posts"
+            )
+        ana.until(lambda: ana.numbers() == list(range(101, 201)), "only the posts that the channel keeps")
+
+    def posts_quotes_and_reactions(self, channel, outage):
+        ana = self.ana
+        self.write("channel", channel=channel)
+        for number in range(1, 161):
+            self.write("publish", channel=channel, message=f"post {number}")
+        self.write("publish", channel=channel, message="reply", reply=1)
+        self.write("set", user="ana", setting="lido", which=channel, value=161)
+        self.go(channel)
+        self.shows(".quote span", ["post 1"])
+        self.assertNotIn(1, ana.numbers())
+        ana.act(ana.find("[data-key='post 159']"), "reply")
+        ana.find("#settings-open").click()
+        with outage():
+            self.write("edit", channel=channel, seq=1, message="quoted anew")
+            self.write("delete", channel=channel, seq=158)
+            self.write("edit", channel=channel, seq=159, message="corrected")
+            self.write("react", channel=channel, seq=160, emoji="🎉")
+            self.write("set", channel=channel, setting="topico", value="A new topic")
+        ana.sees(["corrected", "Esta mensagem foi apagada."])
+        self.assertNotIn("post 158", ana.texts())
+        self.shows(".quote span", ["quoted anew"])
+        self.shows("#answering span", ["corrected"])
+        self.shows(".reactions button", ["🎉1"])
+        self.shows("#topic", ["A new topic"])
+        self.assertEqual(ana.find("#settings-topic").get_property("value"), "A new topic")
+        ana.find("#settings header button").click()
+
+    def search_results_and_channels(self, word, outage):
+        ana = self.ana
+        private, doomed, renamed = (f"{word}-{kind}" for kind in ("private", "doomed", "renamed"))
+        for channel in (private, doomed, renamed):
+            self.write("channel", channel=channel)
+            self.write("publish", channel=channel, message=f"{word} in {channel}")
+        self.write("publish", channel=renamed, message=f"{word} typo")
+        self.write("set", channel=private, setting="privado", value=True)
+        self.write("set", channel=private, setting="papel", which="ana", value="membro")
+        self.go(private)
+        ana.sees([f"{word} in {private}"])
+        ana.find("#search-open").click()
+        ana.find("#search-text").send_keys(word, Keys.ENTER)
+        ana.until(lambda: len(ana.all("#found li")) == 4, "four results")
+        with outage():
+            self.write("set", channel=private, setting="papel", which="ana", value=None)
+            self.write("set", channel=doomed, setting="removido", value=True)
+            self.write("set", channel=renamed, setting="titulo", value=f"Title {word}")
+            self.write("set", channel=renamed, setting="topico", value="x")
+            self.write("delete", channel=renamed, seq=1)
+            self.write("edit", channel=renamed, seq=2, message=f"{word} fixed")
+        self.shows("#found .excerpt", [f"bia: {word} fixed"])
+        self.shows(f"#channels [href^='#{word}-'] bdi", [f"Title {word}"])
+        self.shows(f"#channels [href='#{renamed}'] .count", ["1"])
+        self.shows(".post", [])
+        ana.find("#search header button").click()
+
+    def private_messages(self, word, outage):
+        ana = self.ana
+        ana.find("#people [href='#@bia']").click()
+        self.shows("#title", ["bia"])
+        with outage():
+            received = self.write("message", dst="ana", message=f"{word} question")["seq"]
+            sent = self.write("message", user="ana", dst="bia", message=f"{word} from another device")["seq"]
+        ana.sees([f"{word} question", f"{word} from another device"])
+        with outage():
+            self.write("edit", dst="ana", seq=received, message=f"{word} better question")
+            self.write("edit", user="ana", dst="bia", seq=sent, message=f"{word} answer")
+        ana.sees([f"{word} better question", f"{word} answer"])
