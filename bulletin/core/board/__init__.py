@@ -3,7 +3,7 @@
 =================================  ==============================================================================================
 ``commands``                       the commands in the log
 ``board``, ``state``               applies them; users, channels and the values of settings
-``changes``, ``rights``            applies changes of settings, files and reactions; who may do what
+``changes``, ``rights``            applies changes of settings, webhooks, files and reactions; who may do what
 ``settings``                       the list of all settings, with their rules
 ``remembered``                     which operations were applied, so that each takes effect once
 ``outcome``                        the result of a command: an answer, a post to publish, rows for the tables; the hash chain of posts
@@ -17,7 +17,8 @@ about a character (``isprintable``, ``casefold``).  It has names, heads, setting
 Traps:
 
 - **A new rule applies to old entries, too.**  During an upgrade, one server may have applied an entry that another still has to apply.
-  So the same command must have the same result in both versions; new behaviour needs a new kind, detail or setting.
+  So the same command must have the same result in both versions; new behaviour needs a new kind, detail or setting, or a
+  new ``REVISION`` (``commands``).
 - The digest covers the *outcomes*, also of repetitions, which write no rows.  So equal logs give equal digests; equal tables may not.
 - The number of remembered operations decides which repetitions are recognised.  So it must be the same on all servers.
 """

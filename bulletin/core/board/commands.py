@@ -1,6 +1,7 @@
 """The commands in the log, one for each operation.
 
-A command is one MessagePack array: the number of the format, then the fields of :class:`Command` in their order.  Format 1 has no detail.
+A command is one MessagePack array: the number of the format, then the fields of :class:`Command` in their order.  Format 1 has no detail,
+and only format 3 has a revision.
 Some commands have more data, called their detail: a login with a password, a change of a post, a setting.  A detail is an array, too, which
 is packed once more in the command; new fields go to its end, with a default.
 
@@ -38,6 +39,11 @@ def is_file_id(given: object) -> bool:
 def secret_hash(secret: bytes) -> bytes:
     """A fast hash, for secrets that cannot be guessed, or that only have to be recognised."""
     return blake2b(secret, digest_size=HASH_BYTES).digest()
+
+
+def token_id(token: str) -> str:
+    """The id by which the board stores a token or a webhook's key: a hash, from which the secret can't be computed."""
+    return secret_hash(token.encode()).hex()
 
 
 def invite_hash(code: str | None) -> str:
@@ -143,6 +149,18 @@ class Reaction(Detail):
 
 
 @value
+class WebhookChange(Detail):
+    """Detail of a command that creates or revokes a webhook.
+
+    :param id: see :func:`token_id`.
+    :param name: under which the new webhook posts; empty: the webhook is revoked.
+    """
+
+    id: str
+    name: str = ""
+
+
+@value
 class Change(Detail):
     """Detail of the change of a setting: see :mod:`bulletin.core.board.settings`.
 
@@ -165,7 +183,15 @@ class Change(Detail):
 
 PLAIN: Final = 1
 DETAILED: Final = 2
-"""The two formats: without and with a detail."""
+REVISED: Final = 3
+"""The formats: without a detail, with one, and with a detail and a revision."""
+
+REVISION: Final = 1
+"""The latest revision of the rules.  A command is applied by the rules of its own revision, so old entries keep their results.
+
+In revision 1, a new upload evicts idle ones, emojis that differ only in U+FE0F are one reaction, and mutes and archives restrict topics
+and titles.  The revision is not part of a command's content: a request that is repeated after an upgrade gets its first answer.
+"""
 
 SALT_BYTES: Final = 16
 
@@ -185,6 +211,10 @@ class Kind(IntEnum):
     """Stores a piece of a file."""
     REACT = 8
     """Reacts to a post with an emoji."""
+    CANCEL_UPLOAD = 9
+    """Removes a file that no post names."""
+    WEBHOOK = 10
+    """Creates or revokes a webhook."""
 
 
 class Scope(IntEnum):
@@ -205,6 +235,8 @@ class Proof(IntEnum):
     """By access to a server's directory; then there may be no name."""
     ENDED = 3
     """Not proven: the token has ended.  The command is refused, but goes into the log, since an earlier copy of it may be there."""
+    WEBHOOK = 4
+    """By the key of a channel's webhook.  The name is the webhook's, and need not be that of a user."""
 
 
 class OperationId(NamedTuple):
@@ -223,7 +255,7 @@ class Command:
     """One operation, as it stands in the log.
 
     :param user: who asks; may be empty for a channel's creation, or for an administrator.
-    :param proof: how that name was proven; or the id of the token, which must still exist when the command is applied.
+    :param proof: how that name was proven; or the id of the token or the webhook, which must still exist when the command is applied.
     :param target: the channel, the receiver or the file; empty for a login.
     :param timestamp: the sender's time, seconds since the epoch.
     :param sent: the sender's time as it came, if that was not a float of seconds; else None.
@@ -232,6 +264,7 @@ class Command:
     :param bound: the error bound of ``time`` in seconds, or None while it was never synchronised.
     :param salt: random bytes, for the text's hash.
     :param detail: the packed :class:`Detail`, or empty.
+    :param revision: see :data:`REVISION`.  It is 0 in commands without a detail, whose rules have not changed.
     """
 
     kind: Kind
@@ -248,11 +281,15 @@ class Command:
     bound: float | None
     salt: bytes
     detail: bytes = b""
+    revision: int = 0
 
     @property
     def operation(self) -> OperationId:
         return OperationId(self.scope, self.user if self.scope is Scope.USER else "", self.id)
 
+
+_COMMON_FIELDS: Final = 12
+"""A command of format N has N fields more than this."""
 
 _KINDS: Final = {int(kind): kind for kind in Kind}
 _SCOPES: Final = {int(scope): scope for scope in Scope}
@@ -265,6 +302,7 @@ _DETAILS: Final[dict[Kind, type[Detail]]] = {
     Kind.SET: Change,
     Kind.UPLOAD: Piece,
     Kind.REACT: Reaction,
+    Kind.WEBHOOK: WebhookChange,
 }
 _values_of: Final = attrgetter(*(field.name for field in attrs.fields(Command)))
 _pack: Final = msgpack.Packer().pack
@@ -272,7 +310,8 @@ _pack: Final = msgpack.Packer().pack
 
 def encode(command: Command) -> bytes:
     values = _values_of(command)
-    packed: bytes = _pack((DETAILED, *values) if command.detail else (PLAIN, *values[:-1]))
+    format_ = REVISED if command.revision else DETAILED if command.detail else PLAIN
+    packed: bytes = _pack((format_, *values[: _COMMON_FIELDS + format_]))
     return packed
 
 
@@ -283,13 +322,15 @@ def decode(data: bytes) -> Command:
     """
     try:
         fields = msgpack.unpackb(data, max_array_len=256)
-        if fields[0] not in (PLAIN, DETAILED) or len(fields) != 13 + fields[0]:
+        if fields[0] not in (PLAIN, DETAILED, REVISED) or len(fields) != 1 + _COMMON_FIELDS + fields[0]:
             raise ValueError(f"format {fields[0]}")
         _, kind, scope, id_, user, proof, *others = fields
         proven = proof if type(proof) is bytes else _PROOFS[proof]
         command = Command(_KINDS[kind], _SCOPES[scope], id_, user, proven, *others)
         if not 0 <= command.clock <= CLOCK_MAX:
             raise ValueError("a clock that can't be counted on from")
+        if not 0 <= command.revision <= REVISION:
+            raise ValueError(f"revision {command.revision} of the rules")
     except (TypeError, LookupError, msgpack.UnpackException) as error:
         raise ValueError(f"not a command: {error!r}") from error
     return command
@@ -301,7 +342,7 @@ def detail_of(command: Command) -> Detail | None:
     :raises ValueError: this version does not know it, or it is missing.
     """
     kind = command.kind
-    if not command.detail and kind <= Kind.SEND:
+    if not command.detail and (kind <= Kind.SEND or kind is Kind.CANCEL_UPLOAD):
         return None
     if kind not in _DETAILS:
         raise ValueError("a detail that is not known")

@@ -3,8 +3,9 @@
 import { Actions } from './actions.js';
 import { speak } from './attention.js';
 import { arrange, copy, element, find } from './dom.js';
-import { divided, inWords } from './files.js';
+import { inWords } from './files.js';
 import { blocks, parts, timesCalled } from './markup.js';
+import { captionOf } from './media/caption.js';
 import { filesOf } from './pictures.js';
 import { language, say, wanted } from './sentences.js';
 import { beginning, hue, initial } from './text.js';
@@ -82,7 +83,12 @@ export class Log {
     const anchor = this.following ? null : this.#posts().find((child) => this.#top(child) + child.offsetHeight > 0);
     const before = anchor && this.#top(anchor);
     arrange(this.list, rows, (row) => create(row, context), (child, row) => {
-      update(child, row, context);
+      try {
+        update(child, row, context);
+      } catch (error) {
+        console.error(error);
+        showUnformatted(child, row);
+      }
       if (row.post) this.actions.set(child, () => (row.post.deleted ? {} : context.actions(row.post)));
     });
     // Of all posts and their buttons, only the newest one is reached with the tabulator. The arrows lead to the others.
@@ -106,6 +112,12 @@ export class Log {
   lastSeen() {
     const end = this.height() + 8;
     return this.#posts().filter((child) => this.#top(child) + Math.min(child.offsetHeight, 80) <= end).at(-1)?.dataset.key;
+  }
+
+  /** The keys of the posts that are on the screen. */
+  inView() {
+    const shown = this.#posts().filter((child) => this.#top(child) + child.offsetHeight > 0 && this.#top(child) < this.height());
+    return new Set(shown.map((child) => child.dataset.key));
   }
 
   #posts = () => [...this.list.querySelectorAll('.post:not(.waiting)')];
@@ -134,6 +146,13 @@ function update(child, row, context) {
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
 }
 
+/** The fallback for a post that can't be rendered: it must not keep the posts after it off the screen. */
+function showUnformatted(child, { author, post, entry }) {
+  child.classList.add('first');
+  const text = element('div', { className: 'text', dir: 'auto' }, post?.message ?? entry?.text ?? '');
+  child.replaceChildren(element('header', {}, element('bdi', { className: 'who' }, author)), text);
+}
+
 function create(row) {
   if (row.kind === 'day') return element('h2', { className: 'day' });
   if (row.kind === 'new') return element('div', { className: 'new', role: 'separator', 'aria-label': say('newPosts') }, say('newPosts'));
@@ -146,7 +165,7 @@ function create(row) {
 /** `shown`: the post's files, if they are there. */
 function content(row, context, shown) {
   const { post } = row;
-  const text = post ? divided(post).text : row.entry.text;
+  const text = post ? captionOf(post) : row.entry.text;
   const files = (post ? post.arquivos : row.entry.files) ?? [];
   const number = post ? post.responde : row.entry.reply;
   const time = new Date(row.time * 1000);
@@ -176,9 +195,12 @@ function quote(number, { answered, look }) {
   return result;
 }
 
+/** Without U+FE0F, a sign such as the heart is drawn as a black glyph. */
+const inColor = (emoji) => emoji.replace(/^\P{Emoji_Presentation}$/u, '$&\ufe0f');
+
 function reactions(post, { me, react }) {
   const chips = Object.entries(post.reacoes).map(([emoji, names]) => {
-    const chip = element('button', { type: 'button', className: 'plain', title: names.join(', '), 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, emoji, element('span', {}, names.length));
+    const chip = element('button', { type: 'button', className: 'plain', title: names.join(', '), 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, names.length));
     chip.dataset.action = emoji;
     chip.disabled = post.src === me && post.dst !== me;
     return chip;
@@ -212,7 +234,7 @@ function shown(all, context) {
   const result = [];
   let list = null;
   for (const block of all) {
-    const inside = parts(block, context.me, context.people).map(inline);
+    const inside = parts(block, context.me, context.people).flatMap(inline);
     if (block.kind !== 'item') list = null;
     if (block.kind === 'text') result.push(...inside);
     else if (block.kind === 'typed') result.push(element('div', { className: 'code', dir: 'auto' }, ...inside));
@@ -244,13 +266,13 @@ function program({ text, whole = text, language: name }, inside) {
   return element('figure', { className: name ? '' : 'bare', dir: 'ltr' }, element('figcaption', {}, element('span', {}, name), button), element('pre', { className: 'code' }, ...inside));
 }
 
-const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', italic: 'em' });
+const STYLES = Object.entries({ mention: 'mark', code: 'code', bold: 'strong', italic: 'em', struck: 's' });
 
 function inline(part) {
   let result = part.text;
-  if (part.href) result = element('a', { href: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
+  if (part.href) result = element('a', { href: part.href, title: part.href, target: '_blank', rel: 'noopener noreferrer nofollow' }, result);
   for (const [style, name] of STYLES) if (part[style]) result = element(name, {}, result);
-  return result;
+  return part.host ? [result, ' ', element('bdi', { className: 'host muted', dir: 'ltr' }, `(${part.host})`)] : [result];
 }
 
 function dayName(time) {
