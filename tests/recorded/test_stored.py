@@ -12,7 +12,7 @@ from tests.recorded.opening import Opened
 from tests.recorded.stored import without_news
 
 RECORDINGS = Path(__file__).parent
-VERSIONS = ("2834dba", "format-8", "format-9")
+VERSIONS = ("2834dba", "format-8", "format-9", "format-10")
 
 
 class StoredTests(SynchronousTestCase):
