@@ -1,5 +1,8 @@
 """No name and no post breaks the page."""
 
+from urllib.request import Request, urlopen
+
+from tests.browser.people import PATIENCE
 from tests.browser.test_chat import BrowserCase
 
 BREAK_STRIKETHROUGH = """
@@ -37,6 +40,14 @@ class AnyTextTests(BrowserCase):
         reader.find(".reactions [aria-pressed=true]").click()
         reader.until(lambda: reader.find(".reactions [aria-pressed=false] span").text == "1", "the other's")
         self.assertEqual(reader.complaints(), [])
+
+        key = "bib_" + "k" * 32
+        self.page.write("create_webhook", channel="constructor", name="alerts", key=key)
+        hook = Request(f"{self.page.address}/hooks/constructor/alerts/{key}", b'{"text": "disk full"}')
+        urlopen(hook, timeout=PATIENCE).close()
+        self.page.write("publish", user="newcomer", channel="constructor", message="hello")
+        reader.find("#people [href='#@newcomer']")
+        self.assertEqual(reader.all("#people [href='#@alerts']"), [])  # nobody can write to a webhook
 
         reader.run(BREAK_STRIKETHROUGH)
         publish("~~fails to render~~")

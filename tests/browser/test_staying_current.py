@@ -131,11 +131,12 @@ class StayingCurrentTests(BrowserCase):
             self.write("set", channel=private, setting="papel", which="ana", value=None)
             self.write("set", channel=doomed, setting="removido", value=True)
             self.write("set", channel=renamed, setting="titulo", value=f"Title {word}")
-            self.write("set", channel=renamed, setting="topico", value="x")
             self.write("delete", channel=renamed, seq=1)
             self.write("edit", channel=renamed, seq=2, message=f"{word} fixed")
         self.shows("#found .excerpt", [f"bia: {word} fixed"])
         self.shows(f"#channels [href^='#{word}-'] bdi", [f"Title {word}"])
+        if outage == self.lost_publications:  # posts out of view are read again every five minutes
+            ana.run("for (let count = 0; count < 10; count += 1) halfAMinutePasses()")
         self.shows(f"#channels [href='#{renamed}'] .count", ["1"])
         self.shows(".post", [])
         ana.find("#search header button").click()

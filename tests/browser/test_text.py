@@ -107,6 +107,7 @@ class TextTests(SynchronousTestCase):
         """The largest text that a board takes, made of what could be the beginning of something."""
         beginnings = ["*", "*a ", "*a* ", "*a _b ", "*_", "`", "`a ", "a`b", "```", "````", "- a\n", ">\n"]
         beginnings += ["  \n", "http://[", "www.", "http://a(", "@ana "]
+        beginnings += ["~~a ", "[", "](http://a)", "[a](http://a) ", "[a](http://a", "[a.bc](http://a)"]
         script = """([each]) => {
           const long = each.repeat(65536 / each.length);
           const begin = performance.now();

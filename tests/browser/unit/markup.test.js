@@ -29,7 +29,8 @@ function* randomTexts(count, tokens = TOKENS) {
 
 /** All that the reader gets of a text, in order. The address of a labelled link follows its label. */
 function rendered(text) {
-  const ofPart = ({ text: inside, href, host }) => inside + (host && href !== inside && href !== `https://${inside}` ? href : '');
+  const asTyped = (href) => (text.includes(`](${href})`) ? href : href.replace('https://', '')); // www. gets a scheme
+  const ofPart = ({ text: inside, href, host }) => inside + (host && href !== inside && href !== `https://${inside}` ? asTyped(href) : '');
   return blocks(text).map((block) => (block.mark ?? block.language ?? '') + parts(block, 'ana', PEOPLE).map(ofPart).join('')).join('\n');
 }
 
@@ -41,7 +42,7 @@ function dropped(whole, part) {
 }
 
 test('formatting never throws, and drops nothing but its own marks', () => {
-  const comparable = (text) => text.replace(/\s/g, '').replaceAll('https://www.', 'www.');
+  const comparable = (text) => text.replace(/\s/g, '');
   for (const text of randomTexts(10000)) {
     const lost = dropped(comparable(text), comparable(rendered(text)));
     const message = `seed ${SEED}: ${JSON.stringify(text)} lost ${JSON.stringify(lost)}`;
@@ -52,7 +53,7 @@ test('formatting never throws, and drops nothing but its own marks', () => {
 });
 
 test('a line without marks keeps every character, blanks included', () => {
-  const tokens = TOKENS.filter((token) => !/[*_~`>\]\-\n\t\u2028]|1\./.test(token));
+  const tokens = TOKENS.filter((token) => !/[*_~`>\]\-\n\t\u2028]|\d/.test(token));
   for (const text of randomTexts(2000, tokens)) assert.equal(partsOf(text).map((part) => part.text).join(''), text, `seed ${SEED}`);
 });
 

@@ -1,6 +1,6 @@
 // The open conversation: which posts are loaded, and when to load more.
 
-import { insist, read } from './ask.js';
+import { ignoreRefusal, insist, read } from './ask.js';
 import { PAGE, Posts, place, rows } from './posts.js';
 
 const REREAD = 500; // posts in a page that is read again: the most that the board gives
@@ -51,7 +51,7 @@ export class Conversation {
     const here = this.posts.items.find((post) => place(post) === number);
     if (here || this.others.has(number)) return here ?? this.others.get(number);
     this.others.set(number, undefined);
-    this.#read({ since: number - 1, limit: 1 }).then((page) => this.others.get(number) ?? this.#quoted(number, page));
+    this.#read({ since: number - 1, limit: 1 }).then((page) => this.others.get(number) ?? this.#quoted(number, page), ignoreRefusal);
     return undefined;
   }
 
@@ -105,7 +105,7 @@ export class Conversation {
       this.posts.newer(page);
       this.show();
       if (page.more && following) back ? this.start() : this.#open({ limit: PAGE }); // too much to let all of it pass by
-    });
+    }).catch(ignoreRefusal);
   }
 
   /** Whether the board has another post, or none, in the place of the last one here. A channel may have dropped that one as too old. */

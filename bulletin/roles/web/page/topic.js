@@ -60,7 +60,7 @@ export class Topic {
 
   /** Whether this person may say what the channel is about. */
   get describes() {
-    return this.moderates || !(this.settings.privado || this.hasOwner);
+    return this.moderates || !(this.settings.privado || this.settings.arquivado || this.hasOwner);
   }
 
   show() {
