@@ -5,10 +5,11 @@ from urllib.request import Request, urlopen
 from tests.browser.people import PATIENCE
 from tests.browser.test_chat import BrowserCase
 
-BREAK_STRIKETHROUGH = """
+BREAK_ELEMENT = """
+    const [broken] = arguments;
     const create = document.createElement.bind(document);
     document.createElement = (name) => {
-      if (name === 's') throw new Error('planted fault');
+      if (name === broken) throw new Error('planted fault');
       return create(name);
     };
 """
@@ -49,7 +50,13 @@ class AnyTextTests(BrowserCase):
         reader.find("#people [href='#@newcomer']")
         self.assertEqual(reader.all("#people [href='#@alerts']"), [])  # nobody can write to a webhook
 
-        reader.run(BREAK_STRIKETHROUGH)
-        publish("~~fails to render~~")
+        reader.run(BREAK_ELEMENT, "s")
+        seq = publish("~~fails to render~~")
+        self.page.write("react", user="valueOf", channel="constructor", seq=seq, emoji="🎉")
         publish("*still here*")
         reader.sees(["~~fails to render~~", "still here"])
+        reader.find(f"[data-key='post {seq}'] .reactions")
+
+        reader.run(BREAK_ELEMENT, "time")  # a fault outside the text
+        publish("*unformatted*")
+        reader.sees(["*unformatted*"])

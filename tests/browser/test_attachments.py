@@ -1,10 +1,12 @@
-"""Attachments in the page: camera metadata, long screenshots, cancelled uploads, and edits."""
+"""Attachments in the page: camera metadata, pictures and players, cancelled uploads, and edits."""
 
 import base64
+import io
 import struct
 import tempfile
 import urllib.error
 import urllib.request
+import wave
 import zlib
 from pathlib import Path
 
@@ -12,6 +14,7 @@ from selenium.webdriver.common.keys import Keys
 
 from tests.browser.people import AXE
 from tests.browser.test_chat import BrowserCase
+from tests.browser.test_staying_current import MANUAL_TIMER
 
 PICTURE = """
     const canvas = document.createElement('canvas');
@@ -50,11 +53,20 @@ def with_exif(png):
     )
 
 
+def silence():
+    content = io.BytesIO()
+    with wave.open(content, "wb") as sound:
+        sound.setparams((1, 2, 8000, 0, "NONE", ""))
+        sound.writeframes(bytes(16000))
+    return content.getvalue()
+
+
 class AttachmentTests(BrowserCase):
     def test_attachments(self):
         """One board and one browser for all of it: starting them takes longer than each part."""
         self.page.write("channel", channel="geral")
         self.ana = self.person("ana")
+        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
         self.ana.log_in("/#geral")
         self.ana.find("#text")
         self.ana.run(RECORD_UPLOADS)
@@ -64,6 +76,13 @@ class AttachmentTests(BrowserCase):
         self.removed_files_are_cancelled()
         self.an_upload_that_the_board_dropped_starts_again()
         self.editing_keeps_the_files()
+        self.a_post_whose_file_was_dropped_keeps_its_attachments()
+        self.a_picture_of_unknown_size_moves_nothing()
+        self.a_failed_picture_is_loaded_again()
+        self.the_viewer_closes_with_its_post()
+        self.a_video_without_a_picture_can_be_heard_and_saved()
+        self.a_reaction_does_not_disturb_a_player()
+        self.closing_the_page_cancels_its_uploads()
         self.assertEqual([each for each in self.ana.complaints() if "/api/" not in each], [])
 
     def choose(self, files):
@@ -171,3 +190,75 @@ class AttachmentTests(BrowserCase):
         ana.find(".post:last-child .edited")
         self.assertIn("notes.bin", ana.find(".post:last-child .file").text)
         self.assertRegex(self.newest()["message"], r"\Anotes\.bin http\S+\Z")
+
+    def a_post_whose_file_was_dropped_keeps_its_attachments(self):
+        ana = self.ana
+        uploaded = "return [...document.querySelectorAll('#attached progress')].map((each) => each.hidden)"
+        self.choose({"a.txt": b"first", "b.txt": b"second"})
+        ana.until(lambda: ana.run(uploaded) == [True, True], "two uploaded files")
+        self.page.write("cancel_upload", user="ana", file=ana.run("return uploads.at(-1)"))
+        ana.say("Both")
+        ana.find("#notice.problem")
+        ana.find("#send").click()
+        ana.sees(["Both"])
+        self.assertEqual([self.content(file) for file in self.newest()["arquivos"]], [b"first", b"second"])
+
+    def post_by_script(self, name, content):
+        """Posts a file as scripts do, without its width and height, and waits until the page has the post."""
+        address = f"{self.page.address}/api/files/{name}?user=bia&channel=geral&message=Sent+{name}"
+        urllib.request.urlopen(urllib.request.Request(address, content, method="PUT")).close()
+        self.ana.sees([f"Sent {name}"])
+
+    def a_picture_of_unknown_size_moves_nothing(self):
+        ana = self.ana
+        heights = set()
+        for width, height in ((400, 300), (400, 900), (100, 2000), (900, 100)):
+            self.post_by_script(f"{width}x{height}.png", self.picture(width, height, "image/png"))
+            image = ana.find(".post:last-child img")
+            ana.until(lambda image=image: image.get_property("naturalWidth"), "the picture")
+            heights.add(image.size["height"])
+        self.assertEqual(len(heights), 1)
+
+    def a_failed_picture_is_loaded_again(self):
+        """Also if the connection for events was never lost."""
+        ana = self.ana
+        ana.driver.execute_cdp_cmd("Network.enable", {})
+        ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*/api/file/*"]})
+        self.choose({"late.png": self.picture(300, 200, "image/png")})
+        self.send("Late")
+        ana.find(".post:last-child .file")
+        ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": []})
+        ana.run("halfAMinutePasses()")
+        ana.find(".post:last-child .picture")
+
+    def the_viewer_closes_with_its_post(self):
+        ana = self.ana
+        post = ana.find(".post:last-child")
+        ana.find(".post:last-child .picture").click()
+        ana.find("dialog.large")
+        secret = ana.run("return Object.entries(localStorage).find(([key]) => key.includes('secret'))[1]")[8:]
+        self.page.write("delete", user="ana", channel="geral", seq=self.newest()["seq"], secret=secret)
+        ana.until_gone("dialog.large")
+        ana.until(lambda: ana.driver.switch_to.active_element == post, "the focus is on the post")
+
+    def a_video_without_a_picture_can_be_heard_and_saved(self):
+        """To a browser, a video whose codec it lacks is such a file."""
+        self.post_by_script("clip.webm", silence())
+        self.ana.find(".post:last-child audio")
+        self.assertIn("clip.webm", self.ana.find(".post:last-child .file").text)
+
+    def a_reaction_does_not_disturb_a_player(self):
+        """A player that is detached for a moment loses the focus, and leaves full screen."""
+        ana = self.ana
+        player = ana.find(".post:last-child audio")
+        ana.run("arguments[0].focus()", player)
+        self.page.write("react", user="bia", channel="geral", seq=self.newest()["seq"], emoji="🎉")
+        ana.find(".post:last-child .reactions")
+        self.assertEqual(ana.driver.switch_to.active_element, player)
+
+    def closing_the_page_cancels_its_uploads(self):
+        ana = self.ana
+        ana.run(HOLD_SECOND_PIECE)
+        file = self.start_upload()
+        ana.driver.refresh()
+        ana.until(lambda: not self.has_upload(file), "the board has dropped the file")

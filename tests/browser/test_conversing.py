@@ -180,7 +180,11 @@ class ConversingTests(BrowserCase):
         ana.until(lambda: ana.find(turma).text.endswith("Turma de 2027"), "the title")
         ana.run("location.hash = '#turma'")
         ana.until(lambda: ana.find("#title").text == "#Turma de 2027", "the title")
-        set_("arquivado", True)
+        seq = self.page.write("publish", user="bia", channel="turma", message="Fim", token=self.bia)["seq"]
+        self.page.write("react", user="bia", channel="turma", seq=seq, emoji="🎉", token=self.bia)
+        for archived in (True, None, True):
+            set_("arquivado", archived)
+            ana.find(f".post:last-child .reactions button:{'disabled' if archived else 'enabled'}")
         ana.until_gone("#text")
         self.page.write("publish", user="bia", channel="outro", message="Aqui", token=self.bia)
         set_("removido", True)

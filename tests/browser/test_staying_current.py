@@ -10,7 +10,9 @@ from tests.browser.test_chat import BrowserCase
 
 MANUAL_TIMER = """
     const every = setInterval;
-    window.setInterval = (job, interval) => (interval < 30000 ? every(job, interval) : (window.halfAMinutePasses = job));
+    const jobs = [];
+    window.setInterval = (job, interval) => (interval === 30000 ? jobs.push(job) : every(job, interval));
+    window.halfAMinutePasses = () => jobs.forEach((job) => job());
 """
 """The periodic refresh runs only when the test says so, so it can't hide a reconnection that refreshes nothing."""
 

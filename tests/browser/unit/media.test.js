@@ -92,6 +92,7 @@ test('only the line that stands for a file is hidden', () => {
     [`Look\n${line}`, 'Look'],
     ['Look\nmy plan.txt', 'Look'],
     [line, ''],
+    ['my plan.txt\nis the one', 'my plan.txt\nis the one'],
     ['Edited by a client that dropped the line', 'Edited by a client that dropped the line'],
     [`my plan.txt\n${line}`, 'my plan.txt'],
     [`Get http://board/api/file/ab12/x today\n${line}`, 'Get http://board/api/file/ab12/x today'],

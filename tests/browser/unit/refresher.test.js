@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
+import { Absence } from '../../../bulletin/roles/web/page/absence.js';
 import { Posts } from '../../../bulletin/roles/web/page/posts.js';
-import { coalesced } from '../../../bulletin/roles/web/page/sync/refresher.js';
+import { Refresher, coalesced } from '../../../bulletin/roles/web/page/sync/refresher.js';
 
 test('requests during a run lead to exactly one more run', async () => {
   const running = [];
@@ -34,4 +35,45 @@ test('posts that were read again replace their range, fill its gaps, and drop wh
   posts.replace(4, 6, page('new', 4, 5, 6), 2);
   assert.deepEqual(posts.items, [...page('old', 3), ...page('new', 4, 5, 6), ...page('old', 7)]);
   assert.equal(posts.atStart, true);
+});
+
+test('switching tabs reads everything at most every half minute, unless the page reconnected while hidden', async (t) => {
+  t.mock.timers.enable({ apis: ['setInterval', 'Date'], now: 1e9 });
+  const page = Object.assign(new EventTarget(), { hidden: false });
+  globalThis.document = page;
+  t.after(() => delete globalThis.document);
+  const runs = [];
+  const refresher = new Refresher({ lists: async () => {}, posts: async (complete) => runs.push(complete) });
+  const returnToTab = async (meanwhile = () => {}) => {
+    page.hidden = true;
+    await meanwhile();
+    page.hidden = false;
+    page.dispatchEvent(new Event('visibilitychange'));
+    await settled();
+  };
+  await returnToTab();
+  await returnToTab();
+  await returnToTab(() => refresher.posts(true));
+  await returnToTab(() => t.mock.timers.tick(31000));
+  assert.deepEqual(runs, [true, false, true, true]);
+});
+
+test('each unread channel is read once, and later only twenty at a time, in turn', async (t) => {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const asked = [];
+  t.mock.method(globalThis, 'fetch', async (address) => {
+    asked.push(new URLSearchParams(address.split('?')[1]).get('channel'));
+    return Response.json({ messages: [] });
+  });
+  const names = Array.from({ length: 40 }, (_, index) => `c${index}`);
+  const absence = new Absence({ channels: new Map(names.map((name) => [name, 1])), read: {}, unread: () => 1 });
+  const readAll = async () => {
+    for (let round = 0; round < 3; round += 1) await Promise.all([absence.news(), absence.news()]);
+    return asked.splice(0);
+  };
+  assert.deepEqual(await readAll(), names);
+  for (const expected of [names.slice(0, 20), names.slice(20)]) {
+    absence.expireOldest();
+    assert.deepEqual(await readAll(), expected);
+  }
 });

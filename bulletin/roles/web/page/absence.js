@@ -1,6 +1,10 @@
 // What happened on the board while this page was not connected, and who is new there.
 
 import { Refused, ignoreRefusal, insist, read } from './ask.js';
+import { coalesced } from './sync/refresher.js';
+
+const NEWS_CHANNELS = 20; // channels whose unread posts are read at a time
+const INBOX_REREAD = 500; // the newest private posts that are checked for deletions
 
 export class Absence {
   constructor(board) {
@@ -8,11 +12,18 @@ export class Absence {
     this.lastUser = null; // the board lists people in the order in which they came
     this.searched = new Set(); // channels in which news() has looked since the connection was lost
     this.authors = new Set(); // unknown names for which the board was asked once
-    this.listsAsked = this.listShown = 0;
+    this.listsAsked = this.listShown = 0; // request counters: an older answer must not replace a newer one
+    this.news = coalesced(() => this.#readNews());
   }
 
   begin() {
     this.searched.clear();
+  }
+
+  /** Has news() look again into the channels that it has not seen for the longest time, since a publication can get lost. */
+  expireOldest() {
+    const unread = [...this.searched].filter((name) => this.board.unread(`#${name}`));
+    for (const name of unread.slice(0, NEWS_CHANNELS)) this.searched.delete(name);
   }
 
   /** Reads the titles of channels, and which ones are archived. The result: the last numbers of the readable ones, and those that are gone. */
@@ -63,7 +74,7 @@ export class Absence {
   async unreadInbox() {
     const { board } = this;
     const firsts = [...board.received].map(([person, numbers]) => numbers.find((seq) => seq > (board.read[`@${person}`] ?? 0)) ?? Infinity);
-    for (let next = Math.min(...firsts); next <= board.inbox; ) {
+    for (let next = Math.max(Math.min(...firsts), board.inbox - INBOX_REREAD + 1); next <= board.inbox; ) {
       const page = await insist(() => read('history', { user: board.user, since: next - 1, limit: 500 }));
       for (const post of page.messages) board.changed(post);
       next = page.more ? page.messages.at(-1).seq + 1 : Infinity;
@@ -95,10 +106,10 @@ export class Absence {
   }
 
   /** Finds out which unread posts are news: some call this person, some are their own, and some are gone. */
-  async news() {
+  async #readNews() {
     const { board } = this;
     const names = [...board.channels.keys()].filter((name) => board.unread(`#${name}`) && !this.searched.has(name));
-    for (const channel of names.slice(0, 20)) {
+    for (const channel of names.slice(0, NEWS_CHANNELS)) {
       this.searched.add(channel);
       const page = await insist(() => read('history', { channel, since: board.read[`#${channel}`] ?? 0, limit: 100 })).catch(ignoreRefusal);
       if (!page) continue;

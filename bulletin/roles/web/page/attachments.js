@@ -17,6 +17,7 @@ export class Attachments {
   constructor(user, here, changed) {
     Object.assign(this, { user, here, changed });
     this.all = []; // {key, place, file, whole, share, …}; `sent` is there when the board has the file, `question` while it waits for consent
+    this.posted = new Map(); // id: the item of a file whose post the board has not confirmed yet
     this.count = 0;
     this.problem = '';
     this.waiting = new Map(); // conversation: what to do when its files are up
@@ -72,10 +73,22 @@ export class Attachments {
     this.changed();
   }
 
-  /** Files that the board has, with a text that it refused. */
-  giveBack(place, files) {
-    this.all.push(...files.map((sent) => ({ ...this.#item(place, { name: sent.nome, size: sent.tamanho }), share: 1, id: sent.id, sent })));
+  /** The files of a post that the board refused. `expired`: it has dropped one of them, so all that this page can still read are uploaded again. */
+  giveBack(place, files, expired) {
+    for (const sent of files) {
+      const item = this.posted.get(sent.id) ?? { ...this.#item(place, { name: sent.nome, size: sent.tamanho }), share: 1, id: sent.id, sent };
+      if (expired) this.#cancel(item);
+      if (!expired) this.all.push(item);
+      else if (item.file instanceof File) this.all.push({ ...item, share: 0, id: undefined, sent: undefined });
+    }
+    this.forget(files);
+    this.#send();
     this.show();
+  }
+
+  /** The board has answered the post of these files. */
+  forget(files) {
+    for (const { id } of files) this.posted.delete(id);
   }
 
   /** One file after the other, so that the first ones arrive soon. */
@@ -165,6 +178,7 @@ export class Attachments {
     if (!then || items.some(({ sent, problem }) => !sent && !problem)) return;
     this.waiting.delete(place);
     this.all = this.all.filter((each) => each.place !== place);
+    for (const item of items) if (item.sent) this.posted.set(item.sent.id, item);
     this.show();
     then(items.filter(({ sent }) => sent).map(({ sent }) => sent));
   }
@@ -177,7 +191,7 @@ export class Attachments {
     const later = items.some(({ question }) => question) ? 'answerFirst' : 'sendsLater';
     find('attached-state').textContent = this.problem || (this.waiting.has(this.here()) ? say(later) : '');
     find('whole').parentElement.hidden = !items.some(({ isPhoto }) => isPhoto);
-    if (!items.length) find('whole').checked = false;
+    find('whole').checked = items.some(({ isPhoto, whole }) => isPhoto && whole);
     arrange(find('attached').querySelector('ul'), items, (item) => this.#row(item), (row, item) => {
       const [sign, about, progress, consent] = row.children;
       if (item.preview && !sign.contains(item.preview)) sign.replaceChildren(item.preview);

@@ -26,7 +26,6 @@ import { follow } from './stream.js';
 import { Refresher } from './sync/refresher.js';
 import { beginning } from './text.js';
 import { Topic } from './topic.js';
-import { cancelUpload } from './upload.js';
 
 const PATIENCE = 2500; // ms without a connection before the page mentions it
 const PRESENT = 20000; // ms between two times that the page says that its person is there
@@ -143,7 +142,6 @@ export class Chat {
   }
 
   #lost() {
-    this.absence.begin();
     this.losing ??= setTimeout(() => {
       this.offline = true;
       this.show();
@@ -155,6 +153,7 @@ export class Chat {
     this.losing = null;
     this.offline = false;
     this.board.here.clear();
+    this.absence.begin();
     this.#present();
     this.loading = this.account.load(channels);
     const [known, { gone }] = await Promise.all([this.loading, this.absence.channels()]);
@@ -171,9 +170,9 @@ export class Chat {
     this.topic.show(); // it is known now who this person is
     if (this.conversation && this.board.exists(this.conversation.name)) this.conversation.catchUp(true);
     else this.route();
-    retryFiles();
+    retryFiles(true, () => this.conversation?.show());
     this.show();
-    await Promise.all([this.refresher.posts(true), this.absence.news()]);
+    await Promise.all([this.refresher.posts(true), document.hidden && this.absence.news()]); // a hidden page still counts mentions in its title
     this.show();
   }
 
@@ -186,6 +185,10 @@ export class Chat {
   /** Channels, people, permissions, the topic, and what was read on other devices. */
   async #refreshLists() {
     if (!this.board.ready) return;
+    if (document.hidden) {
+      this.#numbers((await this.account.load()).channels); // a new private channel can notify; the rest waits until the page is shown
+      return;
+    }
     const [{ channels, read: elsewhere }, { numbers, gone }] = await Promise.all([this.account.load(), this.absence.channels(), this.absence.people(), this.topic.load()]);
     if (!this.losing) for (const channel of gone) this.board.drop(channel); // else it may be another board: #connected() finds out
     this.#numbers({ ...Object.fromEntries(numbers.filter(([channel]) => !this.board.secret.has(channel))), ...channels });
@@ -200,8 +203,9 @@ export class Chat {
   async #refreshPosts(complete) {
     if (!this.board.ready) return;
     const jobs = [this.conversation?.refresh(complete), this.search.refresh(), this.#lastPrivatePost()];
+    retryFiles(false, () => this.conversation?.show());
     if (complete) {
-      this.absence.begin();
+      this.absence.expireOldest();
       jobs.push(this.absence.news(), this.absence.unreadInbox());
     }
     await Promise.all(jobs.map((job) => job?.catch(ignoreRefusal)));
@@ -375,6 +379,7 @@ export class Chat {
   }
 
   #sent(entry, answer) {
+    this.composer.attachments.forget(entry.files ?? []);
     this.show();
     if (this.conversation?.name === entry.to) this.conversation.confirmed(entry, answer.seq);
   }
@@ -382,9 +387,9 @@ export class Chat {
   #refused({ to, text, files = [], reply }, error) {
     const answered = reply && this.conversation?.name === to && this.conversation.answered(reply);
     const expired = error.code === 'arquivo_inexistente'; // after a day, or when the board needed the space
-    if (expired) for (const { id } of files) cancelUpload(this.user, id);
-    this.composer.giveBack(to, text, expired ? [] : files, answered);
-    this.problem = say('refused', { name: this.board.shown(to), reason: error.message });
+    this.composer.giveBack(to, text, files, answered, expired);
+    const archived = error.code === 'sem_permissao' && this.#isArchived(to);
+    this.problem = say('refused', { name: this.board.shown(to), reason: archived ? say('isArchived') : error.message });
     this.conversation?.show();
     this.show();
     if (error.code === 'silenciado') this.#sayUntil(this.problem);
@@ -504,6 +509,8 @@ export class Chat {
     };
   }
 
+  #isArchived = (name) => name?.[0] === '#' && this.board.archived.has(name.slice(1));
+
   /** Brings everything around the posts up to date. */
   show() {
     if (this.due) return;
@@ -519,7 +526,12 @@ export class Chat {
       // The page may be connected while the servers can't agree: then posts wait, too.
       const offline = this.offline || this.outbox.entries()[0]?.time < Date.now() - PATIENCE;
       find('conversation').classList.toggle('offline', offline);
-      const archived = conversation?.name[0] === '#' && this.board.archived.has(conversation.name.slice(1));
+      const archived = this.#isArchived(conversation?.name);
+      if (conversation && conversation.archived !== archived) {
+        conversation.archived = archived;
+        if (!archived) this.problem = ''; // what was refused can be done now
+        conversation.show();
+      }
       find('conversation').classList.toggle('archived', archived);
       notice(this.problem || (offline ? say('offline') : archived ? say('isArchived') : ''), Boolean(this.problem));
       if (!conversation) return;

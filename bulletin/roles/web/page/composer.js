@@ -92,10 +92,10 @@ export class Composer {
   }
 
   /** The board refused this text. */
-  giveBack(name, text, files, answered) {
+  giveBack(name, text, files, answered, expired) {
     if (answered) this.answers.set(name, { ...answered });
     this.drafts.giveBack(name, text);
-    this.attachments.giveBack(name, files);
+    this.attachments.giveBack(name, files, expired);
     if (name === this.name) this.open(name);
   }
 

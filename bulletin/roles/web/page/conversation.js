@@ -18,6 +18,7 @@ export class Conversation {
     this.others = new Map(); // posts by their numbers that are answered here, but not loaded
     this.sent = []; // entries of the outbox that are confirmed, while the post itself has not come yet
     this.readTo = null; // the line "new posts" is after this number
+    this.archived = false;
     this.behind = false;
     this.away = false; // posts came while the window was hidden
     this.loading = 0;
@@ -237,8 +238,8 @@ export class Conversation {
     this.sent = this.sent.filter((entry) => !there.has(entry.id));
     const waiting = [...this.sent, ...this.outbox.entries()].filter((entry) => entry.to === this.name);
     const { user: me, people } = this.board;
-    const { name, actions, react } = this;
-    const context = { me, people, name: this.board.shown(name), isChannel: name[0] === '#', actions, react, answered: (number) => this.answered(number), look: (number) => this.look(number) };
+    const { name, actions, react, archived } = this;
+    const context = { me, people, name: this.board.shown(name), isChannel: name[0] === '#', archived, actions, react, answered: (number) => this.answered(number), look: (number) => this.look(number) };
     this.log.show(rows(this.posts, { me, readTo: this.readTo, waiting }), context);
   }
 }

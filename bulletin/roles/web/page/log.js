@@ -137,16 +137,22 @@ function update(child, row, context) {
   const called = text && timesCalled(text, context.me, context.people); // other names may become known
   const number = post ? post.responde : row.entry.reply;
   const answered = number && context.answered(number);
-  const version = JSON.stringify([post?.editada, post?.deleted, called, post?.reacoes, answered && [answered.editada, answered.deleted]]);
+  const version = JSON.stringify([post?.editada, post?.deleted, called, post?.reacoes, context.archived, answered && [answered.editada, answered.deleted]]);
   if (child.dataset.version === version) return;
   child.dataset.version = version;
   const focused = child.contains(document.activeElement) && document.activeElement.dataset.action;
   const [files, actions] = ['.files', '.actions'].map((kept) => child.querySelector(kept)); // a video may be playing
-  child.replaceChildren(...content(row, context, files), ...(actions && !post.deleted ? [actions] : []));
+  setChildren(child, [...content(row, context, files), ...(actions && !post.deleted ? [actions] : [])]);
   if (focused) ([...child.querySelectorAll('[data-action]')].find((each) => each.dataset.action === focused) ?? child).focus({ preventScroll: true });
 }
 
-/** The fallback for a post that can't be rendered: it must not keep the posts after it off the screen. */
+/** Like replaceChildren(), but a child that stays is never detached: a video would leave full screen and lose the focus. */
+function setChildren(parent, children) {
+  for (const old of [...parent.children]) if (!children.includes(old)) old.remove();
+  children.forEach((child, index) => parent.children[index] === child || parent.insertBefore(child, parent.children[index] ?? null));
+}
+
+/** The last resort for a post that can't be rendered: it must not keep the posts after it off the screen. */
 function showUnformatted(child, { author, post, entry }) {
   child.classList.add('first');
   const text = element('div', { className: 'text', dir: 'auto' }, post?.message ?? entry?.text ?? '');
@@ -198,17 +204,27 @@ function quote(number, { answered, look }) {
 /** Without U+FE0F, a sign such as the heart is drawn as a black glyph. */
 const inColor = (emoji) => emoji.replace(/^\P{Emoji_Presentation}$/u, '$&\ufe0f');
 
-function reactions(post, { me, react }) {
+function reactions(post, { me, react, archived }) {
   const chips = Object.entries(post.reacoes).map(([emoji, names]) => {
     const chip = element('button', { type: 'button', className: 'plain', title: names.join(', '), 'aria-pressed': names.includes(me), onclick: () => react(post, emoji) }, inColor(emoji), element('span', {}, names.length));
     chip.dataset.action = emoji;
-    chip.disabled = post.src === me && post.dst !== me;
+    chip.disabled = archived || (post.src === me && post.dst !== me);
     return chip;
   });
   return element('div', { className: 'reactions' }, ...chips);
 }
 
+/** A text that can't be formatted is shown as it was typed, and its post keeps its files and reactions. */
 function body(text, context) {
+  try {
+    return formatted(text, context);
+  } catch (error) {
+    console.error(error);
+    return element('div', { className: 'text', dir: 'auto' }, text);
+  }
+}
+
+function formatted(text, context) {
   const result = element('div', { className: 'text', dir: 'auto' });
   const all = blocks(text);
   const short = shortened(all);

@@ -8,6 +8,7 @@ import { say } from './sentences.js';
 const WIDE = 480; // pixels at most of a picture that is alone; several stand in rows
 const HIGH = 360;
 const ROW = 150;
+const RETRIES = 3; // of a file that fails on a working connection: the browser may not know its format
 const UNKNOWN = [320, 240]; // the place of a picture whose size its sender didn't know
 
 const SHOWN = {
@@ -26,12 +27,18 @@ export function filesOf(files, user, waiting) {
   const show = (file) => {
     const kind = kindOf(file);
     if (!kind || waiting) return chip(file, address(file));
-    const player = element(kind, { src: address(file), controls: true, preload: 'metadata', 'aria-label': file.nome });
-    player.onerror = () => showInstead(player, chip(file, address(file)), () => show(file));
-    return player;
+    return player(kind, file, address(file));
   };
   const row = element('div', { className: pictures.length > 1 ? 'row many' : 'row' }, ...pictures.map((file) => picture(file, address(file), pictures.length === 1, waiting)));
   return element('div', { className: 'files' }, ...(pictures.length ? [row] : []), ...others.map(show));
+}
+
+function player(kind, file, href) {
+  const media = element(kind, { src: href, controls: true, preload: 'metadata', 'aria-label': file.nome });
+  media.onerror = () => showInstead(media, kind, chip(file, href), () => player(kind, file, href));
+  // A browser that knows only the codec of the sound, as many do for an iPhone's HEVC, reports no error and shows a black box.
+  media.onloadedmetadata = () => media.videoWidth === 0 && media.replaceWith(player('audio', file, href), chip(file, href, say('soundOnly')));
+  return media;
 }
 
 /** Its place is reserved, so that nothing moves when it comes. */
@@ -43,11 +50,15 @@ function picture(file, href, alone, waiting) {
   const image = element('img', { width: Math.round(width * scale), height: Math.round(height * scale), alt: file.nome, loading: 'lazy', decoding: 'async' });
   const link = element('a', { className: 'picture', href, title: file.nome, target: '_blank' }, image);
   image.classList.toggle('tall', tall);
+  if (!(file.largura && file.altura)) {
+    image.classList.add('unsized');
+    image.style.setProperty('--height', `${image.height}px`);
+  }
   if (waiting) return link;
   // Programs that upload a picture don't always say its size.
   image.onload = () => image.classList.toggle('tall', overflowOf({ width: image.naturalWidth, height: image.naturalHeight }) === 'tall');
   image.src = href;
-  image.onerror = () => showInstead(link, chip(file, href), () => picture(file, href, alone, false));
+  image.onerror = () => showInstead(link, 'img', chip(file, href), () => picture(file, href, alone, false));
   link.onclick = (event) => {
     if (event.ctrlKey || event.metaKey || event.shiftKey) return; // another tab
     event.preventDefault();
@@ -56,22 +67,30 @@ function picture(file, href, alone, waiting) {
   return link;
 }
 
-const retries = new WeakMap(); // a chip that stands for a picture or a player: what creates that again
+const retries = new WeakMap(); // a chip that stands for a picture or a player: {tag, create, attempts}
 
 /** The browser doesn't know a file's format, or the connection was lost. */
-function showInstead(failed, substitute, create) {
+function showInstead(failed, tag, substitute, create) {
   failed.replaceWith(substitute);
-  retries.set(substitute, create);
+  retries.set(substitute, { tag, create, attempts: 0 });
 }
 
-/** Loads the pictures, videos and sounds again that failed to load. */
-export function retryFiles() {
-  for (const each of document.querySelectorAll('#list .file')) if (retries.has(each)) each.replaceWith(retries.get(each)());
+/** Loads failed pictures, videos and sounds again, off the screen, so that nothing flickers. shown() is called when one has replaced its chip. */
+export function retryFiles(reconnected, shown) {
+  for (const substitute of document.querySelectorAll('#list .file')) {
+    const retry = retries.get(substitute);
+    if (!retry || (!reconnected && ++retry.attempts > RETRIES)) continue;
+    const probe = element(retry.tag, { preload: 'metadata', src: substitute.href });
+    probe.onload = probe.onloadedmetadata = () => {
+      substitute.replaceWith(retry.create());
+      shown();
+    };
+  }
 }
 
-const chip = (file, href) => element('a', { className: 'file', href, download: file.nome },
+const chip = (file, href, note) => element('a', { className: 'file', href, download: file.nome },
   icon(FILE),
-  element('span', {}, element('bdi', {}, file.nome), element('small', { className: 'muted' }, size(file.tamanho ?? 0))),
+  element('span', {}, element('bdi', {}, file.nome), element('small', { className: 'muted' }, size(file.tamanho ?? 0), note ? ` · ${note}` : '')),
   icon(SAVE),
 );
 
@@ -89,6 +108,7 @@ function enlarge(link) {
   const name = element('bdi');
   const save = element('a', { className: 'icon', title: say('saveFile'), 'aria-label': say('saveFile') }, icon(SAVE));
   const button = (label, drawing, onclick) => element('button', { type: 'button', className: `plain icon ${label}`, title: say(label), 'aria-label': say(label), onclick }, icon(drawing));
+  let post;
   const move = (step) => {
     const all = [...document.querySelectorAll('#list .post:not(.waiting) .picture')];
     const next = all[all.indexOf(link) + step];
@@ -100,6 +120,7 @@ function enlarge(link) {
   const after = button('nextPicture', 'M7.5 4l6 6-6 6', () => move(1));
   const show = () => {
     const all = [...document.querySelectorAll('#list .post:not(.waiting) .picture')];
+    post = link.closest('.post');
     image.src = save.href = link.href;
     image.alt = name.textContent = save.download = link.title;
     before.disabled = link === all[0];
@@ -119,7 +140,7 @@ function enlarge(link) {
   dialog.onclose = () => {
     removal.disconnect();
     dialog.remove();
-    link.focus();
+    [link, post, find('scroller')].find((each) => each.isConnected).focus();
   };
   show();
   document.body.append(dialog);

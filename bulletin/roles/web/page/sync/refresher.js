@@ -28,6 +28,7 @@ export function coalesced(job) {
 
 export class Refresher {
   #complete = false;
+  #lastComplete = 0; // when, in ms
 
   /**
    * @param {object} jobs
@@ -39,11 +40,12 @@ export class Refresher {
     this.readPosts = coalesced(() => {
       const complete = this.#complete;
       this.#complete = false;
+      if (complete) this.#lastComplete = Date.now();
       return posts(complete);
     });
     let ticks = 0;
     setInterval(() => this.#all(++ticks % COMPLETE_EVERY === 0), INTERVAL);
-    document.addEventListener('visibilitychange', () => this.#all(true));
+    document.addEventListener('visibilitychange', () => this.#all(Date.now() - this.#lastComplete > INTERVAL));
   }
 
   /**
@@ -51,9 +53,8 @@ export class Refresher {
    * @param {boolean} complete
    */
   async posts(complete) {
-    if (document.hidden) return;
     this.#complete ||= complete;
-    await this.readPosts();
+    if (!document.hidden) await this.readPosts();
   }
 
   /** @param {boolean} complete */
