@@ -270,6 +270,11 @@ class Reason(Enum):
         "O arquivo é maior do que este mural permite. Envie um menor, ou fale com quem administra o mural.",
         "The file is larger than this board allows. Send a smaller one, or ask the board's administrator.",
     )
+    ARCHIVED = (
+        "arquivado",
+        "Este canal está arquivado e só pode ser lido. Peça a um dono que o desarquive.",
+        "This channel is archived, so it is read-only. Ask an owner to unarchive it.",
+    )
     FRAMES = (
         "quadros",
         "O pedido deve ter exatamente um quadro de corpo.",

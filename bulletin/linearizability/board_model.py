@@ -200,6 +200,8 @@ class BoardModel:
     accounts: Accounts = attrs.field(init=False, factory=Accounts)
     _posts: dict[str, list[Kept]] = attrs.field(init=False, factory=dict)
     _secrets: dict[tuple[str, int], bytes] = attrs.field(init=False, factory=dict)
+    _of_webhooks: set[tuple[str, int]] = attrs.field(init=False, factory=set)
+    """Posts that no user has written, by channel and number."""
     _files: dict[str, Stored] = attrs.field(init=False, factory=dict)
     _kinds: dict[str, StreamKind] = attrs.field(init=False, factory=dict)
     brief: set[str] = attrs.field(factory=set)
@@ -235,7 +237,7 @@ class BoardModel:
             if self._there(command.target) is not due:
                 return Made(missing)
         if asker.proof is Proof.WEBHOOK:  # its name is not registered
-            return Made(refused) if refused else self._post(command, Extras())
+            return Made(refused) if refused else self._post_by_webhook(command)
         creates = command.kind is Kind.CREATE_CHANNEL
         name, kind = (command.target, StreamKind.CHANNEL) if creates else (command.user, StreamKind.INBOX)
         unfit = self._unfit(name, kind)
@@ -278,6 +280,11 @@ class BoardModel:
             file = self._files[named[0]]
             file.stream, file.seq = command.target, kept.seq
         return Made(seq=kept.seq)
+
+    def _post_by_webhook(self, command: Command) -> Made:
+        made = self._post(command, Extras())
+        self._of_webhooks.add((command.target, len(self._posts[command.target])))
+        return made
 
     def _upload(self, asker: Asker, command: Command) -> Made:
         """A piece: the next one, or one that is there already."""
@@ -368,7 +375,9 @@ class BoardModel:
             return Made(Code.NO_SUCH_POST)
         post = posts[amendment.seq - 1]
         channel = "" if amendment.inbox else command.target
-        if not self.accounts.amends(asker, post.user, channel, command.message, owned=amendment.owned):
+        is_heir = (command.target, post.seq) in self._of_webhooks and post.user == asker.user
+        author = "" if is_heir else post.user
+        if not self.accounts.amends(asker, author, channel, command.message, owned=amendment.owned):
             return Made(Code.FORBIDDEN)
         if not command.message:
             self._drop_files(command.target, range(post.seq, post.seq + 1))

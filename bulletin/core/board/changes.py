@@ -324,12 +324,12 @@ class Changes:
     def _evictable(self, actor: Actor, lacking: int) -> list[str]:
         """The actor's idle uploads that free ``lacking`` bytes: unfinished ones first, the longest idle first.  Empty if they are not enough."""
         idle = []
-        for id_ in self._settings.files.waiting:
+        for id_ in self._settings.files.evictable.get(actor.owner, ()):
             stored, pieces = self._settings.file(id_), self._state.streams[stream_of(id_)]
             assert stored is not None
             is_complete = pieces.seq >= pieces_in(stored.size)
             idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
-            if stored.owner == actor.owner and stored.size and idle_at <= actor.time:
+            if idle_at <= actor.time:
                 idle.append((is_complete, pieces.received, id_, stored.size))
         chosen = []
         for _, _, id_, size in sorted(idle):

@@ -100,7 +100,8 @@ class Amendment(Detail):
     """Detail of a command that edits or deletes a post.
 
     :param inbox: whether it is a private message.
-    :param author: who wrote the post, as the server that proposes the command has read.  It never changes.
+    :param author: who wrote the post, as the server that proposes the command has read.  It never changes.  Empty if it was a webhook
+        that had the name of the command's user.
     :param owned: whether the request had the post's secret, in time.  The same server has checked this.
     """
 

@@ -110,6 +110,8 @@ class Files:
         """Bytes by owner."""
         self.waiting: Final[dict[str, float]] = {}
         """Files that no post names yet, with the times at which they were begun."""
+        self.evictable: Final[dict[str, set[str]]] = {}
+        """Those of them that take space, by owner."""
         self._of_posts: Final[dict[tuple[str, int], list[str]]] = {}
 
     def put(self, id_: str, old: list[Any] | None, new: list[Any] | None) -> None:
@@ -117,6 +119,7 @@ class Files:
             stored = Stored(*old)
             self.used[stored.owner] -= stored.size
             self.waiting.pop(id_, None)
+            self.evictable.get(stored.owner, set()).discard(id_)
             of_post = self._of_posts.get((stored.stream, stored.seq), [])
             if id_ in of_post:
                 of_post.remove(id_)
@@ -129,6 +132,8 @@ class Files:
                 self._of_posts.setdefault((stored.stream, stored.seq), []).append(id_)
             else:
                 self.waiting[id_] = stored.time
+                if stored.size:
+                    self.evictable.setdefault(stored.owner, set()).add(id_)
 
     def of(self, stream: str, seq: int) -> list[str]:
         return self._of_posts.get((stream, seq), [])

@@ -99,6 +99,8 @@ def misspelt(board: Board, request: Write) -> Refusal | None:
     for kind, name, field, makes in _names_in(request):
         if board.has_channel(name) if kind is StreamKind.CHANNEL else board.has_user(name):
             continue
+        if field == "qual" and board.settings.is_webhook_name(name):  # it is no user, but can be muted
+            continue
         if makes and is_blank(name):
             return Refusal(Code.INVALID_FIELD, field, Reason.EMPTY)
         similar = board.similar(kind, name)
@@ -340,20 +342,29 @@ class Requests:
             is_later = result.code in _LATER
             ended, counted = (wire.LATER, counts.later) if is_later else (wire.REFUSAL, counts.refused)
             counted[result.word] = counted.get(result.word, 0) + 1
-            body = refuse(heading, self._without_private_hint(request, result), clock, timestamp)
+            body = refuse(heading, self._explained(request, result), clock, timestamp)
         return wire.Reply(request.id, request.attempt, ended, body)
 
-    def _without_private_hint(self, request: Request, refused: Refusal) -> Refusal:
-        """Drop a suggested name that could tell which private channel has a guessed title."""
-        if refused.similar is None or self.board is None:
+    def _explained(self, request: Request, refused: Refusal) -> Refusal:
+        """A refusal with as much about a channel as the caller may know."""
+        if self.board is None:
             return refused
-        settings, channel = self.board.settings, refused.similar
+        settings = self.board.settings
         proof = Proof.OPEN if request.proof is Proof.ENDED else request.proof
-        if settings.get(TITLE, channel) is None or may_read(
-            settings, request.user, proof, StreamKind.CHANNEL, channel
-        ):
-            return refused
-        return attrs.evolve(refused, similar=None)
+
+        def is_readable(channel: str) -> bool:
+            return may_read(settings, request.user, proof, StreamKind.CHANNEL, channel)
+
+        similar = refused.similar
+        if similar is not None and settings.get(TITLE, similar) is not None and not is_readable(similar):
+            return attrs.evolve(
+                refused, similar=None
+            )  # it could tell which private channel has a guessed title
+        match request.asked:
+            case Publish(channel=channel) | Amend(stream=channel) | React(stream=channel):
+                if refused.code is Code.FORBIDDEN and settings.archived(channel) and is_readable(channel):
+                    return attrs.evolve(refused, reason=Reason.ARCHIVED)
+        return refused
 
     def _prove(self, request: Request, token: str, now: Instant) -> bool:
         """Look up the owner of a token.  False: it has none, the request names another user, or the token is not for this operation."""
@@ -497,7 +508,9 @@ class Requests:
             return await self.command(request, now, Kind.REACT, asked.stream, "", reaction)
         has_secret = secret_hash(asked.secret.encode()) == post.secret
         is_owned = has_secret and self._time.read(now) - post.received <= OWNED_SECONDS
-        amendment = Amendment(asked.inbox, asked.seq, post.user, is_owned)
+        # Whoever takes the name of a revoked webhook has not written its posts.
+        author = "" if post.proof == Proof.WEBHOOK and post.user == asked.user else post.user
+        amendment = Amendment(asked.inbox, asked.seq, author, is_owned)
         return await self.command(request, now, Kind.AMEND, asked.stream, asked.message, amendment)
 
     async def _enter(self, request: Request, asked: Enter, board: Board) -> Result:

@@ -8,8 +8,8 @@ from typing import Any, Final
 from bulletin.core.board import settings
 from bulletin.core.board.commands import Value
 from bulletin.core.limits import TOKEN_DAYS_MAX
-from bulletin.core.wire.replies import LoggedIn, UserNames
-from bulletin.core.wire.requests import Enter, ListUsers, Login, ReadLevel, Set
+from bulletin.core.wire.replies import LoggedIn, UserNames, Webhook, WebhookList
+from bulletin.core.wire.requests import Enter, ListUsers, ListWebhooks, Login, ReadLevel, RevokeWebhook, Set
 from bulletin.language import N_, Complaint, Language
 from bulletin.roles.admin.board import ask, settings_of
 from bulletin.roles.admin.program import Admin, command
@@ -80,6 +80,10 @@ async def users(admin: Admin, name: str | None, action: str | None, word: str | 
     if action == "token":
         await _new_token(admin, name, yes=yes)
         return
+    webhooks = await _webhooks_named(admin, name) if action in {"free", "mute"} else []
+    if webhooks:
+        await _change_webhook_name(admin, name, webhooks, value, frees=action == "free", yes=yes)
+        return
     user = await _user(admin, name)
     match action:
         case "password":
@@ -102,6 +106,37 @@ async def users(admin: Admin, name: str | None, action: str | None, word: str | 
         await ask(admin, Set("", _SETTINGS[action], "", name, value))
         user = await _user(admin, name)
     _show(admin, [user])
+
+
+async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
+    listed = await ask(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", ""))
+    assert isinstance(listed, WebhookList)
+    return [webhook for webhook in listed.webhooks if webhook.name == name]
+
+
+async def _change_webhook_name(
+    admin: Admin, name: str, webhooks: list[Webhook], value: Value, *, frees: bool, yes: bool
+) -> None:
+    """Free or mute a name under which webhooks post.  It need not be that of a user."""
+    if not frees:
+        await ask(admin, Set("", settings.MUTED, "", name, value))
+    else:
+        if not yes:
+            question = N_(
+                "The webhooks that post as {name} will stop working. Everybody can then take the name, and read the private messages to it. "
+                "Free it? [y/N]"
+            )
+            await admin.confirm(question, name=name)
+        for webhook in webhooks:
+            if webhook.channel:
+                await ask(admin, RevokeWebhook("", webhook.channel, webhook.id))
+    is_legacy = any(not webhook.channel for webhook in webhooks)
+    if is_legacy and frees:  # its tokens end with its password
+        await ask(admin, Set("", settings.PASSWORD, "", name, None))
+    if is_legacy:
+        _show(admin, [await _user(admin, name)])
+    else:
+        _show(admin, [_row(admin, name, False, False, (await settings_of(admin))[settings.MUTED])])
 
 
 async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:

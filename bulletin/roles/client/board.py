@@ -11,7 +11,6 @@ import re
 import socket
 from base64 import b64decode
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Sequence
-from contextlib import suppress
 from functools import partial
 from hashlib import sha256
 from itertools import chain, zip_longest
@@ -27,7 +26,7 @@ from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.rules import look
-from bulletin.core.board.settings import PAGE, PASSWORD
+from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE, PASSWORD
 from bulletin.core.client.reader import Delivered, Event, Failed
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
@@ -38,7 +37,7 @@ from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 from bulletin.core.wire.requests import Query, ReadLevel, Write
 from bulletin.roles.client.downloads import save
 from bulletin.roles.client.files import cancel_uploads, line_of, reader_of, split_file_lines, upload
-from bulletin.roles.client.link import AnyResult, Link, NoAnswer, Refused, without_effect
+from bulletin.roles.client.link import SESSION_BYTES, AnyResult, Link, NoAnswer, Refused, without_effect
 from bulletin.roles.client.names import COMPARED_MAX, near
 
 LOGINS_MAX: Final = 20
@@ -47,7 +46,7 @@ LOGINS_MAX: Final = 20
 UPLOAD_IDS_MAX: Final = 32
 """Ids that are tried for one file of a post.  Each upload that was cancelled or evicted has used one up."""
 
-_CLIENT_ID: Final = re.compile("[0-9a-f]+:[0-9]+")
+_CLIENT_ID: Final = re.compile(f"[0-9a-f]{{{2 * SESSION_BYTES}}}:[0-9]+")
 """The form of the request ids that the client makes itself."""
 
 _MISSING: Final = (Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER)
@@ -159,7 +158,7 @@ class Board:
         """
         if password is None:
             return await self.ask(requests.Login(self.user, careful=self._careful), LoggedIn)
-        device = device or socket.gethostname()[:NAME_BYTES_MAX]
+        device = device or _this_device()
         enter = requests.Enter(self.user, password, new_password, invite, device, careful=self._careful)
         for left in reversed(range(LOGINS_MAX)):
             try:
@@ -273,10 +272,19 @@ class Board:
         :param extras: ``files=["plano.pdf"]``: paths of files that go with it, here and below.  ``id="…"``: that of an earlier try, since
             the same id takes effect once.  ``progress=…``: called with a file's name, its size, and how many bytes were sent.
         """
-        if "files" in extras:  # see first that there is such a channel
-            await self.settings(channel)
+        if "files" in extras:
+            await self._check_channel(channel)
         request = requests.Publish(self.user, channel, text, self._careful, reply)
         return await self._post(request, **extras)
+
+    async def _check_channel(self, channel: str) -> None:
+        """Refuse a missing or closed channel before files are uploaded for it."""
+        try:
+            await self.settings(channel)
+        except Refused as refused:
+            # Administrators may post in private channels that they can't read.
+            if refused.refusal.code is not Code.FORBIDDEN or not (await self.settings())[ADMINISTRATOR]:
+                raise
 
     async def send(self, user: str, text: str = "", *, reply: int = 0, **extras: Unpack[Extras]) -> Posted:
         """Send a private message.
@@ -400,11 +408,12 @@ class Board:
 
     async def _with_file_lines(self, channel: str, seq: int, text: str) -> str:
         """A post's new text, with the lines by which old clients see its files."""
-        post = None
-        with suppress(
-            Refused
-        ):  # the edit says what is wrong; or the sender may not read the receiver's inbox
+        try:
             post = await self.find_post(channel, seq)
+        except Refused as refused:
+            if refused.refusal.retry_after is not None:
+                raise
+            return text  # the edit says what is wrong; or the sender may not read the receiver's inbox
         if post is None or not post.files:
             return text
         page = (await self.settings()).get(PAGE) or ""
@@ -591,6 +600,12 @@ class Board:
             return attrs.evolve(request, query=self._corrected(request.query))
         given = {name: getattr(request, name, None) for name in _NAMES}
         return attrs.evolve(request, **{name: self.spelled(text) for name, text in given.items() if text})
+
+
+def _this_device() -> str:
+    """This machine's name in a list of logins.  One name is reserved: its tokens can only post as a webhook."""
+    name = socket.gethostname()[:NAME_BYTES_MAX]
+    return f"{name} (computer)" if name == LEGACY_WEBHOOK_DEVICE else name
 
 
 def _is_final(refused: Refused) -> bool:

@@ -283,7 +283,7 @@ class Client(Job):
         id_ = self.board.last_id if self._posting else None
         again = None if id_ is None else with_id(self.options, id_)
         show.refused(refusal, refusal_words(refusal, refused.sentence, show.language, again, near), id_)
-        if refusal.code is Code.FORBIDDEN and self.link.caller.token is None:
+        if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._advise(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:
             await say_until(self.board, show, self.options.given.get("channel") or "", self.now().wall)

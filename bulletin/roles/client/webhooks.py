@@ -51,7 +51,8 @@ async def _create(client: "Client", channel: str, name: str, *, confirmed: bool)
             raise
         raise Complaint(
             N_(
-                "The name {name} has a password already. Choose another --name, or have an administrator run: {command}"
+                "The name {name} has a password already. Choose another --name. Or have an administrator free it, which also ends the "
+                "webhooks that it has: {command}"
             ),
             name=harmless(name),
             command=invocation.command(invocation.ADMIN, "users", shlex.quote(name), "free"),

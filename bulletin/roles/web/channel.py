@@ -57,7 +57,7 @@ class Channel(HTTPChannel):
     _body_decoder: Any = None
     _owes_continue = False
     _lingering: Any = None
-    """The timer that closes the connection after a refusal."""
+    """The timer that closes the connection after a refusal, then the one that aborts it."""
     _discarded_bytes = 0
 
     def dataReceived(self, data: bytes) -> None:
@@ -78,6 +78,13 @@ class Channel(HTTPChannel):
             self._refuse(TOO_LONG)
         else:
             super().lineReceived(line)
+
+    def headerReceived(self, line: bytes) -> bool:
+        try:
+            return bool(super().headerReceived(line))
+        except ValueError:  # a Content-Length with more digits than Python converts
+            self._refuse(UNREADABLE_REQUEST)
+            return False
 
     def lineLengthExceeded(self, _line: bytes) -> None:
         self._refuse(TOO_LONG)
@@ -115,8 +122,14 @@ class Channel(HTTPChannel):
             super().requestDone(request)
             return
         self.requests.remove(request)
-        self._lingering = self.callLater(LINGER_SECONDS, self.loseConnection)
+        self._lingering = self.callLater(LINGER_SECONDS, self._stop_lingering)
         self._networkProducer.resumeProducing()
+
+    def _stop_lingering(self) -> None:
+        # TLS keeps a connection open until the client confirms the close, which one that is still sending never does.
+        transport: Any = self.transport
+        self._lingering = self.callLater(LINGER_SECONDS, transport.abortConnection)
+        self.loseConnection()
 
     def connectionLost(self, reason: Any = None) -> None:
         super().connectionLost(reason)

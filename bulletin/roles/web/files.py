@@ -26,7 +26,7 @@ from bulletin.roles.web.refusals import Reply, header, refused
 SHOWN: Final = frozenset(
     (
         *(f"image/{kind}" for kind in ("jpeg", "png", "gif", "webp", "avif")),
-        *(f"audio/{kind}" for kind in ("mpeg", "mp4", "ogg", "webm", "wav", "x-wav", "aac")),
+        *(f"audio/{kind}" for kind in ("mpeg", "mp4", "ogg", "webm", "wav", "x-wav", "aac", "x-m4a", "flac")),
         *(f"video/{kind}" for kind in ("mp4", "webm", "ogg", "quicktime")),
     )
 )

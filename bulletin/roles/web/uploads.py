@@ -12,7 +12,16 @@ from typing import Any, Final
 from urllib.parse import unquote_to_bytes
 
 from bulletin.core.board import rules
-from bulletin.core.board.settings import ARCHIVED, FILE_MAX, MUTED, OPEN, PASSWORD, POLICY, TOKEN
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ARCHIVED,
+    FILE_MAX,
+    MUTED,
+    OPEN,
+    PASSWORD,
+    POLICY,
+    TOKEN,
+)
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
@@ -80,11 +89,22 @@ class Uploads:
         logged_in = (token or "").startswith(TOKEN_MARK) and bool(board.get(TOKEN))
         if not logged_in and (board[PASSWORD] or board[POLICY] != OPEN):
             raise Refusal(Code.NOT_AUTHORIZED, "user")
-        for place in (board, await settings(channel)) if channel else (board,):
+        places = [board]
+        if channel:
+            try:
+                places.append(await settings(channel))
+            except Refused as error:
+                if error.refusal.code not in (Code.NOT_AUTHORIZED, Code.FORBIDDEN):
+                    raise
+                if not board[
+                    ADMINISTRATOR
+                ]:  # administrators may post in private channels that they can't read
+                    raise Refusal(Code.FORBIDDEN, "user") from None
+        for place in places:
             if place[MUTED].get(user, 0) > self._now():
                 raise Refusal(Code.MUTED, "user")
             if place.get(ARCHIVED):
-                raise Refusal(Code.FORBIDDEN, "user")
+                raise Refusal(Code.FORBIDDEN, "user", Reason.ARCHIVED)
         return int(board[FILE_MAX])
 
     async def _store(self, body: Body, user: str, token: str | None, id_: str, limit: int) -> int:

@@ -97,6 +97,15 @@ class HintTests(PrivateChannelCase):
                 {"titulos", "titles", "arquivados", "archived"} & set(self.done("channels", token=token))
             )
 
+    def test_a_refusal_tells_only_members_that_it_is_archived(self):
+        self.done("publish", message="oi", **self.owner)
+        self.set("arquivado", True)
+        stranger = self.owner | {"user": "bia", "token": self.token("bia")}
+        for operation in ("publish", "edit", "delete", "react"):
+            for caller, reason in ((self.owner, "arquivado"), (stranger, None)):
+                answer = self.ask(operation, message="x", seq=1, emoji="👍", **caller)
+                self.assertEqual((answer["erro"], answer.get("motivo")), ("sem_permissao", reason), operation)
+
     def test_a_guessed_title_does_not_lead_to_the_channel(self):
         self.set("titulo", "Demissões")
         guess = {"channel": "Demissões", "message": "oi", "text": "oi", "conferir": True}

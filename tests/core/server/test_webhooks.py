@@ -42,6 +42,16 @@ class WebhookTests(WebhookTestCase):
         self.assertEqual(self.done("webhooks", **self.owner)["webhooks"], [])
         self.refused("gancho_inexistente", "revoke_webhook", webhook=id_, **self.owner)
 
+    def test_whoever_takes_its_name_later_cannot_change_its_posts(self):
+        self.done("set", setting="privado", value=None, **self.owner)
+        id_ = self.create()
+        self.post()
+        self.done("revoke_webhook", webhook=id_, **self.owner)
+        heir = {"user": "alertas", "token": self.token("alertas"), "channel": "obras", "seq": 1}
+        self.refused("sem_permissao", "edit", message="tudo bem", **heir)
+        self.refused("sem_permissao", "delete", **heir)
+        self.done("delete", seq=1, **self.owner)
+
     def test_its_posts_are_marked_and_its_name_is_no_user(self):
         self.create()
         self.post()

@@ -78,6 +78,23 @@ class PeopleTests(SynchronousTestCase):
         acts = [(act["act"], act["which"]) for act in self.admin("log")[1]]
         self.assertEqual(acts, [("gancho", "alertas"), ("gancho", "antigo")])
 
+    def test_the_name_of_a_webhook_is_muted_and_freed_like_that_of_a_user(self):
+        legacy = self.done("login", user="antigo", password="segredo", device="webhook")["token"]
+        tokens = {"alertas": "bib_" + "k" * 32, "bia": "bib_" + "b" * 32}
+        for name, key in tokens.items():
+            self.done("create_webhook", channel="geral", name=name, key=key)
+        self.done("login", user="Alertas")  # a similar name is not taken for the intended one
+        for name, token in (tokens | {"antigo": legacy}).items():
+            post = {"user": name, "channel": "geral", "message": "x", "token": token}
+            self.assertEqual(self.admin("users", name, "mute", "1h")[0], 0)
+            self.refused("silenciado", "hook", **post)
+            self.assertEqual(self.admin("users", name, "mute", "no")[0], 0)
+            self.done("hook", **post)
+            freed = {"user": name, "password": False, "administrator": False, "muted_until": None}
+            self.assertEqual(self.admin("users", name, "free", "--yes"), (0, [freed]))
+            self.refused("nao_autorizado", "hook", **post)
+            self.done("login", user=name)
+
     def test_policy(self):
         self.assertEqual(self.admin("policy"), (0, [{"policy": "open"}]))
         self.assertEqual(self.admin("policy", "accounts"), (0, [{"policy": "accounts"}]))

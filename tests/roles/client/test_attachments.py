@@ -3,9 +3,10 @@
 from base64 import b64encode
 from pathlib import Path
 
+from bulletin.core.board.settings import ADMINISTRATOR
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.requests import Publish, Upload
+from bulletin.core.wire.requests import History, Publish, Upload
 from bulletin.roles.client.files import CANCEL_TIMEOUT_SECONDS
 from tests.roles.client.core_board import ADDRESS, CoreBoard
 from tests.roles.client.test_commands import Commanded
@@ -36,6 +37,23 @@ class AttachmentTests(Commanded):
             "edit", user="ana", token=self.token, channel="geral", seq=1, message="by an old client"
         )
         self.assertIn("plan.pdf (197 kB)", self.run_command("history", "geral")[1])
+
+    def test_an_edit_fails_rather_than_drop_the_lines_of_files(self):
+        self.run_command(*self.post)
+        before = self.board.texts()
+        self.board.refuses = lambda request: isinstance(request, History) and Refusal(Code.DISK_FULL)
+        self.run_command("edit", "geral", "1", "new text", status=1)
+        self.assertEqual(self.board.texts(), before)
+
+    def test_an_administrator_posts_a_file_in_a_private_channel_without_being_a_member(self):
+        owner = {"user": "bia", "token": self.board.account("bia"), "channel": "obras"}
+        self.board.do("channel", **owner)
+        self.board.do("set", setting="privado", value=True, **owner)
+        post = ("publish", "--file", str(self.file), "obras", "oi")
+        self.run_command(*post, status=1)
+        self.board.configure(ADMINISTRATOR, True, "ana")
+        self.run_command(*post)
+        self.assertEqual(len(self.board.posts(**owner)), 1)
 
     def test_the_sender_downloads_an_old_private_file(self):
         self.board.account("bia")

@@ -1,6 +1,7 @@
 """The library, the commands and the chat session can do the same things."""
 
 from pathlib import Path
+from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -36,6 +37,16 @@ ABILITIES = {
     "revoke_webhook": ("revoke_webhook", "webhook", None),
     "hook": (None, None, None),  # for the web role
 }
+
+
+class SecretTests(SynchronousTestCase):
+    def test_a_post_with_an_id_of_the_caller_can_be_repeated_from_another_machine(self):
+        async def echo(request, _expected, **_options):
+            return request
+
+        board = Board(SimpleNamespace(ask=echo), "robo", default_secret="of this machine")
+        for id_, secret in (("job 7", ""), ("42:7", ""), ("1b2c3d4e5f607182:3", "of this machine")):
+            self.assertEqual(self.successResultOf(board.publish("geral", "oi", id=id_)).secret, secret)
 
 
 class TableTests(SynchronousTestCase):

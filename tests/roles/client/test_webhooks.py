@@ -1,10 +1,11 @@
 """The command ``webhook``, against the board's real rules."""
 
 import json
+import socket
 import sys
 from urllib.parse import unquote
 
-from bulletin.core.board.settings import PAGE
+from bulletin.core.board.settings import PAGE, TOKEN
 from tests.roles.client.core_board import ADDRESS, CoreBoard
 from tests.roles.client.test_commands import Commanded
 
@@ -42,6 +43,14 @@ class WebhookTests(Commanded):
         self.assertEqual(self.run_command("webhook", "geral", "--name", "bia", status=1), [])
         self.run_command("webhook", "geral", "--name", "bia", "--yes")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "ana", "--yes", status=1), [])
+
+    def test_a_login_on_a_machine_named_webhook_is_an_ordinary_one(self):
+        self.patch(socket, "gethostname", lambda: "webhook")
+        del self.environment["BULLETIN_TOKEN"]
+        self.environment["BULLETIN_PASSWORD"] = "a password"
+        self.run_command("login", "ana", "--password")
+        devices = self.board.settings.all_of(TOKEN, "ana")
+        self.assertEqual(list(map(self.board.settings.legacy_webhook_user, devices)), [None, None])
 
     def test_nothing_is_created_without_the_address_of_the_page(self):
         self.board.configure(PAGE, None)

@@ -1,6 +1,6 @@
 """Bodies are refused from the headers where possible, and never read beyond their limit."""
 
-from bulletin.core.board.settings import ACCOUNTS, FILE_MAX, OPEN_SPACE, POLICY
+from bulletin.core.board.settings import ACCOUNTS, ADMINISTRATOR, FILE_MAX, OPEN_SPACE, POLICY
 from bulletin.core.limits import MIB, PIECE_BYTES
 from bulletin.roles.web.body import BUFFER_BYTES
 from bulletin.roles.web.channel import LINGER_BYTES, LINGER_SECONDS
@@ -62,7 +62,7 @@ class BodyTests(InMemory):
         self.board.do("login", user="eva")
         self.board.do("set", setting="silenciado", which="eva", value=10**10, **self.owner)
         self.assert_refused_unread(403, "/api/files/a?user=eva&channel=geral")
-        for setting, status in (("arquivado", 403), ("privado", 401)):
+        for setting, status in (("arquivado", 403), ("privado", 403)):
             self.board.do("set", setting=setting, value=True, **self.owner)
             self.assert_refused_unread(status, UPLOAD)
         self.board.configure(POLICY, ACCOUNTS)
@@ -84,6 +84,24 @@ class BodyTests(InMemory):
         self.assertApproximates(connection.send(bytes(2 * LINGER_BYTES)), LINGER_BYTES, 65536)
         self.reactor.advance(LINGER_SECONDS)
         self.assertTrue(connection.closed)
+
+    def test_a_refused_client_that_never_confirms_the_close_is_cut_off(self):
+        connection = self.begin("/api/login", "POST", 400 * MIB)
+        aborted = []
+        connection.wire.loseConnection = lambda: None  # as with TLS
+        connection.wire.abortConnection = lambda: aborted.append(True)
+        self.reactor.pump([LINGER_SECONDS] * 2)
+        self.assertEqual(aborted, [True])
+
+    def test_a_length_of_thousands_of_digits(self):
+        self.assertEqual(self.begin("/api/login", "POST", "9" * 5000).status, 400)
+
+    def test_an_administrator_posts_a_file_in_a_private_channel_without_being_a_member(self):
+        self.board.do("set", setting="privado", value=True, **self.owner)
+        bearer = f"Bearer {self.board.account('bia')}"
+        self.assert_refused_unread(403, UPLOAD, Authorization=bearer)
+        self.board.configure(ADMINISTRATOR, True, "bia")
+        self.assertEqual(self.ask(UPLOAD, "PUT", b"x", Authorization=bearer).status, 200)
 
     def test_an_accepted_body_is_asked_for_and_the_connection_is_kept(self):
         data = b"\x16" * (3 * PIECE_BYTES + 1)  # the byte that begins a TLS handshake

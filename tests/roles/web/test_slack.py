@@ -128,6 +128,11 @@ class TextTests(SynchronousTestCase):
         )
         self.assertEqual(text_of({"attachments": [{"text": "DOWN"}] * 2}), "DOWN\nDOWN")
 
+    def test_an_emoji_of_rich_text_is_taken_from_its_code_points(self):
+        for numbers, shown in (("1f1e7-1f1f7", "🇧🇷"), ("", ":flag-br:"), ("f" * 30, ":flag-br:")):
+            flag = {"type": "emoji", "name": "flag-br", "unicode": numbers}
+            self.assertEqual(text_of({"blocks": [{"type": "rich_text_section", "elements": [flag]}]}), shown)
+
     def test_rich_text(self):
         def part(kind, *elements, **more):
             return {"type": f"rich_text_{kind}", "elements": elements, **more}

@@ -184,7 +184,7 @@ def _rich_text(section: Node, *, styled: bool = True) -> str:
 def _inline(element: Node, *, styled: bool) -> str:
     kind = _string(element, "type")
     if kind == "emoji":
-        return emoji(_string(element, "name"))
+        return _code_points(_string(element, "unicode")) or emoji(_string(element, "name"))
     if kind in _MENTIONS:
         prefix, field = _MENTIONS[kind]
         return prefix + _string(element, field)
@@ -195,6 +195,14 @@ def _inline(element: Node, *, styled: bool) -> str:
         text = _styled(text, element.get("style"))
     url = _string(element, "url")
     return link(text, url) if url else text
+
+
+def _code_points(numbers: str) -> str:
+    """The characters for hexadecimal numbers such as ``1f1e7-1f1f7``; empty for anything else."""
+    try:
+        return "".join(chr(int(number, 16)) for number in numbers.split("-"))
+    except (ValueError, OverflowError):
+        return ""
 
 
 def _styled(text: str, style: object) -> str:
