@@ -10,9 +10,11 @@ from math import ceil
 from typing import Any, Final
 from urllib.parse import unquote
 
+from twisted.internet.threads import deferToThread
+
 from bulletin.core.board.rules import is_blank
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import MESSAGE_BYTES_MAX
+from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.replies import TOKEN_MARK, Posted
 from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.roles.client.link import Link, NoAnswer, Refused
@@ -32,6 +34,9 @@ _WORDS: Final = {
 _DURING_AN_UPGRADE: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
 """Refusals of servers that are older or newer than this role."""
 
+_INLINE_BYTES_MAX: Final = 16 * KIB
+"""Larger bodies are converted in a thread: a megabyte of markup takes up to a second, and needs no valid token."""
+
 _FENCE: Final = "```"
 
 
@@ -44,7 +49,7 @@ async def hook(link: Link, request: Any) -> Reply:
     if not token.startswith(TOKEN_MARK):
         return _said(*_WORDS[Code.NOT_AUTHORIZED])
     try:
-        text = text_of(message_in(request.content.read(), request.content_type))
+        text = await _convert(request.content.read(), request.content_type)
     except Refusal as refusal:
         return _refused(refusal)
     if is_blank(text):
@@ -61,6 +66,13 @@ async def hook(link: Link, request: Any) -> Reply:
     except NoAnswer:
         return _refused(Refusal(Code.TIMED_OUT))
     return _said(200, "ok")
+
+
+async def _convert(body: bytes, content_type: str) -> str:
+    def convert() -> str:
+        return text_of(message_in(body, content_type))
+
+    return convert() if len(body) <= _INLINE_BYTES_MAX else str(await deferToThread(convert))
 
 
 def split_into_posts(text: str) -> Iterator[str]:

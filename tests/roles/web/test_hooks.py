@@ -3,9 +3,12 @@
 import json
 from urllib.parse import quote
 
+from twisted.internet.defer import Deferred, maybeDeferred
+
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.core.wire.requests import PublishByWebhook
+from bulletin.roles.web import hooks
 from bulletin.roles.web.service import CALL_SECONDS
 from tests.roles.client.core_board import CoreBoard
 from tests.roles.web.browser import InMemory
@@ -20,11 +23,12 @@ class HookTests(InMemory):
 
     def setUp(self):
         super().setUp()
+        self.patch(hooks, "deferToThread", maybeDeferred)
         self.owner = {"user": "ana", "token": self.board.account("ana"), "channel": "geral"}
         self.board.do("channel", **self.owner)
         self.board.do("channel", channel="outro")
         created = self.ask("/api/create_webhook", body=self.owner | {"name": "alertas", "key": KEY})
-        self.id = created.json["webhook"]
+        self.webhook = created.json["webhook"]
 
     def hook(self, body=b'{"text": "oi"}', path=PATH, **headers):
         answer = self.ask(path, "POST", body, **headers)
@@ -36,6 +40,16 @@ class HookTests(InMemory):
                 self.hook(body.encode(), Host="web:5559", Content_Type="text/plain"), (200, b"ok")
             )
         self.assertEqual([post["user"] for post in self.board.posts()], ["alertas", "alertas"])
+
+    def test_the_conversion_of_a_large_body_does_not_hold_up_other_requests(self):
+        thread = Deferred()
+        self.patch(hooks, "deferToThread", lambda convert: thread.addCallback(lambda _: convert()))
+        large = self.ask(PATH, "POST", json.dumps({"text": "x " * 20_000}).encode())
+        self.assertEqual(self.hook(), (200, b"ok"))
+        self.assertEqual(len(self.board.texts()), 1)
+        thread.callback(None)
+        self.hook()
+        self.assertEqual((large.status, len(self.board.texts())), (200, 3))
 
     def test_the_declared_charset_is_used(self):
         self.hook('{"text": "Диск"}'.encode("koi8-r"), Content_Type="application/json; charset=koi8-r")
@@ -72,11 +86,11 @@ class HookTests(InMemory):
     def test_owners_list_and_revoke(self):
         self.assertEqual(self.ask("/api/webhooks?channel=geral").status, 401)
         listed = self.ask("/api/webhooks", body=self.owner)
-        self.assertEqual([each["id"] for each in listed.json["webhooks"]], [self.id])
+        self.assertEqual([each["id"] for each in listed.json["webhooks"]], [self.webhook])
         self.assertNotIn(KEY.encode(), listed.body)
         for status in (200, 404):
             self.assertEqual(
-                self.ask("/api/revoke_webhook", body=self.owner | {"webhook": self.id}).status, status
+                self.ask("/api/revoke_webhook", body=self.owner | {"webhook": self.webhook}).status, status
             )
         self.assertEqual(self.hook(), (403, b"no_service"))
 
