@@ -174,7 +174,7 @@ class Options(ClientOptions):
         others = (
             say(N_("Also: {names}."), names=rare),
             say(N_("For administrators: {names}."), names=administration),
-            say(N_("COMMAND --help explains a command.")),
+            say(N_("See COMMAND --help.")),
         )
         words = say(N_("[options] COMMAND [options] [argument…]"))
         lines = (
