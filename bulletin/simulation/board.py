@@ -48,13 +48,16 @@ from bulletin.simulation.tier import Tier
 
 KINDS: Final = tuple(
     kind
-    for kind in (*MachineFaults.KINDS, "restart", "full_disk")
+    for kind in (*MachineFaults.KINDS, "restart", "full_disk", "outage")
     if kind not in {"duplication", "straggling"}
 )
 """The other two can't happen: messages of a connection arrive once, and in order."""
 
 WALL: Final = 1_700_000_000.0
 """The time of day at the beginning."""
+
+SNAPSHOTS_SHARE: Final = 0.2
+"""The share of runs with short logs and few faults besides "outage".  Under many faults, logs grow too slowly to be trimmed."""
 
 BROKER_TICK: Final = 0.05
 REFERENCE_TICK: Final = 1.0
@@ -96,7 +99,7 @@ class Options:
         rng = Random(seed)
         share = rng.choice((0.1, 0.3, 0.6))
         pause = rng.choice((0.5, 1.0, 3.0))
-        return cls(
+        options = cls(
             servers=rng.choice((1, 2, 3, 3, 3, 3, 5)),
             faults=tuple((kind, pause) for kind in KINDS if rng.random() < share),
             seconds=rng.uniform(3.0, 10.0),
@@ -105,6 +108,9 @@ class Options:
             retained=rng.choice((1, 50, 65_536)),
             round_trip=rng.choice(ROUND_TRIPS),
         )
+        if rng.random() < SNAPSHOTS_SHARE:
+            return attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)
+        return options
 
     def __str__(self) -> str:
         faults = " ".join(f"{kind}/{mean}s" for kind, mean in self.faults) or "none"
@@ -438,6 +444,13 @@ class Faults(MachineFaults):
     def _restart(self) -> None:
         """Kill a broker, the reference or a client."""
         self._fail(self._rng.choice([one for one in self._world.machines if not isinstance(one, Server)]))
+
+    def _outage(self) -> None:
+        """Keep one server down for so long that it may need a snapshot."""
+        if all(server.runs for server in self._world.servers):
+            victim = self._victim()
+            victim.crash(power=False)
+            self._world.time.after(2.0, partial(self._ending, victim.start))
 
     def _full_disk(self) -> None:
         victim = self._rng.choice(self._world.servers)
