@@ -322,7 +322,7 @@ class Board:
         return None, None, False, 0
 
     def _proof_by(self, command: Command, token: str) -> Proof:
-        """What a command's token proves now.  The server that took the command may not have known yet that it had ended."""
+        """Authenticate a command again when it is applied: its token may have been revoked since it was proposed."""
         if self.settings.get(TOKEN, command.user, token) is not None:
             return Proof.TOKEN
         if command.kind is _PUBLISH and self.settings.webhook_name(command.target, token) == command.user:

@@ -1,4 +1,4 @@
-"""What commands change beside posts: passwords, settings, webhooks, files, reactions, and who did what.
+"""Applies commands other than posts: passwords, settings, webhooks, files and reactions, with their audit log.
 
 Each method checks first, and raises the refusal before it changes anything.  All changes go through :meth:`Settings.set`, which also notes
 the rows for the tables.
@@ -80,7 +80,7 @@ _UNTOLD: Final = (INVITE, PASSWORD, TOPIC)
 
 
 class Actor(NamedTuple):
-    """Who does something, how the name is proven, and when: time, clock and revision are those of the command."""
+    """The author of a command and their authentication, with the command's time, clock and revision."""
 
     user: str
     proof: Proof

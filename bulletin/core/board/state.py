@@ -156,7 +156,7 @@ def emoji_of(reaction: str) -> str:
 
 
 def emoji_key(emoji: str) -> str:
-    """What all spellings of an emoji have in common: keyboards differ in whether they add the variation selector U+FE0F."""
+    """Normalize an emoji by removing the variation selector U+FE0F, which only some keyboards add."""
     return emoji.replace("\ufe0f", "")
 
 

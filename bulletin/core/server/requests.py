@@ -508,7 +508,7 @@ class Requests:
             return await self.command(request, now, Kind.REACT, asked.stream, "", reaction)
         has_secret = secret_hash(asked.secret.encode()) == post.secret
         is_owned = has_secret and self._time.read(now) - post.received <= OWNED_SECONDS
-        # Whoever takes the name of a revoked webhook has not written its posts.
+        # A user who registers the name of a revoked webhook is not the author of its posts.
         author = "" if post.proof == Proof.WEBHOOK and post.user == asked.user else post.user
         amendment = Amendment(asked.inbox, asked.seq, author, is_owned)
         return await self.command(request, now, Kind.AMEND, asked.stream, asked.message, amendment)

@@ -86,7 +86,7 @@ async def limits(admin: Admin, **given: int | None) -> None:
     N_("list the webhooks of all channels, or revoke one"),
     N_(
         "Lists the addresses at which other programs can post. One without a channel is a legacy webhook of an earlier version: it posts "
-        "wherever its name may. webhooks revoke ID ends one for good."
+        "wherever its name may. webhooks revoke ID revokes one permanently."
     ),
     Argument(N_("ACTION"), "action", choice("revoke"), optional=True),
     Argument("ID", "id_", optional=True),

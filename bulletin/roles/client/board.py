@@ -319,7 +319,7 @@ class Board:
     async def _upload_all(
         self, post_id: str, paths: Sequence[str | Path], progress: Callable[[str, int, int], object]
     ) -> tuple[requests.Attached, ...]:
-        """Upload the files of a post.  If that is cancelled or fails for good, their space is freed; after an outage it can be resumed."""
+        """Upload the files of a post.  If that is cancelled or fails permanently, their space is freed; after an outage it can be resumed."""
         begun: dict[int, requests.Attached] = {}
         ask = partial(self.link.ask, expected=replies.PieceStored)
         try:

@@ -60,7 +60,7 @@ def line_of(page: str, id_: str, name: str) -> str:
 
 
 def split_file_lines(text: str, files: Sequence[File]) -> tuple[str, dict[str, str]]:
-    """What the author wrote, and the lines at its end that stand for files, by the files' ids; see `line_of`."""
+    """Split a post into the author's text and its trailing attachment lines, keyed by file id; see `line_of`."""
     lines = text.split("\n")
     found: dict[str, str] = {}
     while lines:
