@@ -10,7 +10,7 @@ from twisted.plugin import getPlugins
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.roles.short.command import START, parted, program_of
+from bulletin.cli.main import START, parted, program_of
 from bulletin.roles.supervisor import Options as Board
 
 ROOT = Path(__file__).parent.parent

@@ -12,12 +12,12 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 from twisted.python.failure import Failure
 
+from bulletin.cli.parser import TEXT
+from bulletin.client.api import Board
+from bulletin.client.connection import NO_BOARD, Link, Refused, reach_of
 from bulletin.core.board.rules import RESERVED_NAMES
 from bulletin.core.errors import Code
 from bulletin.roles import ending
-from bulletin.roles.client.board import Board
-from bulletin.roles.client.command import TEXT
-from bulletin.roles.client.link import NO_BOARD, Link, Refused, reach_of
 from bulletin.roles.harmless import harmless
 from bulletin.roles.keys import BOARD_KEY
 from bulletin.roles.options import (

@@ -16,7 +16,7 @@ from twisted.scripts import twistd
 from bulletin.roles.supervision.fork import MODULES
 
 _CONTEXT: Final = get_context("forkserver")
-_CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.roles.admin", *MODULES])
+_CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.cli.admin", *MODULES])
 
 
 class Forked:

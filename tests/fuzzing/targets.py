@@ -18,6 +18,10 @@ from unittest.mock import Mock, patch
 import attrs
 from twisted.python import usage
 
+from bulletin.cli import service as client_command
+from bulletin.cli.chat.line_parser import understand
+from bulletin.cli.chat.local_state import State
+from bulletin.cli.chat.slash_commands import COMMANDS
 from bulletin.core import codec
 from bulletin.core.board import commands
 from bulletin.core.board.outcome import StreamKind
@@ -44,15 +48,11 @@ from bulletin.language import Complaint, Language
 from bulletin.roles import (
     bot as bot_command,
     broker as broker_command,
-    client as client_command,
     proxy as proxy_command,
     reference as reference_command,
     server as server_command,
     supervisor as board_command,
 )
-from bulletin.roles.client.interactive.lines import understand
-from bulletin.roles.client.interactive.orders import COMMANDS
-from bulletin.roles.client.interactive.state import State
 from bulletin.roles.options import Mistake
 from bulletin.roles.supervision.layout import REMEMBERED, recall, remember
 from bulletin.simulation.disk import SimulatedFiles

@@ -22,7 +22,7 @@ from twisted.plugin import getPlugins
 from twisted.scripts import twistd
 
 import bulletin.roles
-from bulletin.roles.short.command import main as bulletin_main
+from bulletin.cli.main import main as bulletin_main
 
 PROGRAMS = {"twistd": twistd.run, "bulletin": bulletin_main}
 """The functions that the installed scripts call."""

@@ -38,7 +38,7 @@ UNSENT = {"escrito sem servidores": "escrito sem servidores", "/msg ana também 
 """Typed while no server ran, and the messages that come of it."""
 
 RUN = "import sys; from twisted.scripts.twistd import run; sys.argv[0] = 'twistd'; run()"
-RUN_SHORT = "import sys; from bulletin.roles.short.command import main; sys.argv[0] = 'bulletin'; main()"
+RUN_SHORT = "import sys; from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"
 CHAT = shlex.join([sys.executable, "-c", RUN_SHORT, "chat"])
 
 

@@ -18,7 +18,7 @@ from bulletin.roles import ending
 from bulletin.roles.bot import Bot, Options
 from bulletin.roles.role import StartError
 from tests.memory_transport import Network
-from tests.roles.client.board import WALL, FakeBoard
+from tests.support.fake_board import WALL, FakeBoard
 
 ANY = ("tcp://127.0.0.1:0",)
 

@@ -10,10 +10,10 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 import bulletin
+from bulletin.cli.admin import Options as AdminOptions
+from bulletin.cli.main import START, Options
 from bulletin.core import invocation
 from bulletin.core.invocation import ADMIN, BOARD, CLIENT, command, program
-from bulletin.roles.admin import Options as AdminOptions
-from bulletin.roles.short.command import START, Options
 
 ROOT = Path(bulletin.__file__).parent
 FOR_DEVELOPERS = {"torture", "simulation", "linearizability"}

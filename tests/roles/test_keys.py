@@ -6,8 +6,8 @@ from pathlib import Path
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.commands import Options as ClientOptions
 from bulletin.roles import broker, proxy
-from bulletin.roles.client.commands import Options as ClientOptions
 from bulletin.roles.keys import create, read
 from bulletin.roles.options import Mistake
 from bulletin.transport.keys import Keys

@@ -34,7 +34,7 @@ server = ServiceMaker(
 )
 client = ServiceMaker(
     "BulletInBoard client",
-    "bulletin.roles.client",
+    "bulletin.cli.service",
     "Posts and reads, with commands or in a chat.",
     "bulletin-client",
 )
@@ -52,7 +52,7 @@ web = ServiceMaker(
 )
 admin = ServiceMaker(
     "BulletInBoard administration",
-    "bulletin.roles.admin",
+    "bulletin.cli.admin",
     "Looks after a board: its servers and their data.",
     "bulletin-admin",
 )

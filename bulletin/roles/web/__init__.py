@@ -119,7 +119,7 @@ class Options(RoleOptions):
 
 def makeService(options: Options) -> "Process":
     """The service of one web role."""
-    from bulletin.roles.client.link import reach_of  # noqa: PLC0415 - names only until it is run
+    from bulletin.client.connection import reach_of  # noqa: PLC0415 - names only until it is run
     from bulletin.roles.process import in_process  # noqa: PLC0415 - names only until it is run
     from bulletin.roles.web.door import Door, names_of  # noqa: PLC0415 - names only until it is run
     from bulletin.roles.web.service import CALL_SECONDS, Web  # noqa: PLC0415 - names only until it is run

@@ -5,16 +5,16 @@ from codecs import BOM_UTF16_LE
 from typing import Any, Final
 from urllib.parse import unquote_to_bytes
 
+from bulletin.client.connection import Link, NoAnswer, Refused
 from bulletin.core.codec import pack_json, unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.requests import BY_NAME, Write
-from bulletin.roles.client.link import Link, NoAnswer, Refused
-from bulletin.roles.client.text import decode
 from bulletin.roles.web.door import given_token, keep, kept_token
 from bulletin.roles.web.refusals import Reply, refused
+from bulletin.runtime.text_input import decode
 
 _FORM: Final = re.compile(r"[\w.-]+=")
 """How a form begins."""

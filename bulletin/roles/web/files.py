@@ -15,10 +15,10 @@ from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
+from bulletin.client.connection import Link, NoAnswer, Refused
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Download, ReadLevel
-from bulletin.roles.client.link import Link, NoAnswer, Refused
 from bulletin.roles.web.api import query
 from bulletin.roles.web.door import given_token, kept_token
 from bulletin.roles.web.refusals import Reply, header, refused

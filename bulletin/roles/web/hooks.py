@@ -12,12 +12,12 @@ from urllib.parse import unquote
 
 from twisted.internet.threads import deferToThread
 
+from bulletin.client.connection import Link, NoAnswer, Refused
 from bulletin.core.board.rules import is_blank
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.replies import TOKEN_MARK, Posted
 from bulletin.core.wire.requests import PublishByWebhook
-from bulletin.roles.client.link import Link, NoAnswer, Refused
 from bulletin.roles.web.refusals import Reply, header
 from bulletin.roles.web.slack.message import text_of
 from bulletin.roles.web.slack.payload import message_in

@@ -12,6 +12,7 @@ from typing import Any, Final
 import attrs
 from twisted.logger import Logger
 
+from bulletin.client.connection import Link
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.caller import Finished
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
@@ -22,7 +23,6 @@ from bulletin.core.wire import publications
 from bulletin.core.wire.publications import Changes, Heads, Presence, Published, flat
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import PRESENT_SECONDS, ListChannels, ReadLevel
-from bulletin.roles.client.link import Link
 
 EVERYTHING: Final = b""
 """The topic with which all others begin."""

@@ -16,13 +16,13 @@ from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 from zope.interface import implementer
 
+from bulletin.client.cluster_status import Cluster
+from bulletin.client.connection import Link
 from bulletin.core.board import rules
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire.requests import BY_NAME, PublishByWebhook
-from bulletin.roles.client.link import Link
-from bulletin.roles.cluster import Cluster
 from bulletin.roles.web.api import operation, query
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.door import Door, remember

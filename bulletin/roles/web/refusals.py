@@ -5,12 +5,12 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.client.connection import NoAnswer, Refused, without_effect
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import ENGLISH, PORTUGUESE, Code, Reason, Refusal
 from bulletin.core.wire import replies
 from bulletin.core.wire.envelope import UNREADABLE, Dialect, Encoding, Heading
 from bulletin.language import N_, Language
-from bulletin.roles.client.link import NoAnswer, Refused, without_effect
 
 _STATUS: Final = {
     Code.NO_SUCH_CHANNEL: 404,

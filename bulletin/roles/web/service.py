@@ -9,8 +9,8 @@ from typing import Any, ClassVar, Final
 from twisted.internet import tcp
 from twisted.internet.defer import Deferred, maybeDeferred
 
-from bulletin.roles.client.link import NO_BOARD, Link, Reach
-from bulletin.roles.cluster import Cluster
+from bulletin.client.cluster_status import Cluster
+from bulletin.client.connection import NO_BOARD, Link, Reach
 from bulletin.roles.options import HostPort
 from bulletin.roles.role import Role
 from bulletin.roles.web.channel import Channel, StreamingRequest

@@ -11,6 +11,8 @@ from tempfile import SpooledTemporaryFile
 from typing import Any, Final
 from urllib.parse import unquote_to_bytes
 
+from bulletin.client.attachments import cancel_uploads, line_of, reader_of, upload
+from bulletin.client.connection import Link, NoAnswer, Refused
 from bulletin.core.board import rules
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -27,8 +29,6 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.wire.replies import TOKEN_MARK, PieceStored, Posted, SettingsShown
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Attached, Publish, ReadLevel, ShowSettings
-from bulletin.roles.client.files import cancel_uploads, line_of, reader_of, upload
-from bulletin.roles.client.link import Link, NoAnswer, Refused
 from bulletin.roles.web.api import query
 from bulletin.roles.web.body import Body, Disconnected
 from bulletin.roles.web.files import caller_of

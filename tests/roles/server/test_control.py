@@ -10,6 +10,8 @@ from types import SimpleNamespace
 from twisted.internet import reactor
 from twisted.trial.unittest import TestCase
 
+from bulletin.cli.admin.control_client import ask, set_vote, states_here
+from bulletin.cli.admin.program import NoAnswer
 from bulletin.core.board.settings import TOPIC
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
@@ -18,8 +20,6 @@ from bulletin.core.server.membership import ListServers, Outcome, ServerRow, Ser
 from bulletin.core.wire.replies import Noted, refuse, write
 from bulletin.core.wire.requests import Set, read
 from bulletin.language import Complaint, Language
-from bulletin.roles.admin.board import ask, set_vote, states_here
-from bulletin.roles.admin.program import NoAnswer
 from bulletin.roles.server.control import Control
 from bulletin.web.health import Health
 from bulletin.web.short_path import SOCKET

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
+from bulletin.cli.main import Options, parted
 from bulletin.core import invocation
-from bulletin.roles.short.command import Options, parted
 from bulletin.roles.supervision import screen
 from tests.roles.supervision.test_layout import KEYS, given
 

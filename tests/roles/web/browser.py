@@ -9,12 +9,12 @@ from twisted.internet.testing import MemoryReactorClock, StringTransport
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.client.connection import Reach
 from bulletin.core.clocks import Instant
-from bulletin.roles.client.link import Reach
 from bulletin.roles.options import HostPort
 from bulletin.roles.web.door import Door
 from bulletin.roles.web.service import CALL_SECONDS, Web
-from tests.roles.client.board import WALL, FakeBoard, MemorySockets
+from tests.support.fake_board import WALL, FakeBoard, MemorySockets
 
 HOST = "127.0.0.1:5559"
 

@@ -2,8 +2,8 @@
 
 import json
 
+from bulletin.client.cluster_status import Cluster
 from bulletin.core.errors import ENGLISH, PORTUGUESE
-from bulletin.roles.cluster import Cluster
 from bulletin.roles.web.door import Door
 from tests.roles.web.browser import HOST, Connection, InMemory
 

@@ -6,12 +6,12 @@ from pathlib import Path
 from twisted.internet import reactor
 from twisted.trial.unittest import SkipTest, TestCase
 
-from bulletin.roles.client.link import Reach
+from bulletin.client.connection import Reach
 from bulletin.roles.options import HostPort
 from bulletin.roles.web.door import Door
 from bulletin.roles.web.pages import files
 from bulletin.roles.web.service import CALL_SECONDS, SILENCE_SECONDS, Web
-from tests.roles.client.board import FakeBoard, MemorySockets
+from tests.support.fake_board import FakeBoard, MemorySockets
 
 
 class Service(TestCase):

@@ -1,0 +1,555 @@
+"""The client's commands, a row of the table each; then the options for all of them."""
+
+import sys
+from collections.abc import Awaitable, Callable, Collection, Sequence
+from functools import partial
+from pathlib import Path
+from typing import Any, ClassVar, Final
+
+import attrs
+
+from bulletin.cli import login, parser as table, webhooks
+from bulletin.cli.foreground import Client
+from bulletin.cli.moderation import change_of, changes, describe
+from bulletin.cli.outage_notice import Connection
+from bulletin.cli.output import ANOTHER_BOARD, Host, Show
+from bulletin.cli.parser import JSON, LANG, TEXT, YES, Argument, Command, Program
+from bulletin.client.connection import NoAnswer, Refused, without_effect
+from bulletin.core import invocation
+from bulletin.core.board.settings import REMOVED
+from bulletin.core.client.caller import Unreachable
+from bulletin.core.client.naming import tidy
+from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
+from bulletin.core.client.streams import Stream
+from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
+from bulletin.core.wire.replies import Posted, PublishedPage
+from bulletin.language import N_, Complaint
+from bulletin.roles.harmless import harmless
+from bulletin.roles.keys import BOARD_KEY, KEYS
+from bulletin.roles.options import DIRECTORY, FLAG, Kind, Mistake, Option, endpoint, endpoints, integer, real
+from bulletin.runtime.text_input import closed, is_terminal
+from bulletin.transport.endpoints import proxies_beside, shown
+
+COUNT_MAX: Final = 10**9
+
+TAILED_MAX: Final = 900
+"""Channels that ``tail`` follows at most: a proxy takes 1000 topics of a subscriber."""
+
+CHANNEL: Final = Argument(N_("CHANNEL"), "channel")
+USER: Final = Argument(N_("USER"), "user")
+POST_TEXT: Final = Argument(N_("TEXT"), "text", free=True)
+NUMBER: Final = Argument(
+    N_("NUMBER"), "seq", Kind(lambda text: integer(1, COUNT_MAX).parse(text.removeprefix("#")))
+)
+"""The number of a post, perhaps with the ``#`` with which it is shown."""
+
+
+def _emoji(text: str) -> str:
+    if text.isascii():
+        raise Mistake(N_("{given} is no emoji, such as 👍"), given=shown(text))
+    return text
+
+
+EMOJI: Final = Argument("EMOJI", "emoji", Kind(_emoji))
+
+SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("begin after the post with this number"))
+BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("the last posts before this number"))
+LOCAL: Final = Option(
+    "local", FLAG, N_("ask one server, which may lack the newest posts, but needs no majority")
+)
+ID: Final = Option("id", TEXT, N_("the id of an earlier try, or one of your own: no id is posted twice"))
+RECEIPT: Final = Option("receipt", FLAG, N_("also show what can prove later that the post was not changed"))
+REPLY: Final = Option("reply", integer(1, COUNT_MAX), N_("the number of the post that this one answers"))
+
+
+def _readable(text: str) -> tuple[Path, ...]:
+    paths = tuple(Path(each).expanduser() for each in text.split("\0"))
+    for path in paths:
+        try:
+            path.open("rb").close()
+        except OSError as error:
+            raise Mistake(
+                N_("cannot read {file}: {why}"), file=shown(str(path)), why=error.strerror
+            ) from None
+    return paths
+
+
+FILE: Final = Option("file", Kind(_readable, many=True), N_("a file to send with it; may be repeated"))
+_ASKED: Final = Kind(bool, flag=True)
+"""The variable of ``--password`` has the password itself."""
+
+
+def limit(default: int) -> Option:
+    """How many posts to show."""
+    return Option("limit", integer(1, PAGE_POSTS_MAX), N_("how many posts at most"), str(default))
+
+
+COMMANDS: Final[list[Command]] = []
+"""The table, in the order of the help."""
+
+command = partial(table.command, COMMANDS)
+
+
+@command(
+    "interactive",
+    N_("open a session to read and write in"),
+    N_("What you type is posted, and /help lists the commands. A script writes lines to standard input."),
+    short="chat",
+    follows=True,
+)
+async def interactive(client: Client) -> int:
+    raise AssertionError(client)  # makeService replaces it: its module needs this table
+
+
+INTERACTIVE: Final = COMMANDS[-1]
+
+
+command(
+    "login",
+    N_("register a user, or log in"),
+    N_(
+        "Registers a user, or logs one in. With --password, you are asked for it. A script writes it to standard input, or into the variable."
+    ),
+    USER,
+    options=(
+        Option("password", _ASKED, N_("ask for your password; if your name has none, you choose one")),
+        Option("new-password", FLAG, N_("change your password; other devices are logged out")),
+        Option("invite", TEXT, N_("the invitation code, if the board wants one")),
+    ),
+    extra=N_(
+        "too many arguments for {wanted}. Type a password when you are asked for it, not in the command"
+    ),
+)(login.login)
+
+
+@command(
+    "users",
+    N_("list the users, the oldest first"),
+    "",
+    options=(LOCAL,),
+    extra=N_("this command only lists the users. For administrators there is: {admin}"),
+)
+async def users(client: Client, *, local: bool) -> None:
+    for user in await client.board.users(local=local):
+        client.show.result([harmless(user)], user=user)
+
+
+@command("channels", N_("list the channels, the oldest first"), "", options=(LOCAL,))
+async def channels(client: Client, *, local: bool) -> None:
+    for channel in await client.board.channels(local=local):
+        client.show.result([harmless(channel)], channel=channel)
+
+
+@command("create", N_("create a channel, unless it exists"), "", CHANNEL)
+async def create(client: Client, channel: str) -> None:
+    new = await client.board.create(channel)
+    name = client.board.spelled(channel)
+    sentence = N_("Channel {channel} created.") if new else N_("Channel {channel} exists already.")
+    client.show.say(sentence, channel=harmless(name))
+    client.show.record(channel=name, existente=not new)
+
+
+@command(
+    "publish",
+    N_("publish a text in a channel"),
+    "",
+    CHANNEL,
+    POST_TEXT,
+    options=(FILE, REPLY, ID, RECEIPT),
+    short="post",
+    user=True,
+)
+async def publish(client: Client, channel: str, text: str, reply: int | None, **more: Any) -> None:
+    post = partial(client.board.publish, channel, text, reply=reply or 0)
+    await _post(client, post, channel, N_("Published as number {seq} of {stream}."), **more)
+
+
+@command(
+    "send", N_("send a private message"), "", USER, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), user=True
+)
+async def send(client: Client, user: str, text: str, reply: int | None, **more: Any) -> None:
+    post = partial(client.board.send, user, text, reply=reply or 0)
+    await _post(client, post, user, N_("Sent to {stream} as number {seq}."), **more)
+
+
+async def _post(
+    client: Client,
+    post: Callable[..., Awaitable[Posted]],
+    stream: str,
+    sentence: str,
+    *,
+    id: str | None,  # noqa: A002 - the option's name
+    file: Sequence[Path] | None,
+    receipt: bool,
+) -> None:
+    posted = await client.post(post, id, file or ())
+    client.show.posted(sentence, client.board.spelled(stream), posted, receipt=receipt)
+
+
+@command(
+    "history",
+    N_("show posts of a channel"),
+    N_("Shows posts of a channel. Without --since and --before, these are the last ones."),
+    CHANNEL,
+    options=(SINCE, BEFORE, limit(PAGE_POSTS_DEFAULT), LOCAL),
+    short="read",
+)
+async def history(client: Client, channel: str, **page: Any) -> None:
+    await _show(client, partial(client.board.history, channel), **page)
+
+
+@command(
+    "inbox",
+    N_("show your private messages"),
+    N_("Shows private messages to you. Without --since and --before, these are the last ones."),
+    options=(
+        Option("with", TEXT, N_("your conversation with this user; --since and --before are clock values")),
+        SINCE,
+        BEFORE,
+        limit(PAGE_POSTS_DEFAULT),
+        LOCAL,
+    ),
+    user=True,
+)
+async def inbox(client: Client, **page: Any) -> None:
+    partner = page.pop("with")
+    await _show(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
+
+
+async def _show(
+    client: Client,
+    read: Callable[..., Awaitable[PublishedPage]],
+    since: int | None,
+    before: int | None,
+    *,
+    mixed: bool = False,
+    **more: Any,
+) -> None:
+    """Show a page.
+
+    :param mixed: whether its posts are of several streams: then clocks tell where it ends.
+    """
+    if since is not None and before is not None:
+        raise Mistake(N_("use either --since or --before, not both"))
+    page = await read(since=since, before=before, **more)
+    for post in page.posts:
+        client.show.post(post, stream=mixed)
+    if page.more and page.posts:
+        option, edge = ("--before", page.posts[0]) if since is None else ("--since", page.posts[-1])
+        client.show.more(option, edge.clock if mixed else edge.seq)
+
+
+@command(
+    "tail",
+    N_("show new posts as they come"),
+    N_("Shows the last posts of one or more channels, then each new one. Ctrl-C ends it."),
+    Argument(N_("CHANNEL"), "channels", many=True),
+    options=(
+        SINCE,
+        Option("limit", integer(0, PAGE_POSTS_MAX), N_("how many earlier posts to show first"), "10"),
+        Option("count", integer(1, COUNT_MAX), N_("stop after this many posts")),
+    ),
+    follows=True,
+)
+async def tail(
+    client: Client, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None
+) -> None:
+    if not client.options["exact"]:
+        channels = tuple(map(tidy, channels))
+    channels = tuple(dict.fromkeys(channels))
+    if len(channels) > TAILED_MAX:
+        raise Mistake(N_("this command takes at most {most} channels"), most=TAILED_MAX)
+    if since is not None and len(channels) > 1:
+        raise Mistake(N_("--since works with one channel only"))
+    waits = N_("New posts are shown when it is back.")
+    connection = Connection(client.link, client.now, client.show.notice, client.show.language, waits)
+    client.link.linked = connection.linked
+    client.every(1.0, connection.tick)
+    client.stay()
+    begun: set[Stream] = set()
+    async for event in client.board.events(*channels, since=since, last=limit):
+        connection.heard(event.why if isinstance(event, Failed) else None)
+        if isinstance(event, Failed):
+            _look_at_failure(client, event, begun, several=len(channels) > 1)
+            continue
+        begun.add(event.stream)
+        _show_event(client.show, event, several=len(channels) > 1)
+        if count is not None and isinstance(event, Delivered):
+            count -= 1
+            if not count:
+                return
+
+
+def _look_at_failure(client: Client, event: Failed, begun: Collection[Stream], *, several: bool) -> None:
+    """Ignore a failure that may pass, if posts of the channel were shown before.
+
+    :raises Refused: the board refuses the channel.
+    :raises NoAnswer: no answer came for a channel that has shown nothing yet.
+    """
+    why, stream = event.why, event.stream
+    if stream in begun and (isinstance(why, Unreachable) or why.retry_after is not None):
+        return
+    if isinstance(why, Unreachable):
+        raise NoAnswer(write=False)
+    if several:
+        client.show.notice(N_("{channel} cannot be followed."), channel=harmless(stream.name))
+    raise Refused(without_effect(why), "", stream.name)
+
+
+def _show_event(show: Show, event: Event, *, several: bool) -> None:
+    match event:
+        case Delivered(_, post):
+            show.post(post, stream=several)
+        case Revised(_, post):
+            show.post(post, stream=several, revised=True)
+        case WasReset(stream, cursor, head):
+            show.record(type="reset", channel=stream.name, cursor=cursor, head=head)
+            if not show.json:
+                show.notice(ANOTHER_BOARD)
+
+
+@command(
+    "search",
+    N_("find posts that have all these words"),
+    N_(
+        "Finds posts that have all these words, the newest at the end. With your password, your private messages are searched, too."
+    ),
+    Argument(N_("WORD"), "words", many=True),
+    options=(
+        Option("channel", TEXT, N_("search only this channel")),
+        attrs.evolve(BEFORE, doc=N_("go on with older posts; the search before says how")),
+        limit(20),
+        LOCAL,
+    ),
+    portuguese="buscar",
+)
+async def search(host: Host, words: tuple[str, ...], **options: Any) -> None:
+    page = await host.board.search(" ".join(words), **options)
+    for post in reversed(page.posts):
+        host.show.post(post, stream=True)
+    if page.more and page.posts:
+        host.show.more("--before", page.posts[-1].clock)
+    elif not page.posts:
+        host.show.notice(N_("No post was found."))
+
+
+@command(
+    "edit",
+    N_("change a post"),
+    N_("Changes the text of a post. For a private message, give its receiver in place of CHANNEL."),
+    CHANNEL,
+    NUMBER,
+    POST_TEXT,
+    user=True,
+)
+async def edit(client: Client, channel: str, seq: int, text: str) -> None:
+    await client.board.edit(channel, seq, text)
+    _amended(client, N_("Number {seq} of {stream} has the new text."), channel, seq)
+
+
+@command(
+    "delete",
+    N_("delete a post"),
+    N_(
+        "Deletes a post: your own, or any if you are a moderator. For a private message, give its receiver in place of CHANNEL."
+    ),
+    CHANNEL,
+    NUMBER,
+    user=True,
+)
+async def delete(client: Client, channel: str, seq: int) -> None:
+    await client.board.delete(channel, seq)
+    _amended(client, N_("Number {seq} of {stream} is deleted."), channel, seq)
+
+
+def _amended(client: Client, sentence: str, channel: str, seq: int) -> None:
+    client.show.say(sentence, stream=harmless(client.board.spelled(channel)), seq=seq)
+    client.show.record(seq=seq)
+
+
+@command(
+    "react",
+    N_("react to a post with an emoji"),
+    N_("Reacts to a post. For a message to you, write your own name in place of CHANNEL."),
+    CHANNEL,
+    NUMBER,
+    EMOJI,
+    options=(Option("remove", FLAG, N_("take it back")),),
+    user=True,
+)
+async def react(client: Client, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
+    await client.board.react(channel, seq, emoji, remove=remove)
+    _amended(
+        client,
+        N_("Number {seq} of {stream} no longer has your reaction.")
+        if remove
+        else N_("Number {seq} of {stream} has your reaction."),
+        channel,
+        seq,
+    )
+
+
+@command(
+    "download",
+    N_("save the files of a post"),
+    N_(
+        "Saves the files of a post. For a private message, give its receiver in place of CHANNEL. A name that is unsafe or taken is changed."
+    ),
+    CHANNEL,
+    NUMBER,
+    options=(Option("to", DIRECTORY, N_("where to; by default the current directory")),),
+)
+async def download(host: Host, channel: str, seq: int, to: Path | None = None) -> None:
+    def renamed(name: str, path: Path) -> None:
+        sentence = N_("{name} is saved as {file}, because its name is unsafe, too long or taken.")
+        host.show.notice(sentence, name=name, file=path.name)
+
+    try:
+        paths = await host.board.download(channel, seq, to or Path(), renamed=renamed)
+    except OSError as error:
+        file = str(error.filename or to or Path())
+        raise Complaint(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
+    for path in paths:
+        host.show.result([harmless(str(path))], file=str(path), size=path.stat().st_size)
+    if not paths:
+        raise Complaint(N_("This post has no files."))
+
+
+command(
+    "webhook",
+    N_("let another program post in a channel"),
+    N_(
+        "Prints an address that takes messages in Slack's format, such as those of Alertmanager, Grafana and Jenkins. It can post to this channel, and do nothing else."
+    ),
+    CHANNEL,
+    options=(
+        Option("name", TEXT, N_("the name under which it posts"), "webhook"),
+        Option("list", FLAG, N_("show the webhooks of the channel")),
+        Option("revoke", TEXT, N_("end the webhook with this id, as --list shows it")),
+        Option("invite", TEXT, N_("ignored: a webhook needs no invitation code")),
+        YES,
+    ),
+)(webhooks.webhook)
+
+
+@command(
+    "channel",
+    N_("show or change its topic and members"),
+    N_(
+        "Shows what a channel is about, and who can read and write. With one of these commands, it changes that first."
+    ),
+    CHANNEL,
+    Argument(N_("COMMAND"), "words", optional=True, many=True),
+    options=(YES,),
+    parts=changes,
+)
+async def channel(client: Client, channel: str, words: tuple[str, ...], *, yes: bool) -> None:
+    if words:
+        setting, value, user = change_of(words, client.options)
+        if setting == REMOVED and not yes:
+            await client.confirm(
+                N_("Delete {channel} with all its posts, for good? [y/N]"), channel=harmless(channel)
+            )
+        await client.board.set(setting, value, channel=channel, which=user)
+        if setting == REMOVED:
+            client.show.say(N_("{channel} is deleted."), channel=harmless(channel))
+            client.show.record(channel=channel, removido=True)
+            return
+    settings = await client.board.settings(channel)
+    name, now = client.board.spelled(channel), client.now().wall
+    client.show.result(describe(client.show.language, name, settings, now), channel=name, **settings)
+
+
+command(
+    "devices",
+    N_("show where you are logged in"),
+    N_("Shows where you are logged in with your password. The command logout ends a login."),
+    user=True,
+    portuguese="aparelhos",
+)(login.devices)
+
+
+command(
+    "logout",
+    N_("log out, here or on a lost device"),
+    N_("Logs you out here, or on DEVICE: write its name or number as the command devices shows it."),
+    Argument(N_("DEVICE"), "device", optional=True),
+    user=True,
+    portuguese="desconectar",
+)(login.logout)
+
+
+@command(
+    "clocks",
+    N_("show how exact the servers' clocks are"),
+    N_(
+        "Shows how far each server's clock is from the board's time. On a terminal, the table is updated every second. Ctrl-C ends it."
+    ),
+    options=(
+        Option(
+            "reference", endpoint(listen=False), N_("the reference; by default --broker, port + 5"), port=5560
+        ),
+        attrs.evolve(KEYS, doc=N_("the board's key file, if its roles have one")),
+        Option("once", FLAG, N_("show it once, even on a terminal")),
+        Option("watch", FLAG, N_("update it every second, even without a terminal")),
+    ),
+)
+async def clocks(client: Client, **options: Any) -> int:
+    from bulletin.cli.clocks import clocks as show_clocks  # noqa: PLC0415 - the other commands start faster without it
+
+    return await show_clocks(client, **options)
+
+
+class Options(Program):
+    """The options of ``bulletin-client``."""
+
+    commands: ClassVar[Sequence[Command]] = COMMANDS
+    table: ClassVar = (
+        Option(
+            "broker",
+            endpoints(listen=False),
+            N_("the board's address, such as 10.0.0.1; several are tried in turn: 10.0.0.1,10.0.0.2"),
+            "tcp://127.0.0.1:5555",
+        ),
+        Option(
+            "proxy",
+            endpoints(listen=False),
+            N_("delivers new posts; by default --broker, port + 3"),
+            port=5558,
+        ),
+        BOARD_KEY,
+        Option("user", TEXT, N_("your name")),
+        Option("token", TEXT, N_("what login --password printed; safer as a variable")),
+        Option("timeout", real(0.1, 3600), N_("seconds to wait for an answer"), "5"),
+        LANG,
+        JSON,
+        Option("exact", FLAG, N_("use names exactly as typed, even if a similar one exists")),
+    )
+    about: ClassVar[str] = N_(
+        "Exit status: 0 done, 1 refused by the board, 2 wrong usage, 3 no answer in time, 130 interrupted. "
+        "COMMAND --help explains a command."
+    )
+    nameless: ClassVar[str] = N_("--user NAME is required for {command} (or set BULLETIN_USER)")
+    """The complaint when a command needs ``--user``."""
+
+    def check(self) -> None:
+        super().check()
+        command = self.command
+        assert command is not None, "it was found"
+        if not self["exact"]:
+            for place in (self, self.given):
+                place.update({key: tidy(place[key]) for key in ("user", "channel", "with") if place.get(key)})
+        if self["proxy"] is None:
+            self["proxy"] = proxies_beside(self["broker"]) if command.follows else ()
+        self["board-key"] = self.get("keys") or self["board-key"]  # who has all keys needs no other one
+        needs_user = command.user
+        if command is INTERACTIVE:
+            if self["json"]:
+                name = self.called(command)
+                raise Mistake(N_("{command} does not take --json. Use tail or history"), command=name)
+            if sys.stdin is None:
+                raise closed()
+            needs_user = not (is_terminal(sys.stdin) and is_terminal(sys.stdout))
+        if needs_user and self["user"] is None:
+            login_ = invocation.command(invocation.CLIENT, "login")
+            raise Mistake(self.nameless, command=self.called(command), login=login_)

@@ -1,0 +1,193 @@
+"""What can be changed in a channel, by the words for it; and how a channel's settings are shown."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from typing import Any, Final
+
+from bulletin.cli.output import Show, moment
+from bulletin.cli.parser import Program
+from bulletin.client.api import Board
+from bulletin.client.connection import NoAnswer, Refused
+from bulletin.core.board.commands import Value
+from bulletin.core.board.settings import (
+    ARCHIVED,
+    KEEP_DAYS,
+    KEEP_POSTS,
+    MEMBER,
+    MODERATOR,
+    MUTED,
+    OWNER,
+    PRIVATE,
+    REMOVED,
+    ROLE,
+    TITLE,
+    TOPIC,
+)
+from bulletin.core.limits import CLOCK_MAX
+from bulletin.language import N_, Language
+from bulletin.roles.harmless import harmless
+from bulletin.roles.options import Mistake, integer
+from bulletin.transport.endpoints import shown
+
+_USER: Final = (N_("USER"),)
+
+CHANGES: Final[dict[str, tuple[tuple[str, ...], str]]] = {
+    "topic": ((N_("TEXT"),), N_("say what the channel is about; '' removes that")),
+    "title": ((N_("TEXT"),), N_("show another name for the channel; '' removes that")),
+    "archive": ((), N_("make the channel read-only")),
+    "unarchive": ((), N_("let people write again")),
+    "delete": ((), N_("delete the channel with all its posts")),
+    "private": ((), N_("only members can read and write")),
+    "public": ((), N_("everybody can read and write")),
+    "member": (_USER, N_("make somebody a member")),
+    "moderator": (_USER, N_("let somebody also delete posts, mute others, and set the topic")),
+    "owner": (_USER, N_("let somebody also choose members, moderators and owners")),
+    "remove": (_USER, N_("take somebody's membership or role away")),
+    "mute": ((N_("USER"), N_("TIME")), N_("don't let somebody write for a time, such as 10m, 2h or 1d")),
+    "ban": (_USER, N_("don't let somebody write any more")),
+    "unmute": (_USER, N_("let somebody write again")),
+    "unban": (_USER, N_("let somebody write again")),
+    "keep-days": (
+        (N_("NUMBER"),),
+        N_("keep posts for so many days, then delete them for good; 0: keep them all"),
+    ),
+    "keep-posts": (
+        (N_("NUMBER"),),
+        N_("keep so many of the newest posts, and delete the others for good; 0: keep them all"),
+    ),
+}
+"""What each needs, and what it does."""
+
+FOR_EVER: Final = 10**10
+"""Seconds: the most that the board takes."""
+
+_FIXED: Final[dict[str, tuple[str, Value]]] = {
+    "archive": (ARCHIVED, True),
+    "unarchive": (ARCHIVED, None),
+    "delete": (REMOVED, True),
+    "private": (PRIVATE, True),
+    "public": (PRIVATE, None),
+    "member": (ROLE, MEMBER),
+    "moderator": (ROLE, MODERATOR),
+    "owner": (ROLE, OWNER),
+    "remove": (ROLE, None),
+    "ban": (MUTED, FOR_EVER),
+    "unmute": (MUTED, None),
+    "unban": (MUTED, None),
+}
+"""The values of changes for which nothing is typed."""
+
+_SECONDS: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
+
+
+def changes(language: Language) -> list[tuple[str, str]]:
+    """The words for them, for the help of the command ``channel``."""
+    rows = []
+    for name, (needs, phrase) in CHANGES.items():
+        usage = " ".join(map(language.say, needs))
+        rows.append((name, f"{usage}: {language.say(phrase)}" if usage else language.say(phrase)))
+    return rows
+
+
+def change_of(words: Sequence[str], program: Program) -> tuple[str, Value, str]:
+    """The setting, its new value, and the user that it is about, or an empty text.
+
+    :param words: behind the channel's name.
+    :raises Mistake: they are no change.
+    """
+    change, *words = words
+    change = change.lower()
+    if change not in CHANGES:
+        raise program.unknown(change, CHANGES)
+    needs, _ = CHANGES[change]
+    if needs == ("TEXT",) and words:
+        words = [" ".join(words)]
+    if len(words) != len(needs):
+        shown_ = map(program.language.say, ("CHANNEL", change, *needs))
+        raise Mistake(
+            N_("type it like this: {usage}"), usage=f"{program.typed_line} {' '.join(shown_)}".strip()
+        )
+    given = dict(zip(needs, words, strict=True))
+    setting, value = setting_of(change, given)
+    return setting, value, given.get("USER", "")
+
+
+def setting_of(change: str, given: Mapping[str, str]) -> tuple[str, Value]:
+    """What a change sets, and to what; see :mod:`bulletin.core.board.settings`.
+
+    :param given: what it needs, by name.
+    """
+    if change in _FIXED:
+        return _FIXED[change]
+    if change == "mute":
+        return MUTED, seconds(given["TIME"])
+    if change in {"topic", "title"}:
+        return TOPIC if change == "topic" else TITLE, given["TEXT"].strip() or None
+    number = integer(0, CLOCK_MAX).parse(given["NUMBER"])
+    return KEEP_DAYS if change == "keep-days" else KEEP_POSTS, number or None
+
+
+def seconds(text: str) -> int:
+    """A time that somebody typed.
+
+    :raises Mistake: it is none.
+    """
+    found = re.fullmatch(f"([1-9][0-9]{{0,4}})({'|'.join(_SECONDS)})", text.strip().lower())
+    if found is None:
+        raise Mistake(N_("{given} is not a time. Write it like 10m, 2h or 1d"), given=shown(text))
+    return int(found[1]) * _SECONDS[found[2]]
+
+
+def describe(language: Language, channel: str, settings: Mapping[str, Any], now: float) -> Iterator[str]:
+    """A channel's settings for a person.
+
+    :param settings: as the board shows them.
+    :param now: seconds since the epoch.
+    """
+    say = language.say
+    topic = settings[TOPIC] or say(N_("no topic"))
+    title = f" ({harmless(settings[TITLE])})" if settings.get(TITLE) else ""
+    yield f"{harmless(channel)}{title}: {harmless(topic)}"
+    access = (
+        N_("Private: only members can read and write.")
+        if settings[PRIVATE]
+        else N_("Public: everybody can read and write.")
+    )
+    yield say(N_("Archived: nobody can write.") if settings.get(ARCHIVED) else access)
+    if days := settings.get(KEEP_DAYS):
+        yield language.count(
+            "Posts are deleted after {number} day.", "Posts are deleted after {number} days.", days
+        )
+    if posts := settings.get(KEEP_POSTS):
+        yield language.count("Only the last post is kept.", "Only the last {number} posts are kept.", posts)
+    if OWNER not in settings[ROLE].values():
+        yield say(N_("This channel has no owner. An administrator of the board can choose one."))
+    for role, sentence in (
+        (OWNER, N_("Owners: {users}")),
+        (MODERATOR, N_("Moderators: {users}")),
+        (MEMBER, N_("Members: {users}")),
+    ):
+        users = ", ".join(harmless(user) for user, of_user in settings[ROLE].items() if of_user == role)
+        if users:
+            yield say(sentence, users=users)
+    for user, until in settings[MUTED].items():
+        if until > now + FOR_EVER / 2:
+            yield say(N_("Banned: {user}"), user=harmless(user))
+        elif until > now:
+            yield say(N_("Muted until {time}: {user}"), time=moment(until), user=harmless(user))
+
+
+async def say_until(board: Board, show: Show, channel: str, now: float) -> None:
+    """Tell a muted user when the mute ends, if it does.
+
+    :param channel: that the user can't write in; empty: the mute is for the whole board.
+    :param now: seconds since the epoch.
+    """
+    until = 0.0
+    with suppress(Refused, NoAnswer):
+        for place in dict.fromkeys(("", channel)):
+            muted = (await board.settings(place)).get(MUTED, {})
+            until = max(until, muted.get(board.user, 0.0))
+    if 0 < until < now + FOR_EVER / 2:
+        show.notice(N_("You can write there again after {time}."), time=moment(until))

@@ -1,0 +1,82 @@
+"""The command ``webhook``: creates, lists and revokes the webhooks of a channel."""
+
+import shlex
+from typing import TYPE_CHECKING, Any
+
+from bulletin.cli.output import moment
+from bulletin.client.connection import Refused
+from bulletin.core import invocation
+from bulletin.core.board.settings import PAGE
+from bulletin.core.errors import Code
+from bulletin.language import N_, Complaint
+from bulletin.roles.harmless import harmless
+from bulletin.roles.options import Mistake
+
+if TYPE_CHECKING:
+    from bulletin.cli.foreground import Client
+
+
+async def webhook(client: "Client", channel: str, *, revoke: str | None, **options: Any) -> None:
+    """Create a webhook, unless an option says to list or revoke."""
+    if options["list"] and revoke:
+        raise Mistake(N_("use either --list or --revoke, not both"))
+    if revoke:
+        await client.board.revoke_webhook(channel, revoke.strip().lower())
+        client.show.result([client.show.words(N_("The webhook is revoked."))], id=revoke)
+    elif options["list"]:
+        await _list(client, channel)
+    else:
+        await _create(client, channel, options["name"], confirmed=options["yes"])
+
+
+async def _create(client: "Client", channel: str, name: str, *, confirmed: bool) -> None:
+    board = client.board
+    if not (await board.settings()).get(PAGE):
+        raise Complaint(
+            N_(
+                "The board doesn't know the address of its page. An administrator sets it with the command page."
+            )
+        )
+    if not confirmed and name in await board.users():  # a person without a password would be locked out
+        await client.confirm(
+            N_(
+                "{name} is a user already. If you go on, only this webhook can post under the name. Go on? [y/N]"
+            ),
+            name=harmless(name),
+        )
+    try:
+        created = await board.create_webhook(channel, name)
+    except Refused as refused:
+        if refused.refusal.code is not Code.NAME_IN_USE or refused.refusal.field != "nome":
+            raise
+        raise Complaint(
+            N_(
+                "The name {name} has a password already. Choose another --name. Or have an administrator free it, which also ends the "
+                "webhooks that it has: {command}"
+            ),
+            name=harmless(name),
+            command=invocation.command(invocation.ADMIN, "users", shlex.quote(name), "free"),
+        ) from None
+    client.show.result([created.address], address=created.address, id=created.id)
+
+
+async def _list(client: "Client", channel: str) -> None:
+    show, webhooks = client.show, await client.board.webhooks(channel)
+    for each in webhooks:
+        sentence = (
+            N_("{id} {name}, created {time} by {creator}")
+            if each.creator
+            else N_("{id} {name}, created {time}")
+        )
+        line = show.words(
+            sentence, id=each.id, name=each.name, time=moment(each.created), creator=each.creator
+        )
+        fields = {
+            "channel": each.channel,
+            "name": each.name,
+            "creator": each.creator,
+            "created": each.created,
+        }
+        show.result([line], id=each.id, **fields)
+    if not webhooks:
+        show.notice(N_("This channel has no webhooks."))

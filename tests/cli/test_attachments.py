@@ -1,0 +1,122 @@
+"""Attachments in the commands, against the board's real rules."""
+
+from base64 import b64encode
+from pathlib import Path
+
+from bulletin.client.attachments import CANCEL_TIMEOUT_SECONDS
+from bulletin.core.board.settings import ADMINISTRATOR
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.wire.requests import History, Publish, Upload
+from tests.cli.test_commands import Commanded
+from tests.support.core_backed_board import ADDRESS, CoreBoard
+
+BROKER = "tcp://127.0.0.1:1"
+
+
+class AttachmentTests(Commanded):
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard().with_page()
+        self.token = self.environment["BULLETIN_TOKEN"] = self.board.account("ana")
+        self.board.do("channel", channel="geral")
+        self.folder = Path(self.mktemp()).absolute()
+        self.folder.mkdir()
+        self.file = self.folder / "plan.pdf"
+        self.file.write_bytes(b"x" * (2 * PIECE_BYTES + 1))
+        self.post = ("publish", "--id", "job 7", "--file", str(self.file), "geral", "oi")
+
+    def test_a_file_is_shown_after_any_edit(self):
+        self.run_command(*self.post)
+        self.run_command("edit", "geral", "1", "new text")
+        (text,) = self.board.texts()
+        self.assertRegex(text, f"^new text\nplan.pdf {ADDRESS}/api/file/\\w+/plan.pdf$")  # for old clients
+        self.run_command("edit", "geral", "1", text)
+        self.assertEqual(self.board.texts(), [text])
+        self.board.do(
+            "edit", user="ana", token=self.token, channel="geral", seq=1, message="by an old client"
+        )
+        self.assertIn("plan.pdf (197 kB)", self.run_command("history", "geral")[1])
+
+    def test_an_edit_fails_rather_than_drop_the_lines_of_files(self):
+        self.run_command(*self.post)
+        before = self.board.texts()
+        self.board.refuses = lambda request: isinstance(request, History) and Refusal(Code.DISK_FULL)
+        self.run_command("edit", "geral", "1", "new text", status=1)
+        self.assertEqual(self.board.texts(), before)
+
+    def test_an_administrator_posts_a_file_in_a_private_channel_without_being_a_member(self):
+        owner = {"user": "bia", "token": self.board.account("bia"), "channel": "obras"}
+        self.board.do("channel", **owner)
+        self.board.do("set", setting="privado", value=True, **owner)
+        post = ("publish", "--file", str(self.file), "obras", "oi")
+        self.run_command(*post, status=1)
+        self.board.configure(ADMINISTRATOR, True, "ana")
+        self.run_command(*post)
+        self.assertEqual(len(self.board.posts(**owner)), 1)
+
+    def test_the_sender_downloads_an_old_private_file(self):
+        self.board.account("bia")
+        self.run_command("send", "--file", str(self.file), "bia")
+        for _ in range(60):  # more than a page
+            self.board.do("message", user="ana", token=self.token, dst="bia", message="oi")
+        (path,) = self.run_command("download", "bia", "1", "--to", str(self.folder / "to"))
+        self.assertEqual(Path(path).read_bytes(), self.file.read_bytes())
+
+    def test_unsafe_names_are_changed_with_a_notice(self):
+        names = {
+            "férias 1.jpg": "férias 1.jpg",
+            ".bash_profile": "_.bash_profile",
+            " .profile": "_.profile",
+            "-rf": "_-rf",
+            "~": "_~",
+            "a\u202efdp.exe": "a_fdp.exe",
+            "..\\a": "_.._a",
+            "a." + "b" * 300: "a." + "b" * 253,
+            "é" * 300 + ".pdf": "é" * 125 + ".pdf",
+        }
+        for seq, (name, saved) in enumerate(names.items(), 1):
+            id_ = f"{seq:032}"
+            self.board.do("upload", user="eva", file=id_, size=1, part=1, data=b64encode(b"x").decode())
+            self.board.do(
+                "publish", user="eva", channel="geral", message="x", files=[{"id": id_, "name": name}]
+            )
+            (path,) = self.run_command("download", "geral", str(seq), "--to", str(self.folder))
+            self.assertEqual(Path(path), self.folder / saved)
+            self.assertEqual(len(self.screen.complaints), int(name != saved))
+            self.assertNotIn("\u202e", "".join(self.screen.complaints))
+
+    def test_a_folder_that_cannot_be_written_is_named(self):
+        self.run_command(*self.post)
+        self.run_command("download", "geral", "1", "--to", str(self.file / "to"), status=1)
+        self.assertIn(str(self.file), self.screen.complaints[0])
+
+    def stall_at_second_piece(self):
+        busy = Refusal(Code.OVERLOADED)
+        self.board.refuses = lambda asked: isinstance(asked, Upload) and asked.number > 1 and busy
+        self.begin(*self.post)
+        self.assertEqual(self.board.file_bytes, self.file.stat().st_size)
+        self.board.refuses = lambda _: None
+
+    def test_an_interruption_frees_the_space_and_the_same_command_posts_once(self):
+        self.stall_at_second_piece()
+        self.client.cancel()
+        self.sockets.turn()
+        self.assertEqual((self.statuses, self.board.file_bytes), ([130], 0))
+        for _ in range(2):
+            self.run_command(*self.post)
+        self.assertEqual((len(self.board.texts()), self.board.file_bytes), (1, self.file.stat().st_size))
+
+    def test_an_interruption_does_not_wait_long_for_a_silent_board(self):
+        self.stall_at_second_piece()
+        self.sockets.silent.add(BROKER)
+        self.client.cancel()
+        self.pass_time(CANCEL_TIMEOUT_SECONDS + 0.1)
+        self.assertEqual(self.statuses, [130])
+
+    def test_only_a_final_refusal_frees_the_space(self):
+        for code, kept in ((Code.NO_LEADER, self.file.stat().st_size), (Code.FORBIDDEN, 0)):
+            self.board.refuses = lambda asked, code=code: isinstance(asked, Publish) and Refusal(code)
+            self.begin(*self.post)
+            self.pass_time(6)
+            self.assertEqual((self.statuses.pop(), self.board.file_bytes), (1, kept))

@@ -1,0 +1,120 @@
+"""What ``bulletin`` remembers, what wins over it, and the help."""
+
+import json
+import sys
+from pathlib import Path
+
+from twisted.python import usage
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.admin import Options as AdminOptions
+from bulletin.cli.main import Options, meant
+from bulletin.language import Complaint
+
+
+class Remembered(SynchronousTestCase):
+    def setUp(self):
+        folder = Path(self.mktemp()).absolute()
+        self.environment = {"XDG_CONFIG_HOME": str(folder), "XDG_STATE_HOME": str(folder)}
+        self.path = Options(self.environment).file
+        self.path.parent.mkdir(parents=True)
+
+    def parse(self, *arguments, **environment):
+        options = Options(self.environment | environment)
+        options.parseOptions(arguments)
+        return options
+
+    def test_options_and_variables_win(self):
+        def told(*arguments, **environment):
+            options = self.parse(*arguments, **environment)
+            return options["broker"][0], options["user"]
+
+        self.assertEqual(told("users"), ("tcp://127.0.0.1:5555", None))
+        self.parse("users", "--broker", "a:1").remember(user="ana")
+        self.assertEqual(told("users"), ("tcp://a:1", "ana"))
+        self.assertEqual(told("users", BULLETIN_BROKER="b:2", BULLETIN_USER=""), ("tcp://b:2", "ana"))
+        self.assertEqual(
+            told("users", "--broker", "c:3", "--user", "bia", BULLETIN_BROKER="b:2"), ("tcp://c:3", "bia")
+        )
+
+    def test_a_command_that_needs_a_name(self):
+        """The advice is the command that remembers it."""
+        self.patch(sys, "argv", ["/usr/bin/bulletin"])
+        with self.assertRaisesRegex(usage.UsageError, "bulletin login"):
+            self.parse("inbox")
+
+    def test_a_key_belongs_to_its_board(self):
+        key = "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD"
+        self.parse("users", "--broker", "a:1", "--board-key", key).remember()
+        for words, environment, has_key in (
+            (["users"], {}, True),
+            (["users", "--user", "ana"], {}, True),
+            (["users", "--broker", "b"], {}, False),
+            (["--broker", "b", "users"], {}, False),
+            (["connect", "b"], {}, False),
+            (["users"], {"BULLETIN_BROKER": "b"}, False),
+            (["users", "--broker", "b", "--board-key", key], {}, True),
+        ):
+            options = self.parse(*words, **environment)
+            self.assertEqual(options["board-key"] is not None, has_key, words)
+        self.parse("connect", "b:2").remember()
+        self.assertEqual(json.loads(self.path.read_text()), {"broker": "tcp://b:2"})
+
+    def test_what_a_later_version_keeps_there_stays(self):
+        self.path.write_text('{"broker": "tcp://a:1", "colours": {"tcp://a:1": "blue"}}')
+        self.parse("connect", "b:2").remember()
+        self.assertEqual(
+            json.loads(self.path.read_text()), {"broker": "tcp://b:2", "colours": {"tcp://a:1": "blue"}}
+        )
+        self.assertEqual(self.path.stat().st_mode & 0o777, 0o600)
+
+    def test_a_token_is_for_one_name_at_one_board(self):
+        for user in ("bia", "ana"):
+            self.parse("login", user, "--broker", "a:1").entered(user, f"bib_{user}")
+        for arguments, token in (
+            (["users"], "bib_ana"),
+            (["users", "--user", "bia"], "bib_bia"),
+            (["login", "bia"], "bib_bia"),
+            (["send", "bia", "oi"], "bib_ana"),
+            (["users", "--user", "caio"], None),
+            (["users", "--broker", "b:1"], None),
+            (["users", "--token", "bib_other"], "bib_other"),
+        ):
+            self.assertEqual(self.parse(*arguments)["token"], token, arguments)
+        self.parse("logout").left("ana")
+        self.assertIsNone(self.parse("users")["token"])
+
+    def test_a_damaged_file(self):
+        """It is named, and stays as it is."""
+        options = self.parse("users")
+        for damaged in ("", "[]", '{"user": 1}', "\0", "[" * 100_000):
+            self.path.write_text(damaged)
+            self.assertIn(str(self.path), str(self.assertRaises(usage.UsageError, self.parse, "users")))
+            self.assertRaises(Complaint, options.remember)
+            self.assertEqual(self.path.read_text(), damaged)
+
+
+class Addresses(SynchronousTestCase):
+    def test_as_people_paste_them(self):
+        for pasted, address in (
+            ("10.0.0.1", "10.0.0.1"),
+            (" TCP://10.0.0.1:6555/ ", "10.0.0.1:6555"),
+            ("tcp://[::1]:5555", "[::1]:5555"),
+            ("http://10.0.0.1:5559/", "10.0.0.1:5555"),
+            ("http://board.local/#geral", "board.local"),
+            ("tcp://a:1,tcp://b:2", "tcp://a:1,tcp://b:2"),
+            ("ipc://A", "ipc://A"),
+        ):
+            self.assertEqual(meant(pasted), address)
+
+
+class Help(SynchronousTestCase):
+    def test_one_screen_with_every_command(self):
+        self.patch(sys, "argv", ["/usr/bin/bulletin"])
+        for language in ("en", "pt_BR"):
+            options = Options({"LANG": language})
+            lines = options.help().splitlines()
+            self.assertLess(len(lines), 24)
+            self.assertLessEqual(max(map(len, lines)), 80)
+            for command in (*options.commands, *AdminOptions.commands):
+                self.assertIn(command.short, " ".join(lines))

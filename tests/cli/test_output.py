@@ -1,0 +1,184 @@
+"""How results look; above all, that nobody else's text commands or deceives a terminal."""
+
+import errno
+import json
+import unicodedata
+from datetime import UTC
+
+from hypothesis import given, settings, strategies as st
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.output import CONTINUED, Console, Show, refusal_words
+from bulletin.core.board.outcome import StreamKind
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.publications import Published
+from bulletin.core.wire.replies import Posted, Receipt
+from bulletin.language import Language
+from tests.support.fake_board import Screen
+
+ENGLISH, PORTUGUESE = Language("en"), Language("pt")
+PUBLISHED = "Published as number {seq} of {stream}."
+ANYTHING = settings(deadline=None, max_examples=200, derandomize=True)
+HOSTILE = st.text(
+    st.characters() | st.sampled_from("\x1b\x07\x9b\r\n\t\x00\u202e\u2066\u200b\u2028\ufeff"), max_size=40
+)
+
+
+def post(message, *, user="bob", stream="geral", received=1_700_000_000.0):
+    return Published(StreamKind.CHANNEL, stream, 3, "b:1", user, message, 1.0, None, 103, received, 0.5)
+
+
+class ForPeople(SynchronousTestCase):
+    def setUp(self):
+        self.screen = Screen()
+        self.show = Show(self.screen.console, ENGLISH, zone=UTC)
+
+    def test_post(self):
+        self.show.post(post("oi"))
+        self.show.post(post("oi"), stream=True)
+        self.assertEqual(
+            self.screen.lines,
+            ["#3 2023-11-14 22:13:20 bob: oi", "geral #3 2023-11-14 22:13:20 bob: oi"],
+        )
+
+    def test_lines(self):
+        """A text of several lines cannot look like several posts."""
+        self.show.post(post("one\n#4 2023-11-14 22:13:21 eva: two\r\n\tthree\u2028four"))
+        first, *rest = self.screen.lines
+        self.assertEqual(first, "#3 2023-11-14 22:13:20 bob: one")
+        self.assertEqual(len(rest), 3)
+        self.assertTrue(all(line.startswith(CONTINUED) for line in rest))
+
+    @ANYTHING
+    @given(HOSTILE, HOSTILE)
+    def test_anything(self, message, user):
+        screen = Screen()
+        Show(screen.console, ENGLISH, zone=UTC).post(post(message, user=user))
+        text = screen.out.getvalue().decode()
+        first, *rest = text.removesuffix("\n").split("\n")
+        self.assertTrue(first.startswith("#3 2023"))
+        self.assertTrue(all(line.startswith(CONTINUED) for line in rest))
+        self.assertFalse([c for c in text if unicodedata.category(c) == "Cc" and c != "\n"])
+
+    def test_times(self):
+        """A time that no calendar has is shown as it is."""
+        self.show.post(post("oi", received=1e17))
+        self.assertEqual(self.screen.lines, ["#3 1e+17 bob: oi"])
+
+    def test_bell(self):
+        self.show.post(post(None))
+        self.assertEqual(len(self.screen.lines), 1)
+
+    def test_sentences(self):
+        """Both languages, and nobody's name as it is."""
+        for language in (ENGLISH, PORTUGUESE):
+            show = Show(self.screen.console, language)
+            show.posted(PUBLISHED, "a\x1b", Posted("i", 3, Receipt(9, 2, bytes(2))), receipt=True)
+            show.more("--before", 9)
+        lines = self.screen.lines + self.screen.complaints
+        self.assertEqual(len(lines), 6)
+        self.assertFalse([line for line in lines if "\x1b" in line])
+
+    def test_refusals(self):
+        """The sentence in the person's language; and whether it may have taken effect."""
+        refusal = Refusal(Code.NO_SUCH_CHANNEL)
+        for language in (ENGLISH, PORTUGUESE):
+            self.assertEqual(refusal_words(refusal, "x", language), refusal.sentence(language.code))
+        certain = refusal_words(Refusal(Code.NO_LEADER), "", ENGLISH)
+        unknown = refusal_words(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH)
+        self.assertTrue(unknown.startswith(certain))
+        self.assertGreater(len(unknown), len(certain))
+        self.assertEqual(
+            refusal_words(Refusal(Code.UNSPECIFIED, definite=True), "New\x1b!", ENGLISH), "New\\x1b!"
+        )
+
+    def test_how_to_settle_a_doubt(self):
+        """By a command, with its line ends but harmless, where there is one; never after what is certain."""
+        command = "twistd bulletin-client publish --id x:1 geral 'um\ndois\x1b'"
+        doubt = refusal_words(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH, command)
+        self.assertTrue(doubt.endswith(command.replace("\x1b", "\\x1b")))
+        self.assertNotIn("--id", refusal_words(Refusal(Code.NO_LEADER), "", ENGLISH, command))
+
+
+class ForPrograms(SynchronousTestCase):
+    def setUp(self):
+        self.screen = Screen()
+        self.show = Show(self.screen.console, ENGLISH, json=True)
+
+    @property
+    def objects(self):
+        return [json.loads(line) for line in self.screen.lines]
+
+    def test_objects(self):
+        self.show.result(["geral"], channel="geral")
+        self.show.posted(PUBLISHED, "geral", Posted("i:1", 3, Receipt(9, 2, b"\xab")))
+        self.show.more("--before", 7)
+        self.assertEqual(
+            self.objects,
+            [
+                {"channel": "geral"},
+                {"id": "i:1", "seq": 3, "recibo": {"indice": 9, "termo": 2, "hash": "ab"}},
+                {"type": "more", "before": 7},
+            ],
+        )
+
+    def test_post(self):
+        """The shape of the wire."""
+        self.show.post(post("o\x1bi\n"), stream=True)
+        (line,) = self.screen.lines
+        self.assertTrue(line.isascii() and line.isprintable())
+        (item,) = self.objects
+        self.assertEqual(
+            (item["type"], item["message"], item["seq"], item["canal"]), ("channel", "o\x1bi\n", 3, "geral")
+        )
+
+    def test_refusal(self):
+        """An object for the program, and the sentence for whoever looks."""
+        self.show.refused(Refusal(Code.TIMED_OUT), "Not in time.")
+        (item,) = self.objects
+        self.assertEqual((item["erro"], item["definitivo"]), ("tempo_esgotado", False))
+        self.assertEqual(self.screen.complaints, [item["description"]])
+        self.assertNotIn("id", item)
+
+    def test_refusal_of_a_post(self):
+        """The id with which it can be settled, if there is a doubt."""
+        self.show.refused(Refusal(Code.TIMED_OUT), "", "x:1")
+        self.show.refused(Refusal(Code.NO_SUCH_CHANNEL), "", "x:2")
+        self.assertEqual([item.get("id") for item in self.objects], ["x:1", None])
+
+    def test_refusal_of_a_name(self):
+        """The existing one that was probably meant."""
+        self.show.refused(Refusal(Code.SIMILAR_NAME, similar="José"), "")
+        self.assertEqual(self.objects[0]["parecido"], "José")
+
+    def test_notice(self):
+        self.show.notice("{channel}: the board is back.", channel="geral")
+        self.assertEqual((self.screen.lines, len(self.screen.complaints)), ([], 1))
+
+
+class Outputs(SynchronousTestCase):
+    def test_encoding(self):
+        """What the terminal's encoding lacks is written out."""
+        screen = Screen()
+        screen.console.encoding = "ascii"
+        screen.console.line("olá ✓")
+        self.assertEqual(screen.lines, ["ol\\xe1 \\u2713"])
+
+    def test_lost(self):
+        """Nobody reads any more: remembered, not raised."""
+
+        class Broken:
+            def write(self, data):
+                raise BrokenPipeError(errno.EPIPE, "broken")
+
+            def flush(self):
+                raise AssertionError
+
+        console = Console(Broken(), Broken())
+        console.line("x")
+        self.assertEqual(console.lost.errno, errno.EPIPE)
+        console.line("y")
+        console.complain("z")
+        other = Console(Broken(), Broken())
+        other.complain("z")
+        self.assertIsNone(other.lost)

@@ -1,0 +1,97 @@
+"""The library, the commands and the chat session can do the same things."""
+
+from pathlib import Path
+from types import SimpleNamespace
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.chat import slash_commands
+from bulletin.cli.commands import Options
+from bulletin.cli.moderation import CHANGES
+from bulletin.client.api import Board
+from bulletin.core.wire.requests import BY_NAME
+from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_terminal import SessionTestCase
+
+ABILITIES = {
+    # operation: the method of Board, the command, the command of the session
+    "login": ("login", "login", "password"),
+    "users": ("users", "users", "users"),
+    "channel": ("create", "create", "create"),
+    "channels": ("channels", "channels", "channels"),
+    "publish": ("publish", "publish", "say"),
+    "message": ("send", "send", "msg"),
+    "upload": ("publish", "publish", "file"),
+    "cancel_upload": ("publish", "publish", "file"),
+    "download": ("download", "download", "download"),
+    "history": ("history", "history", "history"),
+    "search": ("search", "search", "search"),
+    "edit": ("edit", "edit", "edit"),
+    "delete": ("delete", "delete", "delete"),
+    "react": ("react", "react", "react"),
+    "set": ("set", "channel", "topic"),
+    "settings": ("settings", "channel", "topic"),
+    "present": ("present", None, "who"),  # a command is over at once
+    "create_webhook": ("create_webhook", "webhook", None),  # set up once, where the address is configured
+    "webhooks": ("webhooks", "webhook", None),
+    "revoke_webhook": ("revoke_webhook", "webhook", None),
+    "hook": (None, None, None),  # for the web role
+}
+
+
+class SecretTests(SynchronousTestCase):
+    def test_a_post_with_an_id_of_the_caller_can_be_repeated_from_another_machine(self):
+        async def echo(request, _expected, **_options):
+            return request
+
+        board = Board(SimpleNamespace(ask=echo), "robo", default_secret="of this machine")
+        for id_, secret in (("job 7", ""), ("42:7", ""), ("1b2c3d4e5f607182:3", "of this machine")):
+            self.assertEqual(self.successResultOf(board.publish("geral", "oi", id=id_)).secret, secret)
+
+
+class TableTests(SynchronousTestCase):
+    def test_each_operation_is_in_each_client(self):
+        self.assertEqual({BY_NAME[name] for name in ABILITIES}, set(BY_NAME.values()))
+        session = {name for command in slash_commands.COMMANDS for name in (command.name, *command.further)}
+        offered = (set(dir(Board)), {command.name for command in Options.commands}, session)
+        for column, names in zip(zip(*ABILITIES.values(), strict=True), offered, strict=True):
+            self.assertEqual(set(column) - {None} - names, set())
+        self.assertEqual({"delete-channel", *CHANGES} - session, set())
+
+
+class SessionTests(SessionTestCase):
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = CoreBoard()
+        self.board.do("login", user="bia")
+
+    def test_a_private_conversation_has_all_that_a_channel_has(self):
+        file = self.folder / "plan.txt"
+        file.write_text("the plan")
+        self.begin()
+        self.board.do("message", user="bia", dst="ana", message="question")
+        self.type("/with bia /reply #1 answer", f"/with bia /file {file} see", "/msg bia oops")
+        self.type("/with bia react #1 ❤️", "/with bia /edit #2 read", "/with bia /delete #3")
+        question, answer, attached, deleted = self.board.do("history", user="ana", com="bia")["messages"]
+        self.assertEqual((answer["responde"], question["reacoes"]), (question["clock"], {"❤️": ["ana"]}))
+        self.assertEqual((attached["message"], deleted["deleted"]), ("read\nplan.txt", True))
+        self.type("/with bia /react #1 ❤", "/with bia /download #2")
+        self.addCleanup(Path("plan.txt").unlink)
+        self.assertEqual(Path("plan.txt").read_text(), "the plan")
+        self.assertNotIn("reacoes", self.board.do("history", user="ana")["messages"][0])
+        self.assertEqual(self.errors, [])
+        self.type("/with bia /quit", "/with bia /delete", "/with bia /reply #9 x")
+        self.assertEqual(len(self.errors), 3)
+
+    def test_an_owner_looks_after_a_channel(self):
+        self.begin()
+        self.type("/password")
+        self.answer("a password", "a password")
+        self.type("/create geral", "/title Turma A", "/keep-days 30", "/archive")
+        shown = self.board.do("settings", channel="geral")
+        shown = shown.get("ajustes", shown)
+        self.assertEqual((shown["titulo"], shown["guardar_dias"], shown["arquivado"]), ("Turma A", 30, True))
+        self.type("/delete-channel other")
+        self.assertEqual(self.board.do("channels")["channels"], ["geral"])
+        self.type("/delete-channel geral")
+        self.assertEqual(self.board.do("channels")["channels"], [])

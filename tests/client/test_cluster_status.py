@@ -1,0 +1,160 @@
+import json
+import re
+from pathlib import Path
+from random import Random
+
+from twisted.internet.defer import Deferred
+from twisted.internet.task import Clock
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.client.cluster_status import PATIENCE, Cluster
+from bulletin.core.clocks import Instant, LamportClock, Standing, State
+from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.reference.coordinator import Coordinator
+from bulletin.core.reference.registration import Record
+from bulletin.core.wire.envelope import Dialect
+from bulletin.core.wire.reference import (
+    Addressed,
+    ClockRow,
+    ClocksReply,
+    ClocksRequest,
+    HeartbeatRequest,
+    LogState,
+    MemberRow,
+    MembersReply,
+    RankRequest,
+    encode,
+    read_request,
+)
+from bulletin.roles.role import Role
+from tests.memory_transport import Network
+
+ENDPOINT = "tcp://127.0.0.1:5560"
+MANUAL = Path(__file__).parent.parent.parent / "docs/http.md"
+MEMBERS = tuple(
+    Seat(name.encode().ljust(16), name, f"tcp://{name}:1", rank) for rank, name in enumerate("abc", 1)
+)
+DOCUMENT = FoundingDocument(b"C" * 16, MEMBERS).encode()
+
+
+class Asking(Role):
+    def open(self):
+        self.cluster = Cluster(self, ENDPOINT, LamportClock())
+
+
+class ClusterTests(SynchronousTestCase):
+    """A role that asks the shipped reference, over sockets in memory."""
+
+    def setUp(self):
+        self.clock = Clock()
+        self.network = Network(self.clock)
+        self.coordinator = Coordinator(Record((), DOCUMENT), LamportClock(), Random(1), self.now())
+        self.asked = []
+        self.answers = True
+        self.role = Asking(sockets=self.network.sockets, reactor=self.clock, instant=self.now)
+        self.role.startService()
+        self.addCleanup(self.role.stopService)
+
+    def now(self):
+        return Instant(self.clock.seconds(), 1.7e9 + self.clock.seconds())
+
+    def listen(self):
+        transport = self.network.sockets.Transport()
+        self.router = self.network.sockets.Router(transport, listen=(ENDPOINT,), received=self.received)
+
+    def received(self, route, parts):
+        self.asked.append(read_request(parts[0]).body)
+        if self.answers:
+            self.coordinator.receive(route, parts, self.now())
+            for to, frame in self.coordinator.ready(self.now()).replies:
+                self.router.send_to(to, frame)
+
+    def beat(self, name, log):
+        """A server says that it is alive."""
+        member = name.encode().ljust(16)
+        for body in (
+            RankRequest(name, f"tcp://{name}:1", member, DOCUMENT, 3),
+            HeartbeatRequest(name, member, b"C" * 16, log),
+        ):
+            frame = encode(Addressed(body, Dialect.SERVICE, 1, 1.0))
+            self.coordinator.receive((name.encode(),), [frame], self.now())
+        self.coordinator.ready(self.now())
+
+    def ask(self):
+        return Deferred.fromCoroutine(self.role.cluster.state())
+
+    def state(self):
+        asked = self.ask()
+        self.clock.advance(0)
+        return json.loads(json.dumps(self.successResultOf(asked)))
+
+    def test_who_leads_how_far_the_logs_are_and_who_is_dead(self):
+        self.listen()
+        self.beat("a", LogState(4, 20, 19, "a"))
+        self.beat("b", LogState(4, 18, 18, "a"))
+        state = self.state()
+        self.assertEqual((state["reference"], state["leader"], state["term"]), (True, "a", 4))
+        self.assertEqual([server["name"] for server in state["servers"]], ["a", "b", "c"])
+        self.assertEqual([server["alive"] for server in state["servers"]], [True, True, False])
+        self.assertEqual([server["last"] for server in state["servers"]], [20, 18, None])
+        self.assertEqual([server["committed"] for server in state["servers"]], [19, 18, None])
+        self.assertEqual(state["clocks"][0]["name"], "reference")
+
+    def test_a_leader_that_was_replaced_leads_no_more(self):
+        self.listen()
+        self.beat("a", LogState(4, 20, 19, "a"))
+        self.beat("b", LogState(5, 21, 21, "b"))
+        self.assertEqual(self.state()["leader"], "b")
+        self.clock.advance(2)
+        self.beat("c", LogState(6, 21, 21))
+        self.clock.advance(2)
+        state = self.state()
+        self.assertEqual((state["leader"], state["term"]), (None, None), "nobody else is alive")
+
+    def test_those_who_ask_at_the_same_time_share_a_question(self):
+        self.listen()
+        first, second = self.ask(), self.ask()
+        self.clock.advance(0)
+        self.assertEqual(self.successResultOf(first), self.successResultOf(second))
+        self.assertEqual(len(self.asked), 2, "one for the clocks, one for the members")
+        self.clock.advance(100)
+        self.assertEqual(len(self.asked), 2, "nothing is asked while nobody looks")
+
+    def test_without_the_reference_the_answer_says_so_at_once(self):
+        state = self.state()
+        self.assertIs(state["reference"], False)
+        self.assertEqual((state["leader"], state["servers"], state["clocks"]), (None, [], []))
+        self.listen()
+        self.assertIs(self.state()["reference"], True)
+
+    def test_a_reference_that_hangs(self):
+        self.listen()
+        self.answers = False
+        asked = self.ask()
+        self.clock.advance(PATIENCE - 0.1)
+        self.assertNoResult(asked)
+        self.clock.advance(0.2)
+        self.assertIs(self.successResultOf(asked)["reference"], False)
+        self.answers = True
+        self.assertIs(self.state()["reference"], True)
+
+    def test_the_manual_has_every_field_and_word(self):
+        rows = [ClockRow("a", 1, state=state, standing=each) for state in State for each in (None, *Standing)]
+
+        def received(route, parts):
+            asked = isinstance(read_request(parts[0]).body, ClocksRequest)
+            members = MembersReply((MemberRow("x", 1, True, 0.5, 3),))  # of another team, without a log
+            body = ClocksReply(1.7e9, 1, tuple(rows)) if asked else members
+            self.router.send_to(route, encode(Addressed(body, Dialect.SERVICE, 1, 1.0)))
+
+        self.received = received
+        self.listen()
+        real = self.state()
+        section = MANUAL.read_text().partition("\n## The cluster\n")[2].partition("\n## ")[0]
+        (example,) = re.findall(r"```json\n(.*?)```", section, re.DOTALL)
+        documented = json.loads(example)
+        self.assertEqual(list(documented), list(real))
+        for rows in ("servers", "clocks"):
+            self.assertEqual(list(documented[rows][0]), list(real[rows][0]))
+        for word in {word for clock in real["clocks"] for word in (clock["state"], clock["round"] or "used")}:
+            self.assertIn(f"`{word}`", section)

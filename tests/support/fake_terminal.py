@@ -1,0 +1,236 @@
+"""A session without a terminal: what a test types, and what a person or a script would see."""
+
+import re
+import tempfile
+from pathlib import Path
+
+import attrs
+from twisted.internet.defer import Deferred, succeed
+from twisted.internet.task import Clock
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.chat import service, terminal
+from bulletin.cli.chat.renderer import Style, Voice, plain
+from bulletin.cli.commands import Options
+from bulletin.cli.foreground import Client
+from bulletin.cli.output import CONTINUED, Show
+from bulletin.core.clocks import Instant
+from tests.support.fake_accounts import BoardWithAccounts
+from tests.support.fake_board import WALL, MemorySockets, Screen
+
+BROKER = "tcp://127.0.0.1:1"
+PROXY = "tcp://127.0.0.1:2"
+
+
+class Seen:
+    """A terminal that remembers: errors, the texts that they give back, and all else.
+
+    :param names: what its user types when asked for a name.
+    """
+
+    width = 1000
+
+    def __init__(self, *names):
+        self.names = list(names)
+        self.lines = []
+        self.errors = []
+        self.given_back = []
+        self.bells = 0
+        self.questions = []
+        self.asked = None
+        self.offered = []
+        self.session = None
+        self.talking = succeed(None)
+
+    def ask(self, question, wrong):
+        return succeed(self.names.pop(0) if self.names else None)
+
+    def talk(self, session, history):
+        self.session = session
+        self.talking = Deferred()
+        return self.talking
+
+    def stop(self):
+        if not self.talking.called:
+            self.talking.callback(None)
+        return succeed(None)
+
+    def show(self, rows, *, calls=False):
+        self.bells += calls
+        for row in rows:
+            line = plain(row)
+            if row[0][0] != Style.ERROR:
+                self.lines.append(line)
+            elif line.startswith(CONTINUED):
+                self.given_back.append(line.removeprefix(CONTINUED))
+            else:
+                self.errors.append(line)
+
+    def changed(self):
+        if self.session is not None and self.session.over:
+            self.stop()
+
+    def secret(self, question):
+        self.questions.append(question)
+        self.asked = Deferred()
+        return self.asked
+
+    def reveal(self):
+        self.asked = None
+
+    def offer(self, line):
+        self.offered.append(line)
+
+
+class SessionTestCase(SynchronousTestCase):
+    """A board in memory, and sessions of it; by default the user is ana, at a terminal."""
+
+    def setUp(self):
+        self.board = BoardWithAccounts()
+        self.sockets = MemorySockets(self.board)
+        self.clock = Clock()
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        self.client = None
+        self.connections = 0
+        self.up = True
+        self.told = []
+        """The sockets for publications that have been told how they are connected."""
+        self.notices = []
+        notice = Voice.notice
+
+        def noted(voice, sentence, **values):
+            self.notices.append(voice.words(sentence, **values))
+            notice(voice, sentence, **values)
+
+        self.patch(Voice, "notice", noted)
+        self.patch(service, "from_asyncio", lambda awaited: awaited)
+        self.addCleanup(self.leave)
+
+    def random_bytes(self, size):
+        """Others for each connection."""
+        self.connections += 1
+        return self.connections.to_bytes(size, "big")
+
+    def start(self, user, language="en", connected=True):
+        """Start a client, and let the board answer."""
+        self.leave()
+        self.sockets.dealers.clear()
+        self.sockets.subscribers.clear()
+        self.notices.clear()
+        self.output = Screen()
+        options = Options({"XDG_STATE_HOME": str(self.folder)})
+        options.parseOptions(
+            ["--broker", BROKER, "--proxy", PROXY, "--lang", language, "--user", user or "x", "interactive"]
+        )
+        options["user"] = user
+        options.command = attrs.evolve(options.command, run=service.talk)
+        self.client = Client(
+            options,
+            Show(self.output.console, options.language),
+            random_bytes=self.random_bytes,
+            sockets=self.sockets,
+            reactor=self.clock,
+            instant=lambda: Instant(self.clock.seconds(), WALL + self.clock.seconds()),
+        )
+        self.up = connected
+        self.sockets.away = set() if connected else {BROKER}
+        self.client.startService()
+        if connected:
+            self.link(True)
+
+    def begin(self, user="ana", *names, language="en", connected=True):
+        """Start a session at a terminal; ``names`` are typed if it asks for one."""
+        self.screen = Seen(*names)
+        self.patch(service, "at_terminal", lambda: True)
+        self.patch(terminal, "make_screen", lambda *_: self.screen)
+        self.start(user, language, connected)
+        self.pass_time(0.1)
+        return self.screen.session
+
+    def script(self, *lines, user="ana", language="en", seconds=1.0, each=lambda text: text, more=False):
+        """Carry out a script's lines; gives the status, or None if it has not ended.  ``more``: others are to come."""
+        self.left = list(lines)
+        end = Deferred() if more else succeed(None)
+        self.patch(service, "at_terminal", lambda: False)
+        self.patch(
+            service,
+            "standard_input",
+            lambda _: lambda: succeed(each(self.left.pop(0))) if self.left else end,
+        )
+        self.start(user, language)
+        self.pass_time(seconds)
+        return self.status
+
+    @property
+    def status(self):
+        """The exit status, or None."""
+        return self.client.done.result if self.client.done.called else None
+
+    @property
+    def session(self):
+        return self.screen.session
+
+    def leave(self):
+        """End the session, as SIGTERM would."""
+        if self.client is not None:
+            self.successResultOf(self.client.stopService())
+
+    def crash(self):
+        """End it as ``kill -9`` would: nothing is written down any more."""
+        self.session.remember = lambda: None
+        self.leave()
+
+    def link(self, up):
+        """Broker and proxy are connected, or no longer."""
+        self.up = up
+        self.sockets.away = set() if up else {BROKER}
+        for socket in [*self.sockets.dealers, *self.sockets.subscribers]:
+            socket.linked(up)
+
+    def pass_time(self, seconds):
+        for _ in range(max(1, round(seconds / 0.05))):
+            self.clock.advance(0.05)
+            self.sockets.turn()
+            for subscriber in self.sockets.subscribers:
+                if subscriber not in self.told:
+                    self.told.append(subscriber)
+                    subscriber.linked(self.up)
+
+    def type(self, *lines, seconds=0.1):
+        """Type lines, and let the board answer."""
+        for line in lines:
+            self.session.typed(line)
+        self.sockets.turn()
+        self.pass_time(seconds)
+
+    def answer(self, *secrets):
+        """Answer the questions for passwords."""
+        for secret in secrets:
+            self.screen.asked.callback(secret)
+            self.pass_time(0.1)
+
+    @property
+    def lines(self):
+        return self.screen.lines
+
+    @property
+    def errors(self):
+        return self.screen.errors
+
+    @property
+    def given_back(self):
+        return self.screen.given_back
+
+    def waiting(self):
+        """What stands above the prompt, without its mark."""
+        return [plain(row).partition(" ")[2] for row in self.session.waiting()]
+
+    def texts(self):
+        """The texts of the posts that were shown."""
+        return [line.split(": ", 1)[1] for line in self.lines if re.search(r" #\d+ \d", line)]
+
+    def publish(self, channel, *messages, user="bob"):
+        """Somebody else posts, and it is published."""
+        self.sockets.publish(*self.board.write(channel, *messages, user=user))
