@@ -19,7 +19,7 @@ from pathlib import Path
 import msgpack
 import zmq
 
-from bulletin.roles.keys import create
+from bulletin.runtime.key_options import create
 from bulletin.torture.board import Board, free_base_port
 from bulletin.transport.keys import Keys, encrypted
 

@@ -11,7 +11,7 @@ from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.main import START, parted, program_of
-from bulletin.roles.supervisor import Options as Board
+from bulletin.roles.supervisor.service import Options as Board
 
 ROOT = Path(__file__).parent.parent
 DOCUMENTS = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]

@@ -16,8 +16,8 @@ from bulletin.core.clocks import Standing, State
 from bulletin.core.wire.fields import sent
 from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
 from bulletin.language import N_, Language
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import Mistake
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import Mistake
 from bulletin.transport.endpoints import REFERENCE_PORTS_ON, beside
 
 REFRESH_SECONDS: Final = 1.0

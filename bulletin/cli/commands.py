@@ -24,9 +24,19 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.core.wire.replies import Posted, PublishedPage
 from bulletin.language import N_, Complaint
-from bulletin.roles.harmless import harmless
-from bulletin.roles.keys import BOARD_KEY, KEYS
-from bulletin.roles.options import DIRECTORY, FLAG, Kind, Mistake, Option, endpoint, endpoints, integer, real
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.key_options import BOARD_KEY, KEYS
+from bulletin.runtime.options import (
+    DIRECTORY,
+    FLAG,
+    Kind,
+    Mistake,
+    Option,
+    endpoint,
+    endpoints,
+    integer,
+    real,
+)
 from bulletin.runtime.text_input import closed, is_terminal
 from bulletin.transport.endpoints import proxies_beside, shown
 

@@ -27,9 +27,9 @@ from bulletin.core.errors import Code
 from bulletin.core.limits import MIB
 from bulletin.core.wire.replies import Posted
 from bulletin.language import N_, Complaint, Language
-from bulletin.roles import ending
-from bulletin.roles.harmless import harmless
-from bulletin.roles.role import Role, StartError, take_reactor
+from bulletin.runtime import shutdown
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.service import Role, StartError, take_reactor
 from bulletin.runtime.text_input import can_ask, locale_encoding
 
 T = TypeVar("T")
@@ -152,7 +152,7 @@ class Foreground(Service):
     def startService(self) -> None:
         super().startService()
         self.reactor = self.reactor or take_reactor()
-        ending.stop_on_signals(self.reactor, overdue=INTERRUPTED)
+        shutdown.stop_on_signals(self.reactor, overdue=INTERRUPTED)
         self.reactor.addSystemEventTrigger("before", "shutdown", self._role.stopService)
         self.reactor.addSystemEventTrigger("after", "shutdown", self._leave)
         self.reactor.callWhenRunning(self._begin)
@@ -165,7 +165,7 @@ class Foreground(Service):
 
     def _ended(self, status: int) -> None:
         self.status = status
-        self.reactor.callWhenRunning(ending.stop, self.reactor)
+        self.reactor.callWhenRunning(shutdown.stop, self.reactor)
 
     def _leave(self) -> NoReturn:
         """End the process; twistd itself would end it with 0, or by the signal that stopped it."""

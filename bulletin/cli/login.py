@@ -12,9 +12,9 @@ from bulletin.core.board.settings import TOKEN
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.language import N_, Complaint
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import variable
 from bulletin.runtime import text_input
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import variable
 from bulletin.runtime.text_input import can_ask, standard_input
 
 if TYPE_CHECKING:

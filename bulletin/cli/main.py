@@ -30,8 +30,8 @@ from bulletin.client.connection import Refused
 from bulletin.core import invocation
 from bulletin.core.errors import Code
 from bulletin.language import N_, Complaint
-from bulletin.roles.options import Option, in_columns, variable, wrapped
-from bulletin.roles.supervision.layout import WEB_PORT_ON
+from bulletin.roles.supervisor.layout import WEB_PORT_ON
+from bulletin.runtime.options import Option, in_columns, variable, wrapped
 from bulletin.storage.files import replace_durably
 
 START: Final = "start"

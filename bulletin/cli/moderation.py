@@ -26,8 +26,8 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.language import N_, Language
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import Mistake, integer
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import Mistake, integer
 from bulletin.transport.endpoints import shown
 
 _USER: Final = (N_("USER"),)

@@ -18,7 +18,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.publications import Published, flat
 from bulletin.core.wire.replies import Posted
 from bulletin.language import N_, Language
-from bulletin.roles.harmless import harmless
+from bulletin.runtime.escape import harmless
 
 _LINE_ENDS: Final = re.compile("\r\n|\r|\n|\x85|\u2028|\u2029")
 

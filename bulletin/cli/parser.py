@@ -14,7 +14,8 @@ from bulletin.client.suggestions import near
 from bulletin.core import invocation
 from bulletin.core.errors import ENGLISH, PORTUGUESE
 from bulletin.language import N_, Language
-from bulletin.roles.options import (
+from bulletin.runtime import text_input as text
+from bulletin.runtime.options import (
     FLAG,
     Kind,
     Mistake,
@@ -26,7 +27,6 @@ from bulletin.roles.options import (
     variable,
     wrapped,
 )
-from bulletin.runtime import text_input as text
 from bulletin.runtime.text_input import text_of
 from bulletin.transport.endpoints import EndpointError, shown
 

@@ -11,7 +11,7 @@ from bulletin.cli.commands import INTERACTIVE, Options
 from bulletin.cli.foreground import Client, Foreground, standard_console
 from bulletin.cli.output import Show
 from bulletin.cli.parser import WRONG_USAGE
-from bulletin.roles import ending
+from bulletin.runtime import shutdown
 
 __all__ = ["Options", "makeService"]
 
@@ -24,7 +24,7 @@ def makeService(options: Options) -> Foreground:
 
         mistake = service.choose_reactor() if service.at_terminal() else None
         if mistake is not None:
-            ending.say(options.language.say(mistake))
+            shutdown.say(options.language.say(mistake))
             raise SystemExit(WRONG_USAGE)
         options.command = attrs.evolve(INTERACTIVE, run=service.talk)
     client = Client(options, Show(console, options.language, options["json"]))

@@ -9,8 +9,8 @@ from bulletin.core import invocation
 from bulletin.core.board.settings import PAGE
 from bulletin.core.errors import Code
 from bulletin.language import N_, Complaint
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import Mistake
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import Mistake
 
 if TYPE_CHECKING:
     from bulletin.cli.foreground import Client

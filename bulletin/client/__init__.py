@@ -25,7 +25,7 @@ from bulletin.cli.main import Options
 from bulletin.cli.outage_notice import not_there
 from bulletin.client.api import Board
 from bulletin.client.connection import Link, NoAnswer, Refused, reach_of
-from bulletin.roles.role import Role, take_reactor
+from bulletin.runtime.service import Role, take_reactor
 
 __all__ = ["Board", "NoAnswer", "Refused", "run"]
 

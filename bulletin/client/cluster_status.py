@@ -18,7 +18,7 @@ from bulletin.core.wire.reference import (
     MembersRequest,
     ReferenceRequest,
 )
-from bulletin.roles.role import Role
+from bulletin.runtime.service import Role
 from bulletin.transport.bounds import Full
 
 PATIENCE: Final = 1.0

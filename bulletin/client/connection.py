@@ -28,7 +28,7 @@ from bulletin.transport.bounds import Full
 from bulletin.transport.keys import encrypted
 
 if TYPE_CHECKING:
-    from bulletin.roles.role import Role
+    from bulletin.runtime.service import Role
     from bulletin.transport.sockets import Dealer, Subscriber
 
 SESSION_BYTES: Final = 8

@@ -17,10 +17,12 @@ from bulletin.client.api import Board
 from bulletin.client.connection import NO_BOARD, Link, Refused, reach_of
 from bulletin.core.board.rules import RESERVED_NAMES
 from bulletin.core.errors import Code
-from bulletin.roles import ending
-from bulletin.roles.harmless import harmless
-from bulletin.roles.keys import BOARD_KEY
-from bulletin.roles.options import (
+from bulletin.monitoring.health import Health
+from bulletin.monitoring.metrics import Sample, counter, gauge
+from bulletin.runtime import shutdown
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.key_options import BOARD_KEY
+from bulletin.runtime.options import (
     BROKER,
     FILE,
     HTTP,
@@ -32,11 +34,9 @@ from bulletin.roles.options import (
     integer,
     real,
 )
-from bulletin.roles.process import Process, in_process
-from bulletin.roles.role import Role, StartError
+from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.service import Role, StartError
 from bulletin.transport.endpoints import proxies_beside
-from bulletin.web.health import Health
-from bulletin.web.metrics import Sample, counter, gauge
 
 IN_FLIGHT_MAX: Final = 16  # while so many posts have no known result, the bot writes nothing new
 CATCH_UP_SECONDS: Final = (
@@ -197,7 +197,7 @@ class Bot(Role):
             return
         if not result.check(Refused):
             _log.failure("Internal error in the bot; please report it", result)
-        ending.fail(self.reactor, f"bot: {result.getErrorMessage()}")
+        shutdown.fail(self.reactor, f"bot: {result.getErrorMessage()}")
 
     async def _run(self) -> None:
         for number in count(2):
@@ -320,7 +320,7 @@ class Bot(Role):
                 self._journal.write(line.encode() + b"\n")
             except OSError as error:
                 self._journal = None
-                ending.fail(self.reactor, f"bot: cannot write the journal: {error}.")
+                shutdown.fail(self.reactor, f"bot: cannot write the journal: {error}.")
 
 
 def makeService(options: Options) -> Process:

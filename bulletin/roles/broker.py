@@ -10,13 +10,13 @@ from twisted.internet.defer import Deferred
 from bulletin.core.broker import BY_A_SERVER, Bounds, Dispatcher
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
-from bulletin.roles.keys import ENCRYPTED_ONLY, KEYS, ServingOptions
-from bulletin.roles.options import HTTP, Option, integer, listening
-from bulletin.roles.process import Process, in_process
-from bulletin.roles.role import Role
+from bulletin.monitoring.health import Health
+from bulletin.monitoring.metrics import Sample, counter, counters, gauge
+from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
+from bulletin.runtime.options import HTTP, Option, integer, listening
+from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.service import Role
 from bulletin.transport.bounds import BROKER_TO_SERVERS, FACING_CLIENTS
-from bulletin.web.health import Health
-from bulletin.web.metrics import Sample, counter, counters, gauge
 
 if TYPE_CHECKING:
     from bulletin.core.clocks import Instant

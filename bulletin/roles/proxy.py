@@ -3,12 +3,12 @@
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
-from bulletin.roles.keys import ENCRYPTED_ONLY, KEYS, ServingOptions
-from bulletin.roles.options import HTTP, listening
-from bulletin.roles.process import Process, in_process
-from bulletin.roles.role import Role
-from bulletin.web.health import Health
-from bulletin.web.metrics import Sample, counters, gauge
+from bulletin.monitoring.health import Health
+from bulletin.monitoring.metrics import Sample, counters, gauge
+from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
+from bulletin.runtime.options import HTTP, listening
+from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.service import Role
 
 if TYPE_CHECKING:
     from bulletin.transport.sockets import BackXPub, FrontXSub

@@ -9,17 +9,17 @@ from twisted.logger import Logger
 from bulletin.core.clocks import LamportClock, State
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.store.port import StoreError
-from bulletin.roles import ending
-from bulletin.roles.harmless import harmless
-from bulletin.roles.keys import KEYS
-from bulletin.roles.options import DIRECTORY, HTTP, Option, RoleOptions, listening
-from bulletin.roles.process import Process, in_process
-from bulletin.roles.role import Role, StartError
+from bulletin.monitoring.health import Health
+from bulletin.monitoring.metrics import Sample, counter, counters, gauge
+from bulletin.runtime import shutdown
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.key_options import KEYS
+from bulletin.runtime.options import DIRECTORY, HTTP, Option, RoleOptions, listening
+from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.service import Role, StartError
 from bulletin.storage.ranks import RankStore
 from bulletin.transport.bounds import BETWEEN_ROLES
 from bulletin.transport.rate_limit import RateLimitedLog
-from bulletin.web.health import Health
-from bulletin.web.metrics import Sample, counter, counters, gauge
 
 if TYPE_CHECKING:
     from bulletin.transport.sockets import Router
@@ -139,7 +139,7 @@ class Reference(Role):
             try:
                 self._store.write(ready.record)
             except StoreError as error:
-                ending.fail(self.reactor, f"reference: {error}")
+                shutdown.fail(self.reactor, f"reference: {error}")
                 return
         for route, frame in ready.replies:
             self._router.send_to(route, frame)

@@ -17,7 +17,7 @@ from typing import Final, TextIO
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.texts import with_line_feeds
 from bulletin.language import N_
-from bulletin.roles.options import Mistake
+from bulletin.runtime.options import Mistake
 
 STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16
 """Bytes that are read of a text: in UTF-16 a line end takes four."""

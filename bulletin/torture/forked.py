@@ -13,7 +13,7 @@ from typing import Any, Final
 
 from twisted.scripts import twistd
 
-from bulletin.roles.supervision.fork import MODULES
+from bulletin.roles.supervisor.fork import MODULES
 
 _CONTEXT: Final = get_context("forkserver")
 _CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.cli.admin", *MODULES])

@@ -19,11 +19,11 @@ from twisted.internet.testing import MemoryReactorClock
 
 from bulletin.cli.foreground import Foreground
 from bulletin.core.errors import Code, Refusal
-from bulletin.roles import ending
-from bulletin.roles.role import Role
+from bulletin.runtime import shutdown
+from bulletin.runtime.service import Role
 from bulletin.transport.endpoints import EndpointError
 from bulletin.transport.sockets import Publisher, Router
-from tests.roles.test_process import NO_SOCKETS
+from tests.runtime.test_process import NO_SOCKETS
 from tests.support.fake_board import FakeBoard
 from tests.transport.loopback import Loopback
 
@@ -314,7 +314,7 @@ class Ending(Loopback):
                 raise EndpointError("there is no such network interface")
 
         self.patch(sys, "__stderr__", io.StringIO())
-        self.patch(ending, "stop_on_signals", lambda reactor, overdue: None)  # they are this process's
+        self.patch(shutdown, "stop_on_signals", lambda reactor, overdue: None)  # they are this process's
         clock = MemoryReactorClock()
         foreground = Foreground(Refused(sockets=NO_SOCKETS, reactor=clock), Deferred(), clock)
         foreground.startService()

@@ -26,7 +26,7 @@ from bulletin.core.wire.reference import (
     encode,
     read_request,
 )
-from bulletin.roles.role import Role
+from bulletin.runtime.service import Role
 from tests.memory_transport import Network
 
 ENDPOINT = "tcp://127.0.0.1:5560"

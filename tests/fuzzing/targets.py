@@ -51,10 +51,10 @@ from bulletin.roles import (
     proxy as proxy_command,
     reference as reference_command,
     server as server_command,
-    supervisor as board_command,
 )
-from bulletin.roles.options import Mistake
-from bulletin.roles.supervision.layout import REMEMBERED, recall, remember
+from bulletin.roles.supervisor import service as board_command
+from bulletin.roles.supervisor.layout import REMEMBERED, recall, remember
+from bulletin.runtime.options import Mistake
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.ranks import FILE_NAME, RankStore

@@ -12,7 +12,7 @@ from urllib.request import urlopen
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.roles.supervision.layout import REMEMBERED, WEB_PORT_ON
+from bulletin.roles.supervisor.layout import REMEMBERED, WEB_PORT_ON
 from bulletin.storage.directory import lock_file
 from bulletin.torture.board import free_base_port
 from bulletin.torture.calls import Caller

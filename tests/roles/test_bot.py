@@ -14,9 +14,9 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import ENGLISH, Code, Refusal
 from bulletin.core.wire.publications import write_post
 from bulletin.core.wire.requests import Login
-from bulletin.roles import ending
 from bulletin.roles.bot import Bot, Options
-from bulletin.roles.role import StartError
+from bulletin.runtime import shutdown
+from bulletin.runtime.service import StartError
 from tests.memory_transport import Network
 from tests.support.fake_board import WALL, FakeBoard
 
@@ -205,7 +205,7 @@ class Survives(Memory):
     def test_another_board(self):
         """It ends with a sentence and status 1: its channels are gone.  Started again, it creates some."""
         said = []
-        self.patch(ending, "fail", lambda _reactor, sentence: said.append(sentence))
+        self.patch(shutdown, "fail", lambda _reactor, sentence: said.append(sentence))
         self.begin()
         self.pass_time(3)
         self.board.users.clear()
@@ -249,7 +249,7 @@ class Survives(Memory):
     def test_not_taken(self):
         """It ends with the board's sentence and status 1."""
         said = []
-        self.patch(ending, "fail", lambda _reactor, sentence: said.append(sentence))
+        self.patch(shutdown, "fail", lambda _reactor, sentence: said.append(sentence))
         self.board.refusal = Refusal(Code.FULL)
         self.begin()
         self.pass_time(1)
@@ -299,7 +299,7 @@ class Stops(Memory):
 
 class JournalTests(Memory):
     def test_cannot_be_opened(self):
-        self.patch(ending, "say", self.lines.append)
+        self.patch(shutdown, "say", self.lines.append)
         with self.assertRaises(StartError):
             self.begin(journal=self.journal / "none")
         self.bot = None
@@ -308,7 +308,7 @@ class JournalTests(Memory):
     def test_cannot_be_written(self):
         """The bot ends: what it was to prove it cannot."""
         said = []
-        self.patch(ending, "fail", lambda _reactor, sentence: said.append(sentence))
+        self.patch(shutdown, "fail", lambda _reactor, sentence: said.append(sentence))
         self.begin(journal=Path("/dev/full"))
         self.pass_time(3)
         self.stop()

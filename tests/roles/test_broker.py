@@ -13,7 +13,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.limits import BATCH_BYTES_MAX, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire
 from bulletin.roles.broker import TICK_SECONDS, Broker, Options
-from bulletin.roles.role import StartError
+from bulletin.runtime.service import StartError
 from tests.core.broker.bench import body, opened, refused
 from tests.roles.memory_sockets import Sockets
 from tests.transport.loopback import Loopback

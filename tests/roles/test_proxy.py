@@ -15,8 +15,8 @@ from twisted.internet.protocol import ProcessProtocol
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 
+from bulletin.monitoring.metrics import exposition
 from bulletin.roles.proxy import Options, Proxy
-from bulletin.web.metrics import exposition
 from tests.memory_transport import Network
 
 ANY = ("tcp://127.0.0.1:0",)

@@ -19,9 +19,9 @@ from bulletin.core.wire.reference import (
     decode_reply,
     encode,
 )
-from bulletin.roles import ending
 from bulletin.roles.reference import SENTENCES_A_MINUTE, Options, Reference
-from bulletin.roles.role import StartError
+from bulletin.runtime import shutdown
+from bulletin.runtime.service import StartError
 from bulletin.storage.ranks import FILE_NAME, RankStore
 from tests.roles.memory_sockets import Sockets
 
@@ -128,7 +128,7 @@ class ReferenceTests(SynchronousTestCase):
 
     def test_a_failed_write_ends_the_process_and_answers_nobody(self):
         failures = []
-        self.patch(ending, "fail", lambda reactor, sentence: failures.append(sentence))
+        self.patch(shutdown, "fail", lambda reactor, sentence: failures.append(sentence))
         self.patch(RankStore, "write", mock.Mock(side_effect=StoreError("the disk is full.")))
         self.deliver((b"1", rank("a")))
         self.assertEqual(failures, ["reference: the disk is full."])
@@ -141,7 +141,7 @@ class ReferenceTests(SynchronousTestCase):
 
     def test_the_directory_is_kept_to_one_process(self):
         said = []
-        self.patch(ending, "say", said.append)
+        self.patch(shutdown, "say", said.append)
         second = Reference(self.options, sockets=Sockets(), reactor=Clock())
         self.assertIn(str(self.directory), str(self.assertRaises(StartError, second.startService)))
         self.assertIn(str(self.directory), said[0])
@@ -153,7 +153,7 @@ class ReferenceTests(SynchronousTestCase):
         self.assertFalse(self.service.health().ready)
 
     def test_a_damaged_file_is_one_sentence(self):
-        self.patch(ending, "say", lambda _: None)
+        self.patch(shutdown, "say", lambda _: None)
         self.stop(self.service)
         self.directory.mkdir(exist_ok=True)
         (self.directory / FILE_NAME).write_bytes(b"junk")

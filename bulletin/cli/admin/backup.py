@@ -12,9 +12,9 @@ from bulletin.cli.output import moment
 from bulletin.cli.parser import YES, Argument
 from bulletin.core import invocation
 from bulletin.language import N_, Complaint
-from bulletin.roles import keys as board_keys
-from bulletin.roles.options import NAME, Option
-from bulletin.roles.supervision.layout import KEYS
+from bulletin.roles.supervisor.layout import KEYS
+from bulletin.runtime import key_options as board_keys
+from bulletin.runtime.options import NAME, Option
 from bulletin.storage import backup as copies
 from bulletin.storage.backup import Disk, InUse, best_of, look, refuse_data, rescue as rescue_disk
 from bulletin.storage.remains import Contents, newest_server, nothing_in, servers_in

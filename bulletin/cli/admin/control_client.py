@@ -25,11 +25,11 @@ from bulletin.core.wire.reference import SILENCE, ClocksReply, MemberRow
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSettings, Write, write
 from bulletin.language import N_, Complaint, Language
-from bulletin.roles import keys
-from bulletin.roles.options import HostPort
-from bulletin.roles.supervision.layout import HOST, PAGES
-from bulletin.web import question
-from bulletin.web.short_path import SOCKET
+from bulletin.monitoring import http_client
+from bulletin.monitoring.control_socket import SOCKET
+from bulletin.roles.supervisor.layout import HOST, PAGES
+from bulletin.runtime import key_options
+from bulletin.runtime.options import HostPort
 
 WRONG_KEYS: Final = N_(
     "{server} and the {role} at {address} do not have the same keys. Start all roles of the board with the same --keys."
@@ -110,7 +110,7 @@ async def look(admin: Admin) -> Board:
         raise Complaint(N_("{server} is not ready: {reason}"), server=name, reason=reason)
     reference = next(role["address"] for role in asked["roles"] if role["role"] == "reference")
     if asked["keys"] is not None:
-        admin.transport.keys = keys.read(Path(asked["keys"]))
+        admin.transport.keys = key_options.read(Path(asked["keys"]))
     clocks, members = await Cluster(admin, reference, LamportClock(), waits=True).ask()
     rows = () if members is None else members.members
     servers = [_server(seen, here, rows) for seen in asked["servers"]]
@@ -164,7 +164,7 @@ async def _answers(admin: Admin, request: str, body: bytes = b"") -> AsyncIterat
     answered, late = False, None
     for directory in _places(data):
         try:
-            answer = await question.ask(
+            answer = await http_client.ask(
                 admin.reactor, directory, request, seconds, body=body, bytes_max=FRAME_BYTES_MAX
             )
         except (ConnectError, ConnectionClosed):  # a server that was killed leaves its socket
@@ -285,8 +285,8 @@ async def open_pages(admin: Admin, further: Iterable[HostPort]) -> list[Page]:
 async def _open_page(admin: Admin, name: str, address: HostPort) -> Page:
     where, seconds = (address.host, address.port), admin.options["timeout"]
     try:
-        ready = await question.ask(admin.reactor, where, "GET /readyz", seconds)
-        metrics = await question.ask(admin.reactor, where, "GET /metrics", seconds, bytes_max=MIB)
+        ready = await http_client.ask(admin.reactor, where, "GET /readyz", seconds)
+        metrics = await http_client.ask(admin.reactor, where, "GET /metrics", seconds, bytes_max=MIB)
     except (ConnectError, ConnectionClosed, LateError):
         return Page(name, address)
     version = _VERSION.search(metrics.body)

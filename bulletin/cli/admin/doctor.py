@@ -22,8 +22,8 @@ from bulletin.core.clocks import Standing, State
 from bulletin.core.limits import FILES_ROOM, MIB
 from bulletin.core.wire.reference import NO_BROKER
 from bulletin.language import N_
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import HostPort, Kind, Option
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import HostPort, Kind, Option
 from bulletin.transport.endpoints import parse_host_port
 
 BEHIND: Final = 10_000

@@ -18,8 +18,8 @@ from bulletin.cli.parser import JSON, LANG, NO_ANSWER, REFUSED, Command, Program
 from bulletin.core import invocation
 from bulletin.core.store.errors import StoreError
 from bulletin.language import N_, Complaint
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import DIRECTORY, Option, real
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import DIRECTORY, Option, real
 from bulletin.storage.backup import Progress
 
 SHOW_SECONDS: Final = 0.1

@@ -13,7 +13,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.wire.replies import WebhookList
 from bulletin.core.wire.requests import ListWebhooks, ReadLevel, RevokeWebhook, Set
 from bulletin.language import N_
-from bulletin.roles.options import Kind, Mistake, Option, choice
+from bulletin.runtime.options import Kind, Mistake, Option, choice
 from bulletin.transport.endpoints import shown
 
 

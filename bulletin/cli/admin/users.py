@@ -16,8 +16,8 @@ from bulletin.core.limits import TOKEN_DAYS_MAX
 from bulletin.core.wire.replies import LoggedIn, UserNames, Webhook, WebhookList
 from bulletin.core.wire.requests import Enter, ListUsers, ListWebhooks, Login, ReadLevel, RevokeWebhook, Set
 from bulletin.language import N_, Complaint, Language
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import Mistake, choice
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import Mistake, choice
 from bulletin.transport.endpoints import shown
 
 _DEVICE: Final = "bulletin-admin"

@@ -14,8 +14,8 @@ from bulletin.client.suggestions import Directory, near
 from bulletin.core.board.rules import UNSEEN
 from bulletin.core.errors import PORTUGUESE
 from bulletin.language import N_, Complaint, Language
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import Kind
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import Kind
 
 OPTIONAL_CHANNEL: Final = attrs.evolve(CHANNEL, optional=True)
 OPTIONAL_USER: Final = attrs.evolve(USER, optional=True)

@@ -21,8 +21,8 @@ from bulletin.core.limits import USERS_MAX
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import CreateChannel, Publish
 from bulletin.language import N_, Complaint
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import Mistake, whole
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import Mistake, whole
 
 LINES_MAX: Final = 20
 CHARACTERS_MAX: Final = 1500

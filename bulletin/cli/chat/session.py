@@ -31,7 +31,7 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.texts import with_line_feeds
 from bulletin.language import N_, Complaint
-from bulletin.roles.harmless import harmless
+from bulletin.runtime.escape import harmless
 
 REMEMBER: Final = 5.0
 SAVE: Final = 10.0

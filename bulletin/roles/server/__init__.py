@@ -12,7 +12,7 @@ from bulletin.core import invocation
 from bulletin.roles.server.options import Options
 
 if TYPE_CHECKING:
-    from bulletin.roles.process import Process
+    from bulletin.runtime.process import Process
 
 __all__ = ["Options", "makeService"]
 
@@ -20,9 +20,9 @@ __all__ = ["Options", "makeService"]
 def makeService(options: Options) -> "Process":
     """The service of one server."""
     # Options are read without a reactor, and these import one.
-    from bulletin.roles.process import in_process  # noqa: PLC0415
     from bulletin.roles.server.control import Control  # noqa: PLC0415
     from bulletin.roles.server.service import Server  # noqa: PLC0415
+    from bulletin.runtime.process import in_process  # noqa: PLC0415
 
     # With the default of 5 ms, the thread that writes waits longer for the reactor than for the disk.
     sys.setswitchinterval(0.0005)

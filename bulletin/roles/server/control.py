@@ -23,10 +23,10 @@ from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
 from bulletin.core.server.membership import Answer, ListServers, ServerRow, Servers, SetVote
-from bulletin.roles.options import version
+from bulletin.monitoring.control_socket import SOCKET, ShortPath
+from bulletin.monitoring.site import bounded
 from bulletin.roles.server.service import Server
-from bulletin.web.short_path import SOCKET, ShortPath
-from bulletin.web.site import bounded
+from bulletin.runtime.options import version
 
 _log = Logger()
 

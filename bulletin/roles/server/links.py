@@ -20,7 +20,7 @@ from bulletin.transport.endpoints import EndpointError, parse_endpoint
 if TYPE_CHECKING:
     from bulletin.core.server.outlets import Reach
     from bulletin.core.server.server import Server
-    from bulletin.roles.role import Role
+    from bulletin.runtime.service import Role
     from bulletin.transport.sockets import Dealer, Publisher, Router
 
 _log = Logger()

@@ -10,7 +10,7 @@ from bulletin.core.clocks import State
 from bulletin.core.errors import Code
 from bulletin.core.server.server import Server
 from bulletin.core.store.port import Store
-from bulletin.web.metrics import Sample
+from bulletin.monitoring.metrics import Sample
 
 _REFUSALS: Final = dict.fromkeys((code.value.code for code in Code), 0)
 """All codes start at 0.  Prometheus sees no increase in a series that begins with a higher number."""

@@ -12,8 +12,8 @@ from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, MEMBERS_MAX, MIB, RETAIN_SECONDS
 from bulletin.core.store.port import StoreError
-from bulletin.roles.keys import KEYS
-from bulletin.roles.options import (
+from bulletin.runtime.key_options import KEYS
+from bulletin.runtime.options import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
     DIRECTORY,
@@ -90,7 +90,7 @@ LOG: Final = Kind(_etcd_address)
 def tls_options(address: EtcdAddress) -> Any:
     """TLS for connections to etcd: a function from a host's name to Twisted's options.
 
-    OpenSSL's binding is loaded here, since :class:`bulletin.roles.options.RoleOptions` keeps it out afterwards.
+    OpenSSL's binding is loaded here, since :class:`bulletin.runtime.options.RoleOptions` keeps it out afterwards.
     """
     try:
         from OpenSSL import SSL, crypto  # noqa: PLC0415 - only for those who use it

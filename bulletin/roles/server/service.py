@@ -23,17 +23,17 @@ from bulletin.core.server.server import BROKEN, ServerSettings
 from bulletin.core.store.port import Opened, Store, StoreError, StoreFull
 from bulletin.core.wire.replies import refuse
 from bulletin.core.wire.requests import read
-from bulletin.roles import ending
-from bulletin.roles.harmless import harmless
-from bulletin.roles.options import version
-from bulletin.roles.role import Role, StartError
+from bulletin.monitoring.health import Health
+from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
 from bulletin.roles.server.links import Links
 from bulletin.roles.server.metrics import disk_full, samples_of
 from bulletin.roles.server.options import Options
+from bulletin.runtime import shutdown
+from bulletin.runtime.escape import harmless
+from bulletin.runtime.options import version
+from bulletin.runtime.service import Role, StartError
 from bulletin.storage.store import Store as Disk, Tuning
 from bulletin.transport.endpoints import EndpointError, with_port
-from bulletin.web.health import Health
-from bulletin.web.metrics import RecentMaximum, Sample, gauge
 
 if TYPE_CHECKING:
     from random import Random
@@ -254,7 +254,7 @@ class Server(Role):
         _log.failure("Internal error")
 
     def stop(self, sentence: str) -> None:
-        ending.fail(self.reactor, f"server: {sentence}")
+        shutdown.fail(self.reactor, f"server: {sentence}")
 
     # Timers, threads and the disk
 

@@ -14,8 +14,8 @@ import re
 import socket
 from typing import TYPE_CHECKING, Any, ClassVar, Final
 
-from bulletin.roles.keys import KEYS
-from bulletin.roles.options import (
+from bulletin.runtime.key_options import KEYS
+from bulletin.runtime.options import (
     BROKER,
     FILE,
     HOST_PORT,
@@ -30,7 +30,7 @@ from bulletin.roles.options import (
 from bulletin.transport.endpoints import proxies_beside, shown
 
 if TYPE_CHECKING:
-    from bulletin.roles.process import Process
+    from bulletin.runtime.process import Process
 
 __all__ = ["Options", "makeService"]
 
@@ -120,9 +120,9 @@ class Options(RoleOptions):
 def makeService(options: Options) -> "Process":
     """The service of one web role."""
     from bulletin.client.connection import reach_of  # noqa: PLC0415 - names only until it is run
-    from bulletin.roles.process import in_process  # noqa: PLC0415 - names only until it is run
-    from bulletin.roles.web.door import Door, names_of  # noqa: PLC0415 - names only until it is run
+    from bulletin.roles.web.origins import Door, names_of  # noqa: PLC0415 - names only until it is run
     from bulletin.roles.web.service import CALL_SECONDS, Web  # noqa: PLC0415 - names only until it is run
+    from bulletin.runtime.process import in_process  # noqa: PLC0415 - names only until it is run
 
     door = Door((*options["hostnames"], *names_of(socket.gethostname())), options["origins"])
     web = Web(

@@ -12,8 +12,8 @@ from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.requests import BY_NAME, Write
-from bulletin.roles.web.door import given_token, keep, kept_token
-from bulletin.roles.web.refusals import Reply, refused
+from bulletin.roles.web.errors import Reply, refused
+from bulletin.roles.web.origins import given_token, keep, kept_token
 from bulletin.runtime.text_input import decode
 
 _FORM: Final = re.compile(r"[\w.-]+=")

@@ -11,15 +11,15 @@ from twisted.internet.defer import Deferred, maybeDeferred
 
 from bulletin.client.cluster_status import Cluster
 from bulletin.client.connection import NO_BOARD, Link, Reach
-from bulletin.roles.options import HostPort
-from bulletin.roles.role import Role
-from bulletin.roles.web.channel import Channel, StreamingRequest
-from bulletin.roles.web.door import Door
-from bulletin.roles.web.live import Live, event
-from bulletin.roles.web.pages import Pages
-from bulletin.web.health import Health
-from bulletin.web.metrics import Sample, gauge
-from bulletin.web.site import bounded
+from bulletin.monitoring.health import Health
+from bulletin.monitoring.metrics import Sample, gauge
+from bulletin.monitoring.site import bounded
+from bulletin.roles.web.events import Live, event
+from bulletin.roles.web.http_channel import Channel, StreamingRequest
+from bulletin.roles.web.origins import Door
+from bulletin.roles.web.routes import Pages
+from bulletin.runtime.options import HostPort
+from bulletin.runtime.service import Role
 
 PAGE: Final = Path(__file__).parent / "page"
 """The files that browsers load."""

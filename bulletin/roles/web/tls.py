@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from bulletin.roles.options import Mistake, needs_code
+from bulletin.runtime.options import Mistake, needs_code
 
 
 def context_factory(certificate: Path, key: Path) -> Any:

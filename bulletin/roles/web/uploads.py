@@ -31,8 +31,8 @@ from bulletin.core.wire.replies import TOKEN_MARK, PieceStored, Posted, Settings
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Attached, Publish, ReadLevel, ShowSettings
 from bulletin.roles.web.api import query
 from bulletin.roles.web.body import Body, Disconnected
-from bulletin.roles.web.files import caller_of
-from bulletin.roles.web.refusals import Reply, header, refused
+from bulletin.roles.web.downloads import caller_of
+from bulletin.roles.web.errors import Reply, header, refused
 
 SPOOLED_MAX: Final = 4
 """Concurrent uploads without a ``Content-Length``.  The board needs a file's size first, so these wait in temporary files."""

@@ -9,11 +9,11 @@ from typing import ClassVar
 
 import attrs
 
+from bulletin.monitoring.control_socket import SOCKET
 from bulletin.torture.abilities import Abilities
 from bulletin.torture.board import Board, RoleProcess
 from bulletin.torture.network import Network
 from bulletin.torture.record import Late
-from bulletin.web.short_path import SOCKET
 
 READY = 200
 """The status of ``/readyz`` of a role that does its work."""

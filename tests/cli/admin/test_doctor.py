@@ -16,7 +16,7 @@ from bulletin.core.server.reference import NAME_TAKEN
 from bulletin.core.server.server import DISK_BEHIND
 from bulletin.core.wire.reference import NO_BROKER, ClockRow, ClocksReply, Condition, MemberRow, MembersReply
 from bulletin.language import Complaint, Language
-from bulletin.roles.options import HostPort
+from bulletin.runtime.options import HostPort
 
 SERVERS = tuple(
     ServerRow(

@@ -12,7 +12,7 @@ from bulletin.cli.admin.program import Admin, NoAnswer
 from bulletin.cli.output import Console, Show
 from bulletin.core.store.errors import StoreError
 from bulletin.language import Complaint, Language
-from tests.roles.test_process import NO_SOCKETS
+from tests.runtime.test_process import NO_SOCKETS
 
 
 class Ends(SynchronousTestCase):

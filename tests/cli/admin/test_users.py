@@ -13,9 +13,9 @@ from bulletin.cli.moderation import FOR_EVER
 from bulletin.cli.output import Console, Show, moment
 from bulletin.core.board.settings import ACT_FIELDS as FIELDS, MUTED, OWNER, ROLE
 from bulletin.language import Complaint, Language
-from bulletin.roles.options import WrongUsage
+from bulletin.runtime.options import WrongUsage
 from tests.core.server.cluster import WALL, Cluster
-from tests.roles.test_process import NO_SOCKETS
+from tests.runtime.test_process import NO_SOCKETS
 
 
 class PeopleTests(SynchronousTestCase):

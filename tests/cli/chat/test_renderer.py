@@ -19,7 +19,7 @@ from bulletin.core.board.outcome import File, StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import Published
 from bulletin.language import Language
-from bulletin.roles.harmless import harmless
+from bulletin.runtime.escape import harmless
 from tests.called import CALLED, PEOPLE
 from tests.support.fake_board import Screen
 from tests.support.fake_terminal import Seen

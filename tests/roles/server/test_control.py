@@ -20,9 +20,9 @@ from bulletin.core.server.membership import ListServers, Outcome, ServerRow, Ser
 from bulletin.core.wire.replies import Noted, refuse, write
 from bulletin.core.wire.requests import Set, read
 from bulletin.language import Complaint, Language
+from bulletin.monitoring.control_socket import SOCKET
+from bulletin.monitoring.health import Health
 from bulletin.roles.server.control import Control
-from bulletin.web.health import Health
-from bulletin.web.short_path import SOCKET
 
 UNIX_PATH_MAX = 107
 

@@ -13,9 +13,9 @@ from twisted.trial.unittest import TestCase
 
 from bulletin.core.etcd.keys import TXN, Keys
 from bulletin.core.etcd.line import Ask
-from bulletin.roles.options import Mistake
 from bulletin.roles.server.etcd import EtcdClient
 from bulletin.roles.server.options import LOG, tls_options
+from bulletin.runtime.options import Mistake
 from bulletin.torture.board import free_base_port
 from bulletin.torture.etcd import WITHOUT, installed
 from bulletin.torture.waiting import until

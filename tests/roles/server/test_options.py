@@ -8,9 +8,9 @@ from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.language import Complaint
-from bulletin.roles.options import Mistake
 from bulletin.roles.server import Options, options as server_options
 from bulletin.roles.server.options import LOG, EtcdAddress, own_endpoint
+from bulletin.runtime.options import Mistake
 
 
 class OptionsTests(SynchronousTestCase):

@@ -32,12 +32,12 @@ from bulletin.core.wire.reference import (
     RankReply,
     RankRequest,
 )
-from bulletin.roles import ending
-from bulletin.roles.role import StartError
+from bulletin.monitoring.health import Health
 from bulletin.roles.server import Options, service
 from bulletin.roles.server.service import MEASURE_SECONDS, TICK_SECONDS, Server
+from bulletin.runtime import shutdown
+from bulletin.runtime.service import StartError
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
-from bulletin.web.health import Health
 from tests.roles.memory_sockets import Sockets
 
 BROKER, PROXY, REFERENCE = "tcp://127.0.0.1:5556", "tcp://127.0.0.1:5557", "tcp://127.0.0.1:5560"
@@ -78,8 +78,8 @@ class ServiceTests(SynchronousTestCase):
             0, function, *arguments
         )
         self.said, self.failed = [], []
-        self.patch(ending, "say", self.said.append)
-        self.patch(ending, "fail", lambda reactor, sentence: self.failed.append(sentence))
+        self.patch(shutdown, "say", self.said.append)
+        self.patch(shutdown, "fail", lambda reactor, sentence: self.failed.append(sentence))
         self.number = 0
 
     def make(self, name="alfa", own=OWN):

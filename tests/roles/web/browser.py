@@ -11,9 +11,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.connection import Reach
 from bulletin.core.clocks import Instant
-from bulletin.roles.options import HostPort
-from bulletin.roles.web.door import Door
+from bulletin.roles.web.origins import Door
 from bulletin.roles.web.service import CALL_SECONDS, Web
+from bulletin.runtime.options import HostPort
 from tests.support.fake_board import WALL, FakeBoard, MemorySockets
 
 HOST = "127.0.0.1:5559"

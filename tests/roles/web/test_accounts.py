@@ -12,7 +12,7 @@ from bulletin.core.wire.publications import (
     write_heads,
 )
 from bulletin.core.wire.replies import LoggedIn, Noted
-from bulletin.roles.web.live import ABSENT_SECONDS
+from bulletin.roles.web.events import ABSENT_SECONDS
 from tests.roles.web.browser import HOST, InMemory
 from tests.support.fake_board import WALL, FakeBoard
 

@@ -3,8 +3,8 @@
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire import requests
-from bulletin.roles.web import pages
-from bulletin.web.site import IDLE_SECONDS
+from bulletin.monitoring.site import IDLE_SECONDS
+from bulletin.roles.web import routes
 from tests.roles.web.browser import HOST, Connection, InMemory
 
 
@@ -134,7 +134,7 @@ class Limits(InMemory):
     """What many or silent connections can take."""
 
     def test_listeners(self):
-        self.patch(pages, "LISTENERS_MAX", 1)
+        self.patch(routes, "LISTENERS_MAX", 1)
         first, second = self.listen(), self.listen()
         self.assertEqual((first.status, second.status), (200, 503))
         self.assertEqual(self.ask("/api/channels").status, 200)

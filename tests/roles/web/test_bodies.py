@@ -2,10 +2,10 @@
 
 from bulletin.core.board.settings import ACCOUNTS, ADMINISTRATOR, FILE_MAX, OPEN_SPACE, POLICY
 from bulletin.core.limits import MIB, PIECE_BYTES
+from bulletin.monitoring.site import IDLE_SECONDS
 from bulletin.roles.web.body import BUFFER_BYTES
-from bulletin.roles.web.channel import LINGER_BYTES, LINGER_SECONDS
+from bulletin.roles.web.http_channel import LINGER_BYTES, LINGER_SECONDS
 from bulletin.roles.web.uploads import SPOOLED_MAX
-from bulletin.web.site import IDLE_SECONDS
 from tests.roles.web.browser import HOST, InMemory
 from tests.support.core_backed_board import CoreBoard
 

@@ -3,9 +3,9 @@
 from twisted.python.usage import UsageError
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.roles.options import HostPort
 from bulletin.roles.web import Options
-from bulletin.roles.web.door import names_of
+from bulletin.roles.web.origins import names_of
+from bulletin.runtime.options import HostPort
 
 
 def parse(*words):

@@ -7,10 +7,10 @@ from twisted.internet import reactor
 from twisted.trial.unittest import SkipTest, TestCase
 
 from bulletin.client.connection import Reach
-from bulletin.roles.options import HostPort
-from bulletin.roles.web.door import Door
-from bulletin.roles.web.pages import files
+from bulletin.roles.web.origins import Door
+from bulletin.roles.web.routes import files
 from bulletin.roles.web.service import CALL_SECONDS, SILENCE_SECONDS, Web
+from bulletin.runtime.options import HostPort
 from tests.support.fake_board import FakeBoard, MemorySockets
 
 

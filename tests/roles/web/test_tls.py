@@ -8,8 +8,8 @@ from twisted.internet.protocol import Factory, Protocol
 from twisted.protocols.policies import WrappingFactory
 from twisted.trial.unittest import TestCase
 
-from bulletin.roles.options import Mistake
 from bulletin.roles.web.tls import context_factory
+from bulletin.runtime.options import Mistake
 
 try:
     from cryptography import x509

@@ -1,1 +1,0 @@
-"""The parts of ``bulletin-board``; :mod:`bulletin.roles.supervisor` puts them together."""

@@ -1,0 +1,66 @@
+"""Other people's words are shown as written, but cannot control a terminal."""
+
+import unicodedata
+
+from hypothesis import given, settings, strategies as st
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.runtime.escape import harmless
+
+ANYTHING = settings(deadline=None, max_examples=200, derandomize=True)
+HOSTILE = st.text(
+    st.characters() | st.sampled_from("\x1b\x07\x9b\r\n\t\x00\u202a\u202b\u202c\u202e\u2066\u2069\u2028"),
+    max_size=40,
+)
+OPENING = {"LRE": "PDF", "RLE": "PDF", "LRI": "PDI", "RLI": "PDI", "FSI": "PDI"}
+
+
+class Harmless(SynchronousTestCase):
+    def test_escapes(self):
+        self.assertEqual(harmless("\x1b[2J\x07\x9b31m\x7f"), "\\x1b[2J\\x07\\x9b31m\\x7f")
+
+    def test_as_written(self):
+        """What people write in any language, invisible characters included, which join letters and signs or keep them apart."""
+        for text in (
+            "olá, çãõ",
+            "jose\u0301",
+            "日本語",
+            "\N{WOMAN}\u200d\N{PERSONAL COMPUTER}",
+            "❤\ufe0f 1\ufe0f\u20e3",
+            "\N{WAVING BLACK FLAG}\U000e0067\U000e0062\U000e0065\U000e006e\U000e0067\U000e007f",
+            "می\u200cخواهم",
+            "שלום \u200f(1)\u200e",
+            "क्\u200dष",
+            "a b\xa0c\xadd",
+            "\ufeff",
+            "\\n",
+        ):
+            self.assertEqual(harmless(text), text)
+
+    def test_directions(self):
+        """What turns only itself stays; what would turn the rest of our line, or shows letters backwards, doesn't."""
+        for text in ("\u202a+55 11 5555\u202c", "\u2067שלום\u2069, bia", "\u2068a\u2069\u202bب\u202c"):
+            self.assertEqual(harmless(text), text)
+        self.assertEqual(harmless("a\u202eb\u202c"), "a\\u202eb\\u202c")
+        self.assertEqual(harmless("\u202bana"), "\\u202bana")
+        self.assertEqual(harmless("\u2067a\u202cb"), "\\u2067a\\u202cb")
+        self.assertEqual(harmless("\u2067a\x1bb\u2069"), "\\u2067a\\x1bb\\u2069")
+
+    @ANYTHING
+    @given(HOSTILE)
+    def test_anything(self, text):
+        """No control or surrogate character, no line end, no override comes through; every turn of direction is closed."""
+        shown = harmless(text)
+        closing = None
+        for character in shown:
+            self.assertNotIn(unicodedata.category(character), {"Cc", "Cs", "Zl", "Zp"})
+            direction = unicodedata.bidirectional(character)
+            self.assertNotIn(direction, {"LRO", "RLO"})
+            if direction in OPENING:
+                self.assertIsNone(closing)
+                closing = OPENING[direction]
+            elif direction in {"PDF", "PDI"}:
+                self.assertEqual(direction, closing)
+                closing = None
+        self.assertIsNone(closing)
+        self.assertEqual(harmless(shown), shown)

@@ -1,0 +1,93 @@
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+from twisted.internet.testing import MemoryReactorClock
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.runtime import shutdown
+
+PATIENCE = 20
+
+ROLE = """
+import sys
+from twisted.internet import reactor
+from bulletin.runtime.shutdown import fail, stop_on_signals
+stop_on_signals(reactor)
+reactor.callWhenRunning(lambda: print("up", flush=True))
+reactor.addSystemEventTrigger("before", "shutdown", lambda: print("closed", flush=True))
+if sys.argv[1:] == ["fail"]:
+    reactor.callWhenRunning(fail, reactor, "The disk is gone.")
+reactor.run()
+print("after", flush=True)
+"""
+
+
+class EndingTests(SynchronousTestCase):
+    def start(self, *arguments):
+        process = subprocess.Popen(
+            [sys.executable, "-c", ROLE, *arguments],
+            bufsize=0,  # communicate() would not see what readline() has read ahead
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+        )
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        self.assertEqual(process.stdout.readline(), b"up\n")
+        return process
+
+    def test_a_signal_is_a_clean_stop_with_status_0(self):
+        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+            process = self.start()
+            process.send_signal(number)
+            out, error = process.communicate(timeout=PATIENCE)
+            self.assertEqual((out, error, process.returncode), (b"closed\nafter\n", b"", 0))
+
+    def test_a_limit_counts_from_the_first_signal(self):
+        """Who presses Ctrl-C again and again does not put the end off."""
+        handlers, alarms = {}, []
+        self.patch(signal, "signal", handlers.__setitem__)
+        self.patch(signal, "alarm", alarms.append)
+        self.patch(signal, "getitimer", lambda _: (sum(alarms), 0))
+        reactor = MemoryReactorClock()
+        reactor.callFromThread = lambda *_: None  # it is stuck
+        shutdown.stop_on_signals(reactor, overdue=3)
+        reactor.run()
+        handlers[signal.SIGINT]()
+        handlers[signal.SIGTERM]()
+        self.assertEqual(alarms, [shutdown.PATIENCE])
+        left = []
+        self.patch(os, "_exit", left.append)
+        handlers[signal.SIGALRM]()
+        self.assertEqual(left, [3])
+
+    def test_a_hangup_that_is_ignored_stays_so(self):
+        """As nohup has it."""
+        before = signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        try:
+            process = self.start()
+        finally:
+            signal.signal(signal.SIGHUP, before)
+        process.send_signal(signal.SIGHUP)
+        process.send_signal(signal.SIGTERM)
+        out, error = process.communicate(timeout=PATIENCE)
+        self.assertEqual((out, error, process.returncode), (b"closed\nafter\n", b"", 0))
+
+    def test_a_failure_that_cannot_be_said_is_status_1_all_the_same(self):
+        """The disk on which the log is may be what is full."""
+        with Path("/dev/full").open("w") as full:
+            done = subprocess.run(
+                [sys.executable, "-c", ROLE, "fail"],
+                stdout=subprocess.PIPE,
+                stderr=full,
+                timeout=PATIENCE,
+                check=False,
+            )
+        self.assertEqual((done.stdout, done.returncode), (b"up\nclosed\n", 1))
+
+    def test_a_failure_is_a_sentence_and_status_1(self):
+        process = self.start("fail")
+        out, error = process.communicate(timeout=PATIENCE)
+        self.assertEqual((out, error, process.returncode), (b"closed\n", b"The disk is gone.\n", 1))

@@ -1,0 +1,79 @@
+"""Notices to systemd, received from a real socket."""
+
+import os
+import socket
+import tempfile
+from pathlib import Path
+from unittest import mock
+
+from twisted.internet.testing import MemoryReactorClock
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.monitoring.health import Health
+from bulletin.runtime.process import Notifier, Process
+from bulletin.runtime.service import Role
+from tests.memory_transport import Network
+
+
+class Waiting(Role):
+    label = "waiting"
+    reason = "It waits."
+
+    def health(self):
+        return Health(ready=False, reason=self.reason)
+
+
+class NotifyTests(SynchronousTestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()  # short: a socket's path has 107 bytes at most
+        self.addCleanup(folder.cleanup)
+        self.reactor = MemoryReactorClock()
+        self.listen(str(Path(folder.name) / "notify"))
+
+    def listen(self, address):
+        self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
+        self.addCleanup(self.socket.close)
+        self.socket.bind(address.replace("@", "\0"))
+        self.environment = {"NOTIFY_SOCKET": address, "WATCHDOG_USEC": "1000000", "WATCHDOG_PID": "1"}
+
+    def heard(self):
+        """The lines that came since the last call."""
+        lines = []
+        while True:
+            try:
+                lines += self.socket.recv(4096).decode().split("\n")
+            except BlockingIOError:
+                return lines
+
+    def test_a_role_from_start_to_stop(self):
+        role = Waiting(sockets=Network(self.reactor).sockets, reactor=self.reactor)
+        process = Process(role, daemon=False, reactor=self.reactor)
+        with mock.patch.dict(os.environ, self.environment):
+            process.startService()
+        self.assertEqual(self.heard(), ["EXTEND_TIMEOUT_USEC=3600000000"])
+        self.reactor.run()
+        self.assertEqual(self.heard(), ["READY=1", "WATCHDOG=1", "STATUS=It waits."])
+        role.reason = "Two\nlines."
+        self.reactor.advance(0.5)
+        self.assertEqual(self.heard(), ["WATCHDOG=1", "STATUS=Two lines."])
+        self.successResultOf(process.stopService())
+        self.assertIn("STOPPING=1", self.heard())
+
+    def test_an_abstract_socket(self):
+        self.listen(f"@bulletin-{os.getpid()}-{id(self)}")
+        Notifier(self.environment).send(STOPPING=1)
+        self.assertEqual(self.heard(), ["STOPPING=1"])
+
+    def test_children_do_not_inherit_the_variables(self):
+        Notifier(self.environment)
+        self.assertEqual(self.environment, {"WATCHDOG_PID": "1"})
+
+    def test_without_systemd_nothing_happens(self):
+        for environment in ({}, {"NOTIFY_SOCKET": "/no/such/socket"}):
+            Notifier(environment).send(READY=1)
+        role = Waiting(sockets=Network(self.reactor).sockets, reactor=self.reactor)
+        process = Process(role, daemon=False, reactor=self.reactor)
+        process.startService()
+        self.reactor.run()
+        self.assertEqual(self.reactor.getDelayedCalls(), [])
+        self.successResultOf(process.stopService())
