@@ -19,8 +19,8 @@ from benchmarks.filled import Filled, copy_for
 from benchmarks.memory import memory_of
 from bulletin.core.limits import MIB
 from bulletin.storage.store import Tuning
-from bulletin.torture.board import Board, values_of
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board, values_of
 
 SERVERS = ("server1", "server2", "server3")
 POST_BYTES = 60_000

@@ -6,10 +6,10 @@ import shutil
 from itertools import count
 from random import Random
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Command, Kind, Proof, Scope, encode
-from bulletin.core.log.port import EntryKind, encode_batch, position_of
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.board.state_machine import Board
+from bulletin.core.log.interface import EntryKind, encode_batch, position_of
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.raft.journal import pack
 from bulletin.storage import database
 from bulletin.storage.log_files import NAME as LOG

@@ -5,7 +5,7 @@ import time
 
 from benchmarks.filled import Filled
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 
 RUNS = 5
 SLICES = 60

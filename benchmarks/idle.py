@@ -18,7 +18,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from bulletin.torture.board import free_base_port
+from bulletin.torture.cluster import free_base_port
 
 TICK = os.sysconf("SC_CLK_TCK")
 READY = "All roles are ready"

@@ -23,7 +23,7 @@ import time
 import uuid
 from pathlib import Path
 
-from bulletin.torture.board import free_base_port
+from bulletin.torture.cluster import free_base_port
 
 PATIENCE = 60.0
 KEPT_SECONDS = 31.0

@@ -18,7 +18,7 @@ import msgpack
 import zmq
 
 from benchmarks.publish import drive, measure
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import WITHOUT, EtcdMembers, installed
 
 IN_FLIGHT = (1, 8, 64, 256)

@@ -19,7 +19,7 @@ import zmq
 
 from benchmarks.filled import CHANNELS, Filled, copy_for
 from benchmarks.publish import drive
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 
 BOUND_MIB = 600
 SERVERS = ("server1", "server2", "server3")

@@ -18,8 +18,8 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.torture.board import Board, RoleProcess
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.etcd import EtcdMembers
 
 CLIENTS = 4

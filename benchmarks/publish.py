@@ -20,8 +20,8 @@ import msgpack
 import zmq
 
 from bulletin.runtime.key_options import create
-from bulletin.torture.board import Board, free_base_port
-from bulletin.transport.keys import Keys, encrypted
+from bulletin.torture.cluster import Board, free_base_port
+from bulletin.transport.curve import Keys, encrypted
 
 IN_FLIGHT = (1, 8, 64, 256)
 TEXT = "x" * 100

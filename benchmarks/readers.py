@@ -30,7 +30,7 @@ import zmq
 import zmq.asyncio
 
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.board import free_base_port
+from bulletin.torture.cluster import free_base_port
 
 EVENT = re.compile(rb"event: (\w+)\ndata: (.*)\n\n")
 BACK_SECONDS = 0.5

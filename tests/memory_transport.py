@@ -250,7 +250,7 @@ class MemoryRouter(MemoryConnection):
 
 
 class MemoryLinked(MemoryConnection):
-    """As `bulletin.transport.linked.Linked`."""
+    """As `bulletin.transport.reconnecting.Linked`."""
 
     locked_out = False
 

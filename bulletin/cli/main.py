@@ -32,7 +32,7 @@ from bulletin.core.errors import Code
 from bulletin.language import N_, Complaint
 from bulletin.roles.supervisor.layout import WEB_PORT_ON
 from bulletin.runtime.options import Option, in_columns, variable, wrapped
-from bulletin.storage.files import replace_durably
+from bulletin.storage.filesystem import replace_durably
 
 START: Final = "start"
 

@@ -29,8 +29,8 @@ from bulletin.client.suggestions import COMPARED_MAX, near
 from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rules import look
 from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE, PASSWORD
+from bulletin.core.board.validation import look
 from bulletin.core.client.reader import Delivered, Event, Failed
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal

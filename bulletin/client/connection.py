@@ -25,7 +25,7 @@ from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import Query, Write, explained
 from bulletin.language import N_
 from bulletin.transport.bounds import Full
-from bulletin.transport.keys import encrypted
+from bulletin.transport.curve import encrypted
 
 if TYPE_CHECKING:
     from bulletin.runtime.service import Role

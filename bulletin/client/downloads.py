@@ -8,7 +8,7 @@ from itertools import count
 from pathlib import Path
 from typing import BinaryIO, Final
 
-from bulletin.core.board.rules import UNSEEN
+from bulletin.core.board.validation import UNSEEN
 
 NAME_BYTES_MAX: Final = 255
 """The longest name that common file systems take."""

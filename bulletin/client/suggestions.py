@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from itertools import islice
 from typing import Final
 
-from bulletin.core.board.rules import look
+from bulletin.core.board.validation import look
 from bulletin.core.client.naming import tidy
 
 COMPARED_MAX: Final = 2000

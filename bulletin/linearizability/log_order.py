@@ -22,7 +22,7 @@ from bulletin.core.board.commands import (
 )
 from bulletin.core.board.history import Page
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.log.port import index_of
+from bulletin.core.log.interface import index_of
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,

@@ -15,7 +15,7 @@ from twisted.python.failure import Failure
 from bulletin.cli.parser import TEXT
 from bulletin.client.api import Board
 from bulletin.client.connection import NO_BOARD, Link, Refused, reach_of
-from bulletin.core.board.rules import RESERVED_NAMES
+from bulletin.core.board.validation import RESERVED_NAMES
 from bulletin.core.errors import Code
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, gauge

@@ -8,7 +8,7 @@ from twisted.logger import Logger
 
 from bulletin.core.clocks import LamportClock, State
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.store.port import StoreError
+from bulletin.core.store.interface import StoreError
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.runtime import shutdown
@@ -17,7 +17,7 @@ from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.options import DIRECTORY, HTTP, Option, RoleOptions, listening
 from bulletin.runtime.process import Process, in_process
 from bulletin.runtime.service import Role, StartError
-from bulletin.storage.ranks import RankStore
+from bulletin.storage.reference_state import RankStore
 from bulletin.transport.bounds import BETWEEN_ROLES
 from bulletin.transport.rate_limit import RateLimitedLog
 

@@ -14,9 +14,9 @@ from zmq.utils import z85
 from bulletin.core import invocation
 from bulletin.language import N_
 from bulletin.runtime.options import FILE, FLAG, Kind, Mistake, Option, RoleOptions
-from bulletin.storage.files import replace_durably
+from bulletin.storage.filesystem import replace_durably
+from bulletin.transport.curve import Keys, encrypted
 from bulletin.transport.endpoints import parse_endpoint, shown
-from bulletin.transport.keys import Keys, encrypted
 
 FOR_OTHERS: Final = 0o007
 """Permissions that a key file must not have.  A group may read it, because systemd passes it to a unit that way."""

@@ -21,7 +21,7 @@ from bulletin.transport.rate_limit import RateLimitedLog
 
 if TYPE_CHECKING:
     from bulletin.transport.connection import Connection, Transport
-    from bulletin.transport.keys import Keys
+    from bulletin.transport.curve import Keys
     from bulletin.transport.sockets import Sockets
 
     AnyConnection = TypeVar("AnyConnection", bound=Connection)

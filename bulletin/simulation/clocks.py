@@ -16,7 +16,7 @@ from random import Random
 import attrs
 
 from bulletin.core.clocks import FAR_OFF, CorrectedClock, Instant, LamportClock, State
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
 from bulletin.core.server.outlets import Notices

@@ -69,8 +69,8 @@ from bulletin.core.wire.requests import (
     Upload,
     Write,
 )
+from bulletin.simulation.faults import Struck
 from bulletin.simulation.machine import Machine
-from bulletin.simulation.strikes import Struck
 
 USERS: Final = ("ana", "bia", "caio", "duda")
 PROTECTED: Final = ("eva", "rui")

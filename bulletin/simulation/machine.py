@@ -7,8 +7,8 @@ from random import Random
 from typing import Any, Final, Self
 
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.simulation.strikes import Struck
-from bulletin.simulation.weather import BadWeather, both_ways
+from bulletin.simulation.faults import Struck
+from bulletin.simulation.network_faults import BadWeather, both_ways
 
 SYNC_SECONDS: Final = 0.004
 

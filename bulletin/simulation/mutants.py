@@ -14,8 +14,8 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board import board as boards
-from bulletin.core.board.remembered import Remembered
+from bulletin.core.board import state_machine as boards
+from bulletin.core.board.dedup import Remembered
 from bulletin.core.board.state import Settings
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.holds import Holds

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Iterable
 from random import Random
 
-from bulletin.core.log.roster import Roster
+from bulletin.core.log.membership import Roster
 
 
 def has_quorum(members: Collection[bytes], rosters: Iterable[Roster]) -> bool:

@@ -4,8 +4,8 @@ import hashlib
 from abc import ABC, abstractmethod
 from collections import Counter
 
+from bulletin.simulation.faults import Strikes
 from bulletin.simulation.steps import Steps
-from bulletin.simulation.strikes import Strikes
 from bulletin.simulation.time import SimulatedTime
 from bulletin.simulation.violation import Violation
 

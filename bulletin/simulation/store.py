@@ -21,10 +21,10 @@ from bulletin.core.board.history import (
 )
 from bulletin.core.board.outcome import Applied, StreamKind, StreamRow
 from bulletin.core.limits import OPERATIONS_REMEMBERED
-from bulletin.core.log.roster import FoundingDocument
+from bulletin.core.log.membership import FoundingDocument
 from bulletin.core.raft.journal import Journal
-from bulletin.core.store.copies import ID_BYTES, PIECE_BYTES, Incoming, Piece
-from bulletin.core.store.port import Opened, StoreError
+from bulletin.core.store.interface import Opened, StoreError
+from bulletin.core.store.snapshots import ID_BYTES, PIECE_BYTES, Incoming, Piece
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage import tables
 from bulletin.storage.history import read_page
@@ -70,7 +70,7 @@ class SimulatedDisk:
 
 
 class SimulatedStore:
-    """Implements :class:`bulletin.core.store.port.Store`.
+    """Implements :class:`bulletin.core.store.interface.Store`.
 
     :param call_from_thread: calls a function when the disk has done its work.
     :param has_journal: False if etcd has the log.

@@ -17,12 +17,11 @@ import apsw
 import attrs
 
 from bulletin.core.limits import OPERATIONS_REMEMBERED
-from bulletin.core.log.roster import ID_BYTES, FoundingDocument, Roster, Seat
+from bulletin.core.log.membership import ID_BYTES, FoundingDocument, Roster, Seat
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.records import Damaged, encode_founding, encode_marks
 from bulletin.language import N_, Complaint
 from bulletin.storage import database
-from bulletin.storage.copies import copy_tables
 from bulletin.storage.directory import (
     LOCK_NAME,
     DirectoryLock,
@@ -31,9 +30,9 @@ from bulletin.storage.directory import (
     sync,
     sync_name,
 )
-from bulletin.storage.files import SYSTEM_FILES, coming
-from bulletin.storage.ranks import FILE_NAME as RANKS
-from bulletin.storage.remains import (
+from bulletin.storage.filesystem import SYSTEM_FILES, coming
+from bulletin.storage.migrations import last_entry, member_of, upgrade
+from bulletin.storage.offline_reader import (
     ASIDE,
     DAMAGED_SERVER,
     SPARE_BYTES,
@@ -49,7 +48,9 @@ from bulletin.storage.remains import (
     usable,
     whole,
 )
+from bulletin.storage.reference_state import FILE_NAME as RANKS
 from bulletin.storage.server_directory import DATABASE, JOURNALS, ServerDirectory
+from bulletin.storage.snapshots import copy_tables
 from bulletin.storage.tables import (
     check,
     read_document,
@@ -57,7 +58,6 @@ from bulletin.storage.tables import (
     set_anew,
     transaction,
 )
-from bulletin.storage.upgrade import last_entry, member_of, upgrade
 
 APPLICATION_ID: Final = 0x42756C4B
 """``BulK``, in the file's header.  Since a server's database has another id, no server opens a backup."""

@@ -15,12 +15,12 @@ import apsw
 
 from bulletin.core.limits import MIB
 from bulletin.core.raft.journal import JournalDamaged
-from bulletin.core.store.port import StoreError
+from bulletin.core.store.interface import StoreError
 from bulletin.core.store.records import (
     Damaged,
     seal,
 )
-from bulletin.storage.files import SYSTEM_FILES, Files, coming
+from bulletin.storage.filesystem import SYSTEM_FILES, Files, coming
 from bulletin.storage.server_directory import JOURNALS, is_full
 from bulletin.storage.tables import COMPATIBLE, CREATE, VERSION, transaction
 

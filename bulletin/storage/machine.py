@@ -13,8 +13,8 @@ from typing import Protocol
 import attrs
 
 from bulletin.core.raft.journal import LogFiles
-from bulletin.core.store.port import StoreError
-from bulletin.storage.files import SYSTEM_FILES, Files
+from bulletin.core.store.interface import StoreError
+from bulletin.storage.filesystem import SYSTEM_FILES, Files
 from bulletin.storage.log_files import SystemLogFiles
 from bulletin.storage.server_directory import ServerDirectory
 

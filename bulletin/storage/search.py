@@ -38,7 +38,7 @@ from bulletin.core.board.outcome import AmendmentRow, Applied, GoneRow, Post, Po
 from bulletin.core.limits import CLOCK_MAX, MIB
 from bulletin.core.store.records import SEQ_BITS, post_key
 from bulletin.storage.database import closed_on_failure
-from bulletin.storage.files import Files
+from bulletin.storage.filesystem import Files
 from bulletin.storage.machine import CallFromThread, Machine
 from bulletin.storage.server_directory import JOURNALS, SEARCH, ServerDirectory
 from bulletin.storage.tables import read_posts, read_removed, read_searchable_text, read_stream, transaction

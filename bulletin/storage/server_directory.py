@@ -22,9 +22,9 @@ import apsw
 
 from bulletin.core import invocation
 from bulletin.core.limits import MIB
-from bulletin.core.store.port import StoreError, StoreFull
+from bulletin.core.store.interface import StoreError, StoreFull
 from bulletin.storage.directory import LOCK_NAME, sync_name
-from bulletin.storage.files import Files, replace_durably
+from bulletin.storage.filesystem import Files, replace_durably
 
 DATABASE: Final = "board.sqlite"
 SEARCH: Final = "search.sqlite"

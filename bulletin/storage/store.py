@@ -24,18 +24,19 @@ from bulletin.core import invocation
 from bulletin.core.board.history import Page, PageQuery, SearchQuery, conversation_sides
 from bulletin.core.board.outcome import Applied, PostRow, StreamRow
 from bulletin.core.limits import BALLAST_BYTES, OPERATIONS_REMEMBERED
-from bulletin.core.log.roster import ID_BYTES, FoundingDocument, Roster
+from bulletin.core.log.membership import ID_BYTES, FoundingDocument, Roster
 from bulletin.core.raft.journal import Journal
-from bulletin.core.store.copies import Piece
-from bulletin.core.store.port import Opened, StoreBusy, StoreDamaged, StoreError, StoreFull
+from bulletin.core.store.interface import Opened, StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.records import Damaged
+from bulletin.core.store.snapshots import Piece
 from bulletin.storage import database
-from bulletin.storage.copies import Copier, IncomingCopy, finish_install, remove_copies
 from bulletin.storage.history import read_page
 from bulletin.storage.machine import CallFromThread, ClosingLogFiles, Machine
-from bulletin.storage.remains import read_log
+from bulletin.storage.migrations import old_log, remove_old_log, take_over, upgrade
+from bulletin.storage.offline_reader import read_log
 from bulletin.storage.search import Searcher
 from bulletin.storage.server_directory import WAL, ServerDirectory, is_full
+from bulletin.storage.snapshots import Copier, IncomingCopy, finish_install, remove_copies
 from bulletin.storage.tables import (
     found,
     goes_on,
@@ -48,7 +49,6 @@ from bulletin.storage.tables import (
     set_anew,
     write,
 )
-from bulletin.storage.upgrade import old_log, remove_old_log, take_over, upgrade
 from bulletin.storage.worker import Worker
 
 ERASE_SECONDS: Final = 10.0
@@ -80,7 +80,7 @@ class Tuning:
 
 
 class Store:
-    """Implements :class:`bulletin.core.store.port.Store`.
+    """Implements :class:`bulletin.core.store.interface.Store`.
 
     :param directory: one per server; made if it does not exist.
     :param name: the server's label, for operators.
@@ -132,7 +132,7 @@ class Store:
     # The start
 
     def open(self) -> Opened:
-        """See :class:`bulletin.core.store.port.Store`, also for the other public methods."""
+        """See :class:`bulletin.core.store.interface.Store`, also for the other public methods."""
         directory = self._directory
         directory.acquire(partial(remove_copies, directory))
         try:

@@ -30,6 +30,7 @@ from typing import Any, Final
 import apsw
 import attrs
 
+from bulletin.core.board.dedup import block_of, blocks_forgotten, check_blocks, pack_operations
 from bulletin.core.board.history import searchable_text
 from bulletin.core.board.outcome import (
     AmendmentRow,
@@ -48,10 +49,9 @@ from bulletin.core.board.outcome import (
     chain_after,
     chain_start,
 )
-from bulletin.core.board.remembered import block_of, blocks_forgotten, check_blocks, pack_operations
 from bulletin.core.board.settings import FILE
 from bulletin.core.board.state import Stored
-from bulletin.core.log.roster import FOUNDING_INDEX, FOUNDING_TERM, FoundingDocument
+from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, FoundingDocument
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.records import (
     SEQ_BITS,
@@ -86,7 +86,7 @@ from bulletin.core.store.records import (
 
 VERSION: Final = 10
 """Version of the tables, in the file's header (``user_version``).  Raise it with each change of the tables or the log, and add a step to
-:mod:`bulletin.storage.upgrade`."""
+:mod:`bulletin.storage.migrations`."""
 
 COMPATIBLE: Final = 10
 """The oldest version of the software that can read these tables."""

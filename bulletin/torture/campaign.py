@@ -14,18 +14,18 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.linearizability.streams import Stored
 from bulletin.torture import registrar, verdict
 from bulletin.torture.abilities import Abilities, compile_library, mount, unmount
-from bulletin.torture.board import Board, NotReadyError
+from bulletin.torture.cluster import Board, NotReadyError
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.faults import KINDS
 from bulletin.torture.faults.changes import DRIFTS, OFFSETS, set_option
 from bulletin.torture.faults.fault import Scene, copy_directory
 from bulletin.torture.faults.processes import SHORT_RETAIN_SECONDS
 from bulletin.torture.load import JOIN_SECONDS, Load, LoadError
+from bulletin.torture.machine_lag import Pulse
+from bulletin.torture.nemesis import Storm
 from bulletin.torture.network import Network
-from bulletin.torture.pulse import Pulse
 from bulletin.torture.reader import UnreadableError, whole_history, whole_listing
 from bulletin.torture.record import Record
-from bulletin.torture.storm import Storm
 from bulletin.torture.verdict import Spans
 from bulletin.torture.waiting import InVainError, until
 from bulletin.torture.watch import Watch, alarms

@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 from typing import Final
 
-from bulletin.torture.board import Hosts, OneHost, RoleProcess, free_base_port
+from bulletin.torture.cluster import Hosts, OneHost, RoleProcess, free_base_port
 
 PROGRAM: Final = "etcd"
 

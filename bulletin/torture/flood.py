@@ -16,7 +16,7 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 
 USER: Final = "intruso"
 """The user that it logs in."""

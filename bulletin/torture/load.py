@@ -11,9 +11,9 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import Stored
 from bulletin.torture import registrar
-from bulletin.torture.board import Board
 from bulletin.torture.calls import Caller, Reply
 from bulletin.torture.client import Client
+from bulletin.torture.cluster import Board
 from bulletin.torture.follower import Follower
 from bulletin.torture.reader import HistoryReader
 from bulletin.torture.record import Record

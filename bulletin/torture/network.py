@@ -83,7 +83,7 @@ class Network:
             Path(f"/proc/sys/net/ipv4/{setting}").write_text(value)
         ip("link set lo up")
 
-    # -- where roles run (bulletin.torture.board.Hosts) -----------------------------------------------------------
+    # -- where roles run (bulletin.torture.cluster.Hosts) -----------------------------------------------------------
 
     def address(self, role: str) -> str:
         """The address of a role's host."""

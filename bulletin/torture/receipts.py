@@ -9,10 +9,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 
 from bulletin.core.board.commands import Scope
-from bulletin.core.board.remembered import operation_key
-from bulletin.core.log.port import index_of
+from bulletin.core.board.dedup import operation_key
+from bulletin.core.log.interface import index_of
+from bulletin.torture.disk_check import Shelf
 from bulletin.torture.record import Receipt
-from bulletin.torture.shelves import Shelf
 
 
 def terms_that_fall(receipts: Iterable[Receipt]) -> list[str]:

@@ -19,10 +19,10 @@ from bulletin.linearizability.anomaly import Anomaly
 from bulletin.linearizability.names import Registration, check_names
 from bulletin.linearizability.streams import Followed, Stored, check_streams
 from bulletin.torture import flood
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
+from bulletin.torture.disk_check import Place, Shelf, differences, read
 from bulletin.torture.receipts import false_receipts, terms_that_fall
 from bulletin.torture.record import ANSWERED_SECONDS, UNANSWERED, Change, Failure, Late, Receipt, Record
-from bulletin.torture.shelves import Place, Shelf, differences, read
 
 MAY_BE_SEEN: Final = {
     "sobrecarregado",

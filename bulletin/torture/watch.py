@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from bulletin.core.limits import MIB
-from bulletin.torture.board import Board, RoleProcess, values_of
+from bulletin.torture.cluster import Board, RoleProcess, values_of
 
 LOOK_SECONDS: Final = 1.0
 

@@ -18,8 +18,8 @@ from zmq.utils import z85
 
 from bulletin.transport.binding import bind
 from bulletin.transport.bounds import BETWEEN_ROLES, Bounds, Counters, Full
+from bulletin.transport.curve import EXTRA_BYTES, Keys, Settings
 from bulletin.transport.endpoints import EndpointError, has_name
-from bulletin.transport.keys import EXTRA_BYTES, Keys, Settings
 from bulletin.transport.rate_limit import RateLimitedLog
 
 NOBLOCK: Final = int(zmq.NOBLOCK)

@@ -22,7 +22,7 @@ from bulletin.transport.bounds import (
     Full,
 )
 from bulletin.transport.connection import EVENTS, POLLIN, Transport
-from bulletin.transport.linked import Linked, Listening
+from bulletin.transport.reconnecting import Linked, Listening
 
 TOPICS_PER_CONNECTION_MAX: Final = 1000
 """Topics of one subscriber, at most.  Libzmq has no limit, and needs some 45 bytes for each byte of a topic that nobody else has.  To get

@@ -12,7 +12,7 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.board import RoleProcess
+from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.waiting import until
 
 CHROMIUM = shutil.which("chromium")

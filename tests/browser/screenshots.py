@@ -9,7 +9,7 @@ from pathlib import Path
 
 from bulletin.core.board.state import pieces_in
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from tests.browser.people import Page, Person
 
 ENGLISH = (

@@ -6,7 +6,7 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board, values_of
+from bulletin.torture.cluster import Board, values_of
 from bulletin.torture.forked import run
 from tests.browser.people import AXE, MISSING, Page, Person
 

@@ -2,7 +2,7 @@
 
 import sys
 
-from bulletin.torture import board
+from bulletin.torture import cluster
 from bulletin.torture.waiting import until
 from tests.browser.people import PATIENCE
 from tests.browser.test_chat import BrowserCase
@@ -18,7 +18,7 @@ run()
 
 class OldPostsTests(BrowserCase):
     def setUp(self):
-        self.patch(board, "TWISTD", [sys.executable, "-c", SHORT_DAYS, "-n", "--pidfile="])
+        self.patch(cluster, "TWISTD", [sys.executable, "-c", SHORT_DAYS, "-n", "--pidfile="])
         super().setUp()
 
     def test_all_posts_are_gone(self):

@@ -9,7 +9,7 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.waiting import until
 from tests.browser.people import MISSING, Page, Person
 from tests.browser.test_chat import BrowserCase

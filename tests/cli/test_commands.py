@@ -12,7 +12,7 @@ from bulletin.cli.foreground import Client
 from bulletin.cli.output import Console, Show
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rules import look
+from bulletin.core.board.validation import look
 from bulletin.core.client.reader import QUIET
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.cluster_status import PATIENCE, Cluster
 from bulletin.core.clocks import Instant, LamportClock, Standing, State
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
 from bulletin.core.wire.envelope import Dialect

@@ -11,18 +11,18 @@ from typing import Any
 
 import attrs
 
-from bulletin.core.board.board import Board, CannotApply
 from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.state_machine import Board, CannotApply
 from bulletin.core.broker import Bounds, Dispatcher
 from bulletin.core.client.caller import Finished, Unreachable
 from bulletin.core.client.reader import WAITING_MAX, Delivered, Event, Reader, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
-from bulletin.core.log.port import position_of
+from bulletin.core.log.interface import position_of
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import NAMES_MAX, Record
-from bulletin.core.store.copies import Incoming, Piece
+from bulletin.core.store.snapshots import Incoming, Piece
 from bulletin.core.wire import broker as broker_wire, reference as reference_wire, replies
 from bulletin.core.wire.reference import ProbeAnswer
 from bulletin.core.wire.replies import PublishedPage

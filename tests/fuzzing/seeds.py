@@ -10,21 +10,21 @@ from attrs import evolve
 
 from bulletin.core import codec
 from bulletin.core.board import commands
+from bulletin.core.board.dedup import operation_record, pack_operations, pack_sessions
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import Answer, Marks, OperationRow, SessionsRow, StreamKind
-from bulletin.core.board.remembered import operation_record, pack_operations, pack_sessions
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.raft.journal import Journal, pack
 from bulletin.core.reference.registration import Record
 from bulletin.core.store import records
-from bulletin.core.store.copies import Piece
+from bulletin.core.store.snapshots import Piece
 from bulletin.core.wire import broker, peers, publications, reference, replies, requests
 from bulletin.core.wire.envelope import Heading
 from bulletin.core.wire.publications import Head
 from bulletin.core.wire.requests import ReadLevel
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.storage.ranks import _MAGIC
+from bulletin.storage.reference_state import _MAGIC
 from tests.core.board.scripts import create, login, publish, send
 from tests.core.board.test_commands import DETAILS, POST
 from tests.core.wire.test_publications import post, published

@@ -34,12 +34,12 @@ from bulletin.core.limits import (
     PUBLICATION_BYTES_MAX,
     REQUEST_BYTES_MAX,
 )
-from bulletin.core.log.roster import FoundingDocument
+from bulletin.core.log.membership import FoundingDocument
 from bulletin.core.raft.journal import Journal, JournalDamaged
 from bulletin.core.reference.registration import RECORD_BYTES_MAX, Record
 from bulletin.core.store import records
-from bulletin.core.store.copies import Piece
-from bulletin.core.store.port import StoreError
+from bulletin.core.store.interface import StoreError
+from bulletin.core.store.snapshots import Piece
 from bulletin.core.wire import peers, publications, reference, replies, requests, texts
 from bulletin.core.wire.broker import TO_BROKER
 from bulletin.core.wire.envelope import Envelope, open_envelope
@@ -57,7 +57,7 @@ from bulletin.roles.supervisor.layout import REMEMBERED, recall, remember
 from bulletin.runtime.options import Mistake
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.directory import DirectoryLock
-from bulletin.storage.ranks import FILE_NAME, RankStore
+from bulletin.storage.reference_state import FILE_NAME, RankStore
 from bulletin.transport.endpoints import EndpointError, parse_endpoint, parse_endpoints, parse_host_port
 from tests.fuzzing import machines
 from tests.fuzzing.machines import BrokenError

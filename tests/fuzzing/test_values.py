@@ -6,10 +6,10 @@ from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.roster import FoundingDocument
+from bulletin.core.log.membership import FoundingDocument
 from bulletin.core.reference.registration import Record
 from bulletin.core.store import records
-from bulletin.core.store.copies import Piece
+from bulletin.core.store.snapshots import Piece
 from bulletin.core.wire import peers, publications, reference
 from bulletin.core.wire.publications import Election, Heads, Published
 from tests.fuzzing import values

@@ -3,13 +3,13 @@
 from hypothesis import strategies as st
 
 from bulletin.core.board.commands import Proof
+from bulletin.core.board.dedup import pack_operations, pack_sessions
 from bulletin.core.board.outcome import Marks, OperationRow, Post, SessionsRow, StreamKind
-from bulletin.core.board.remembered import pack_operations, pack_sessions
 from bulletin.core.clocks import SECONDS_MAX
 from bulletin.core.limits import CLOCK_MAX, RANK_MAX
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference.registration import Record
-from bulletin.core.store.copies import Piece
+from bulletin.core.store.snapshots import Piece
 from bulletin.core.wire import peers, reference
 from bulletin.core.wire.envelope import Dialect, Encoding
 from bulletin.core.wire.publications import Election, Head, Heads, Published

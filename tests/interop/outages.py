@@ -14,7 +14,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest
 
-from bulletin.torture.board import TWISTD, Board
+from bulletin.torture.cluster import TWISTD, Board
 from bulletin.torture.network import Network
 from tests.interop.plain import UnansweredError
 from tests.interop.running import Running

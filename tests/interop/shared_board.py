@@ -9,7 +9,7 @@ import tempfile
 import threading
 from pathlib import Path
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import EtcdMembers
 
 MEMORY = Path("/dev/shm")

@@ -2,7 +2,7 @@
 
 import json
 
-from bulletin.torture.board import values_of
+from bulletin.torture.cluster import values_of
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase

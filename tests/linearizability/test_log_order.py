@@ -5,7 +5,6 @@ from random import Random
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import encode
 from bulletin.core.board.history import (
     Page,
@@ -16,9 +15,10 @@ from bulletin.core.board.history import (
     trim_page,
 )
 from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX
-from bulletin.core.log.port import position_of
+from bulletin.core.log.interface import position_of
 from bulletin.core.wire.replies import ChannelNames, LoggedIn, Posted, UserNames
 from bulletin.core.wire.requests import (
     CreateChannel,

@@ -28,8 +28,8 @@ import zmq
 from bulletin.simulation import command_line
 from bulletin.simulation.command_line import Parser, above_zero, carry_out
 from bulletin.torture import waiting
-from bulletin.torture.board import STOP_SECONDS, Board, RoleProcess, free_base_port
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import STOP_SECONDS, Board, RoleProcess, free_base_port
 
 PATIENCE = 120.0
 """Seconds until a board without faults must have settled, and been read by, everybody."""

@@ -17,8 +17,8 @@ from pathlib import Path
 import zmq
 
 from bulletin.simulation.command_line import Parser, above_zero
-from bulletin.torture.board import Board, Log, RoleProcess
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board, Log, RoleProcess
 from bulletin.torture.forked import run
 from bulletin.torture.reader import channels, whole_history
 

@@ -21,8 +21,8 @@ import attrs
 import zmq
 
 from bulletin.simulation.command_line import Parser, above_zero, carry_out
-from bulletin.torture.board import Board, RoleProcess
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board, RoleProcess
 
 CHANNEL = "tempo"
 PATIENCE = 30.0

@@ -20,7 +20,7 @@ import zmq
 
 from bulletin.core.limits import MIB
 from bulletin.simulation.command_line import Parser, above_zero, carry_out, new_folder, whole
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.watch import above_their_bounds
 from tests.processes.hostile_attacks import ATTACKS, Arena, Attack
 from tests.processes.hostile_barrage import (

@@ -14,7 +14,7 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.board import Board, RoleProcess
+from bulletin.torture.cluster import Board, RoleProcess
 from tests.processes import hostile_bytes as junk
 from tests.processes.hostile_bytes import KIB, MIB
 from tests.processes.hostile_zmtp import GREETING, MORE, RawPeer, frame, greetings, ready, sentences

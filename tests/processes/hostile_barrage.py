@@ -19,8 +19,8 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.board import RoleProcess
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.watch import memory
 from tests.fuzzing.seeds import corpus
 from tests.processes import hostile_bytes as junk

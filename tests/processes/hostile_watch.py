@@ -8,8 +8,8 @@ import attrs
 import zmq
 
 from bulletin.core.limits import MIB
-from bulletin.torture.board import Board, RoleProcess
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.watch import ALARMING, memory
 

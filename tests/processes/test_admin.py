@@ -8,7 +8,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board, RoleProcess
+from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 from tests.browser.people import Page

@@ -14,8 +14,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.supervisor.layout import REMEMBERED, WEB_PORT_ON
 from bulletin.storage.directory import lock_file
-from bulletin.torture.board import free_base_port
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import free_base_port
 from bulletin.torture.waiting import until
 
 TWISTD = [sys.executable, "-c", "from twisted.scripts.twistd import run; run()"]

@@ -7,8 +7,8 @@ from threading import Event, Thread
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board, values_of
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board, values_of
 from bulletin.torture.forked import run
 from bulletin.torture.reader import channels, posts_of
 from bulletin.torture.waiting import until

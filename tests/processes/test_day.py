@@ -11,7 +11,7 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import TWISTD, Board
+from bulletin.torture.cluster import TWISTD, Board
 from tests.interop.plain import NATIVE, SERVICE, WAYS, Asker, Reader
 from tests.processes.test_upgrade import RELEASED, check_out
 

@@ -11,8 +11,8 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.linearizability.streams import check_streams
 from bulletin.torture.abilities import compile_library
-from bulletin.torture.board import Board, RoleProcess
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.load import Load
 from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.waiting import until

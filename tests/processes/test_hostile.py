@@ -6,7 +6,7 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from tests.processes import hostile_attacks as attacks
 from tests.processes.hostile import barrage, once
 

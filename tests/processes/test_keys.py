@@ -9,10 +9,10 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 from zmq.utils.monitor import recv_monitor_message
 
-from bulletin.torture.board import LOOPBACK, PORTS, Board
+from bulletin.torture.cluster import LOOPBACK, PORTS, Board
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
-from bulletin.transport.keys import ENCRYPTED_PORTS_ON
+from bulletin.transport.curve import ENCRYPTED_PORTS_ON
 
 FAILED = (
     zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 
 BOT = """
 import sys

@@ -8,7 +8,7 @@ from pathlib import Path
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.torture.board import TWISTD, Board
+from bulletin.torture.cluster import TWISTD, Board
 from bulletin.torture.waiting import until
 from tests.processes import terminal
 from tests.processes.terminal import HEIGHT, PROMPT, WIDTH, Terminals

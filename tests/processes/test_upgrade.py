@@ -7,8 +7,8 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.torture.board import Board
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board
 from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.writer import text_digest
 

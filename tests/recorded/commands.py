@@ -17,7 +17,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.board import PORTS, Board
+from bulletin.torture.cluster import PORTS, Board
 from tests.recorded.stored import of_checkout
 
 TABLE = Path(__file__).with_name("commands.txt")

@@ -4,7 +4,7 @@ import hashlib
 import json
 import tarfile
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals

@@ -20,7 +20,7 @@ import tempfile
 from argparse import ArgumentParser
 from pathlib import Path
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals

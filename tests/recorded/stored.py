@@ -8,8 +8,8 @@ import sys
 import msgpack
 import zmq
 
-from bulletin.torture.board import Board
 from bulletin.torture.calls import Caller
+from bulletin.torture.cluster import Board
 from bulletin.torture.waiting import until
 
 PATIENCE = 60.0

@@ -7,8 +7,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
-from bulletin.core.log.roster import FoundingDocument
-from bulletin.core.store.port import StoreError
+from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.store.interface import StoreError
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
     Addressed,
@@ -22,7 +22,7 @@ from bulletin.core.wire.reference import (
 from bulletin.roles.reference import SENTENCES_A_MINUTE, Options, Reference
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
-from bulletin.storage.ranks import FILE_NAME, RankStore
+from bulletin.storage.reference_state import FILE_NAME, RankStore
 from tests.roles.memory_sockets import Sockets
 
 

@@ -10,7 +10,7 @@ from bulletin.cli.commands import Options as ClientOptions
 from bulletin.roles import broker, proxy
 from bulletin.runtime.key_options import create, read
 from bulletin.runtime.options import Mistake
-from bulletin.transport.keys import Keys
+from bulletin.transport.curve import Keys
 
 
 class KeyFile(SynchronousTestCase):

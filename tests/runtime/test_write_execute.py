@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.torture.board import TWISTD
+from bulletin.torture.cluster import TWISTD
 
 try:
     import OpenSSL  # noqa: F401 - whether it is there

@@ -4,7 +4,7 @@ import os
 
 import apsw
 
-from bulletin.storage.files import SystemFiles
+from bulletin.storage.filesystem import SystemFiles
 
 
 class HastyVFS(apsw.VFS):

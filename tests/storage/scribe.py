@@ -4,14 +4,14 @@ from random import Random
 
 import attrs
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Amendment, Change, Command, Extras, Kind, Piece, Proof, Scope, encode
 from bulletin.core.board.outcome import Applied
 from bulletin.core.board.settings import GONE
-from bulletin.core.log.port import EntryKind, encode_batch, position_of
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.board.state_machine import Board
+from bulletin.core.log.interface import EntryKind, encode_batch, position_of
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.raft.journal import pack
-from bulletin.core.store.port import Opened
+from bulletin.core.store.interface import Opened
 
 CLUSTER = b"cluster-16-bytes"
 

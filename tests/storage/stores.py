@@ -9,7 +9,7 @@ import attrs
 
 from bulletin.core.board.history import SearchQuery
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
-from bulletin.storage.files import SystemFiles
+from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.machine import Machine
 from bulletin.storage.store import Store, Tuning
 from tests.storage.hasty import HastyFiles

@@ -6,11 +6,11 @@ from pathlib import Path
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.port import StoreError
+from bulletin.core.store.interface import StoreError
 from bulletin.language import Complaint
-from bulletin.storage import database, remains
+from bulletin.storage import database, offline_reader
 from bulletin.storage.backup import back_up, restore
-from bulletin.storage.files import SystemFiles
+from bulletin.storage.filesystem import SystemFiles
 from tests.storage.scribe import CLUSTER, Scribe
 from tests.storage.stores import SqliteHarness
 
@@ -76,7 +76,7 @@ class NewestTests(SynchronousTestCase):
             for number in range(posts):
                 disk.write(scribe.persist([scribe.login(f"{number}")]))
             disk.stop()
-        self.assertEqual(remains.newest_server(data).name, "elected")
+        self.assertEqual(offline_reader.newest_server(data).name, "elected")
 
 
 class RestoredTests(Case):
@@ -126,7 +126,7 @@ class BackupTests(Case):
         def sleep(_seconds):
             self.disk.write(None, self.scribe.apply())
 
-        self.patch(remains.time, "sleep", sleep)
+        self.patch(offline_reader.time, "sleep", sleep)
         self.assertEqual(self.back_up().posts, 61)
         self.disk.stop()
 

@@ -4,11 +4,11 @@ import attrs
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.store.copies import Piece
-from bulletin.core.store.port import StoreBusy
+from bulletin.core.board.state_machine import Board
+from bulletin.core.store.interface import StoreBusy
+from bulletin.core.store.snapshots import Piece
 from tests.storage.scribe import Scribe, document
 from tests.storage.stores import MemoryHarness, SqliteHarness
 

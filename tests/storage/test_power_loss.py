@@ -6,11 +6,11 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.store.port import StoreError
-from bulletin.storage.remains import apply, entry_of
+from bulletin.core.board.state_machine import Board
+from bulletin.core.store.interface import StoreError
+from bulletin.storage.offline_reader import apply, entry_of
 from tests.storage.scribe import Scribe
 from tests.storage.simulated_disk.keeping import everything, nothing, some
 from tests.storage.stores import SimulatedHarness

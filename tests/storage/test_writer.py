@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.store.port import StoreError, StoreFull
+from bulletin.core.store.interface import StoreError, StoreFull
 from tests.storage.simulated_disk.keeping import everything, nothing, some
 from tests.storage.stores import SimulatedHarness
 

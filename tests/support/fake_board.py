@@ -6,7 +6,7 @@ from pathlib import Path
 
 from bulletin.cli.output import Console
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rules import look
+from bulletin.core.board.validation import look
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import replies, requests

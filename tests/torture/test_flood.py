@@ -6,7 +6,7 @@ from random import Random
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.board import Board
+from bulletin.torture.cluster import Board
 from bulletin.torture.flood import message, targets
 
 

@@ -4,12 +4,12 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import Scope
+from bulletin.core.board.dedup import Remembered, operation_key, operation_record
 from bulletin.core.board.outcome import Answer
-from bulletin.core.board.remembered import Remembered, operation_key, operation_record
-from bulletin.core.log.port import position_of
+from bulletin.core.log.interface import position_of
+from bulletin.torture.disk_check import Held, Shelf
 from bulletin.torture.receipts import false_receipts, terms_that_fall
 from bulletin.torture.record import Receipt
-from bulletin.torture.shelves import Held, Shelf
 
 
 def receipt(seq, index, term):

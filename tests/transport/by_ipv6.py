@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.board import TWISTD, Board
+from bulletin.torture.cluster import TWISTD, Board
 
 
 class SameHost:

@@ -17,7 +17,7 @@ from bulletin.runtime import key_options as board_keys
 from bulletin.runtime.options import NAME, Option
 from bulletin.storage import backup as copies
 from bulletin.storage.backup import Disk, InUse, best_of, look, refuse_data, rescue as rescue_disk
-from bulletin.storage.remains import Contents, newest_server, nothing_in, servers_in
+from bulletin.storage.offline_reader import Contents, newest_server, nothing_in, servers_in
 from bulletin.storage.server_directory import DAMAGED
 
 FIRST: Final = "server1"

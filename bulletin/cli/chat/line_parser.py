@@ -11,7 +11,7 @@ from bulletin.cli import parser as table
 from bulletin.cli.commands import CHANNEL, COMMANDS as SHELL, POST_TEXT, USER
 from bulletin.cli.parser import TEXT as ANY, Argument, Command, Run
 from bulletin.client.suggestions import Directory, near
-from bulletin.core.board.rules import UNSEEN
+from bulletin.core.board.validation import UNSEEN
 from bulletin.core.errors import PORTUGUESE
 from bulletin.language import N_, Complaint, Language
 from bulletin.runtime.escape import harmless

@@ -17,7 +17,7 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.wire import requests
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
-from bulletin.storage.files import replace_durably
+from bulletin.storage.filesystem import replace_durably
 
 _DAMAGED: Final = (ValueError, KeyError, TypeError, AttributeError, RecursionError, OverflowError, Refusal)
 

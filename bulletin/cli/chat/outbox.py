@@ -16,7 +16,7 @@ from bulletin.cli.chat.retrying_client import SessionBoard
 from bulletin.cli.moderation import say_until
 from bulletin.client.connection import NoAnswer, Refused, without_effect
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rules import look
+from bulletin.core.board.validation import look
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code
 from bulletin.core.wire.replies import ChannelCreated, Posted, Reply

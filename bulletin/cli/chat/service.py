@@ -17,7 +17,7 @@ from bulletin.cli.outage_notice import Connection
 from bulletin.cli.output import refusal_words
 from bulletin.cli.parser import DONE, INTERRUPTED, NO_ANSWER, REFUSED
 from bulletin.client.connection import Refused
-from bulletin.core.board import rules
+from bulletin.core.board import validation
 from bulletin.core.client.naming import tidy
 from bulletin.core.errors import Code, Refusal
 from bulletin.language import N_
@@ -165,7 +165,7 @@ def say_unsent(client: Client, session: Session) -> None:
 
 def _wrong_name(client: Client, name: str) -> str | None:
     try:
-        rules.own_name(name, "user")
+        validation.own_name(name, "user")
     except Refusal as refusal:
         return refusal_words(refusal, "", client.show.language)
     return None

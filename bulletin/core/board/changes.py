@@ -12,7 +12,7 @@ import attrs
 
 from bulletin.core.board.commands import Change, Entrance, Extras, Kind, Piece, Proof, Reaction, WebhookChange
 from bulletin.core.board.outcome import GoneRow, Row, StreamKind, StreamState
-from bulletin.core.board.rights import administers, may_change, may_manage_webhooks, refusal, role_of
+from bulletin.core.board.permissions import administers, may_change, may_manage_webhooks, refusal, role_of
 from bulletin.core.board.settings import (
     ACTS,
     ADMINISTRATOR,

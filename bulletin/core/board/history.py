@@ -29,7 +29,7 @@ from operator import attrgetter
 from typing import Final, TypeVar
 
 from bulletin.core.board.outcome import Post, StreamKind
-from bulletin.core.board.rules import is_blank
+from bulletin.core.board.validation import is_blank
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.value import value
 

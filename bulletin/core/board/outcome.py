@@ -149,7 +149,7 @@ class PostRow:
 
 @value
 class OperationRow:
-    """A remembered operation, packed: see :mod:`bulletin.core.board.remembered`.
+    """A remembered operation, packed: see :mod:`bulletin.core.board.dedup`.
 
     :param ordinal: 1, 2, 3, … without gaps over all operations of the log that were not repetitions of an id (those
         write no row).  Operations up to the newest ``ordinal - OPERATIONS_REMEMBERED`` are forgotten.
@@ -180,7 +180,7 @@ class OperationBlock:
 
 @value
 class SessionsRow:
-    """What is remembered of a user's sessions, packed: see :class:`bulletin.core.board.remembered.Sessions`."""
+    """What is remembered of a user's sessions, packed: see :class:`bulletin.core.board.dedup.Sessions`."""
 
     user: str
     packed: bytes
@@ -279,7 +279,7 @@ class Marks:
     :param clock: the last Lamport clock given.
     :param ordinal: operations remembered so far, evicted ones included.
     :param digest: running digest of everything applied, 32 bytes.
-    :param roster: the latest applied roster (:mod:`bulletin.core.log.roster`), which the board only stores; empty: the first one.
+    :param roster: the latest applied roster (:mod:`bulletin.core.log.membership`), which the board only stores; empty: the first one.
     :param erased: the last entry that removed or replaced a text, or 0.  The log must not keep earlier entries for long.
     """
 

@@ -40,7 +40,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.rules import CONTROL
+from bulletin.core.board.validation import CONTROL
 from bulletin.core.limits import (
     CLOCK_MAX,
     FILE_BYTES_MAX,

@@ -34,7 +34,6 @@ from bulletin.core.board.outcome import (
     StreamRow,
     StreamState,
 )
-from bulletin.core.board.rules import look
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
@@ -54,6 +53,7 @@ from bulletin.core.board.settings import (
     TOKEN,
     WEBHOOK,
 )
+from bulletin.core.board.validation import look
 from bulletin.core.limits import FILES_MAX, PIECE_BYTES
 
 EMOJIS_MAX: Final = 20

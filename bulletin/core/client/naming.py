@@ -4,7 +4,7 @@ import re
 import unicodedata
 from typing import Final
 
-from bulletin.core.board.rules import UNSEEN
+from bulletin.core.board.validation import UNSEEN
 
 _AROUND: Final = re.compile(rf"\A[{UNSEEN}]+|[{UNSEEN}]+\Z")
 

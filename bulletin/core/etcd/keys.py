@@ -18,8 +18,8 @@ from typing import Any, Final
 import msgpack
 
 from bulletin.core.limits import OPERATIONS_REMEMBERED
-from bulletin.core.log.port import ENTRY_COMMANDS, EntryKind, LogLost
-from bulletin.core.log.roster import Roster, Seat
+from bulletin.core.log.interface import ENTRY_COMMANDS, EntryKind, LogLost
+from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.value import value
 
 TXN: Final = "/v3/kv/txn"

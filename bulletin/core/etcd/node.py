@@ -22,12 +22,12 @@ from bulletin.core.etcd.keys import (
     kvs_of,
     revision_of,
 )
-from bulletin.core.etcd.line import Line, Unanswered
-from bulletin.core.etcd.presence import COPIES, Presence
+from bulletin.core.etcd.leases import COPIES, Presence
+from bulletin.core.etcd.requests import Line, Unanswered
 from bulletin.core.limits import LOG_BUDGET_BYTES, MIB, RETAIN_SECONDS
 from bulletin.core.log.holds import Holds
-from bulletin.core.log.port import Entry, EntryKind, Follower, LogLost, Status, is_full
-from bulletin.core.log.roster import FoundingDocument, Roster
+from bulletin.core.log.interface import Entry, EntryKind, Follower, LogLost, Status, is_full
+from bulletin.core.log.membership import FoundingDocument, Roster
 
 BEHIND_SECONDS: Final = 1.0
 """If a watch has not brought a known batch after this long, it has ended silently."""
@@ -88,7 +88,7 @@ def gone() -> str:
 
 
 class EtcdNode:
-    """See :class:`bulletin.core.log.port.Log`, also for the methods that have no docstring here.
+    """See :class:`bulletin.core.log.interface.Log`, also for the methods that have no docstring here.
 
     :param member: this server's id.
     :param roster: of the board, when entry ``applied`` was applied.

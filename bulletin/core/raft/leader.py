@@ -5,8 +5,8 @@ from typing import TYPE_CHECKING, Final, TypeVar
 import attrs
 
 from bulletin.core.limits import KIB, MIB
-from bulletin.core.log.port import EntryKind
-from bulletin.core.log.roster import Roster, may_follow
+from bulletin.core.log.interface import EntryKind
+from bulletin.core.log.membership import Roster, may_follow
 from bulletin.core.raft.journal import pack
 
 if TYPE_CHECKING:

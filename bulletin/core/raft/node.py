@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from bulletin.core.limits import LOG_BUDGET_BYTES, RETAIN_SECONDS
 from bulletin.core.log.holds import Holds
-from bulletin.core.log.port import Entry, EntryKind, Follower, Status
-from bulletin.core.log.roster import FOUNDING_TERM, Roster
+from bulletin.core.log.interface import Entry, EntryKind, Follower, Status
+from bulletin.core.log.membership import FOUNDING_TERM, Roster
 from bulletin.core.raft import journal as journals
 from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.leader import Leader

@@ -7,7 +7,7 @@ import attrs
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MEMBERS_MAX
-from bulletin.core.log.roster import FoundingDocument, Roster, Seat
+from bulletin.core.log.membership import FoundingDocument, Roster, Seat
 from bulletin.core.reference.registration import NAMES_MAX, Record, Registration, obstacle_of
 from bulletin.core.reference.rounds import Candidate, Rounds, Route
 from bulletin.core.wire.reference import (

@@ -14,8 +14,8 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.clocks import Instant
-from bulletin.core.log.port import Log
-from bulletin.core.log.roster import Roster, Seat
+from bulletin.core.log.interface import Log
+from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.server.outlets import Notices, Reach
 from bulletin.core.wire.peers import Frame, Message
 from bulletin.core.wire.reference import ListedServer

@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Annotated, Final
 import attrs
 
 from bulletin.core import invocation
-from bulletin.core.board.rules import Text
+from bulletin.core.board.validation import Text
 from bulletin.core.clocks import SECONDS_MAX, Instant
 from bulletin.core.limits import CLOCK_MAX, ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX
-from bulletin.core.log.port import Log
-from bulletin.core.log.roster import ID_BYTES, Roster, Seat
+from bulletin.core.log.interface import Log
+from bulletin.core.log.membership import ID_BYTES, Roster, Seat
 from bulletin.core.server.cluster import Cluster
 from bulletin.core.value import value
 from bulletin.core.wire.fields import FLAG, Field, Integer, Octets, OneOf, Protocol, Real, rows

@@ -16,11 +16,10 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Proof
 from bulletin.core.board.history import Page, PageQuery, SearchQuery, conversation_sides, post_bytes, take
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rights import administers, may_manage_webhooks, may_read
+from bulletin.core.board.permissions import administers, may_manage_webhooks, may_read
 from bulletin.core.board.settings import (
     ACT_FIELDS,
     ACTS,
@@ -45,10 +44,11 @@ from bulletin.core.board.settings import (
     WEBHOOK,
 )
 from bulletin.core.board.state import stream_of
+from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX, PAGE_BYTES_MAX, PAGE_POSTS_MAX
-from bulletin.core.log.port import Log
+from bulletin.core.log.interface import Log
 from bulletin.core.server.requests import Read, Request, missing
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import (

@@ -17,9 +17,9 @@ import attrs
 from bulletin.core import invocation
 from bulletin.core.clocks import FAR_OFF, SLEW, CorrectedClock, Instant, Measured, State
 from bulletin.core.errors import N_, Refusal
-from bulletin.core.log.roster import FoundingDocument, Roster
+from bulletin.core.log.membership import FoundingDocument, Roster
 from bulletin.core.server.outlets import Notices
-from bulletin.core.store.port import Opened
+from bulletin.core.store.interface import Opened
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
     INTERVAL,

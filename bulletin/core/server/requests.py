@@ -16,7 +16,6 @@ from typing import Any, Final, Generic, TypeVar
 
 import attrs
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import (
     REVISION,
     SALT_BYTES as COMMAND_SALT_BYTES,
@@ -39,9 +38,10 @@ from bulletin.core.board.commands import (
 )
 from bulletin.core.board.history import Page, PageQuery
 from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.rights import may_read, refusal
-from bulletin.core.board.rules import is_blank, look
+from bulletin.core.board.permissions import may_read, refusal
 from bulletin.core.board.settings import INVITE, PASSWORD, RULES, TITLE, Place
+from bulletin.core.board.state_machine import Board
+from bulletin.core.board.validation import is_blank, look
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.outlets import Publisher

@@ -5,11 +5,11 @@ The leader decides what to remove.  Its commands are in the log, so all servers 
 
 from typing import Final
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Change, Kind, Proof
 from bulletin.core.board.history import Page, PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.settings import FILE, GONE, KEEP_DAYS, KEEP_POSTS
+from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.requests import DAY, Read, Request, Requests

@@ -19,11 +19,11 @@ from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 
-from bulletin.core.board.board import Board, CannotApply
 from bulletin.core.board.commands import Proof
 from bulletin.core.board.history import SearchQuery
 from bulletin.core.board.outcome import Amended, Applied, Outcome, StreamKind
-from bulletin.core.board.rights import is_secret
+from bulletin.core.board.permissions import is_secret
+from bulletin.core.board.state_machine import Board, CannotApply
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import (
@@ -35,7 +35,7 @@ from bulletin.core.limits import (
     OPERATIONS_REMEMBERED,
     RETAIN_SECONDS,
 )
-from bulletin.core.log.port import (
+from bulletin.core.log.interface import (
     Entry,
     EntryKind,
     Log,
@@ -45,11 +45,11 @@ from bulletin.core.log.port import (
     position_of,
     split_batch,
 )
-from bulletin.core.log.roster import Roster, Seat
+from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import Diverged, Node
 from bulletin.core.server.cluster import COMPARED, Addresses, Cluster
-from bulletin.core.server.deriving import Keys
+from bulletin.core.server.key_derivation import Keys
 from bulletin.core.server.membership import Answer, Membership, Outcome as Verdict, Question, VoteSet, changes
 from bulletin.core.server.outlets import PATIENCE, Brokers, Notices, Outlets, Publisher, Voice
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
@@ -63,7 +63,7 @@ from bulletin.core.server.snapshot_transfer import (
     SnapshotSender,
     TransferContext,
 )
-from bulletin.core.store.port import Opened, Store, StoreError
+from bulletin.core.store.interface import Opened, Store, StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import BrokerHeartbeat
 from bulletin.core.wire.envelope import Dialect
@@ -91,9 +91,9 @@ from bulletin.core.wire.requests import (
 if TYPE_CHECKING:
     from random import Random
 
-    from bulletin.core.etcd.etcd import Etcd
+    from bulletin.core.etcd.backend import Etcd
     from bulletin.core.etcd.keys import Json
-    from bulletin.core.etcd.line import Ask
+    from bulletin.core.etcd.requests import Ask
 
 BROKEN: Final = "Internal error. The server stopped before it could do harm. Start it again, and report the traceback in its log."
 

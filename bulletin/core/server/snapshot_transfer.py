@@ -15,9 +15,9 @@ import attrs
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
-from bulletin.core.log.port import Log
-from bulletin.core.store.copies import Piece
-from bulletin.core.store.port import Store
+from bulletin.core.log.interface import Log
+from bulletin.core.store.interface import Store
+from bulletin.core.store.snapshots import Piece
 
 RETRY_SECONDS: Final = 3.0
 """Timeout of a request for a piece.  The sender may have to make the snapshot first."""

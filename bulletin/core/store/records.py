@@ -18,6 +18,7 @@ import attrs
 import msgpack
 
 from bulletin.core.board.commands import Proof
+from bulletin.core.board.dedup import operations_in
 from bulletin.core.board.outcome import (
     HASH_BYTES as TEXT_HASH_BYTES,
     Marks,
@@ -31,8 +32,7 @@ from bulletin.core.board.outcome import (
     chain_start,
     text_hash,
 )
-from bulletin.core.board.remembered import operations_in
-from bulletin.core.log.roster import FoundingDocument
+from bulletin.core.log.membership import FoundingDocument
 
 SEQ_BITS: Final = 40
 """A post's key is its stream's number, followed by this many bits of ``seq``."""

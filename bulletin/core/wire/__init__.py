@@ -20,7 +20,7 @@ refusals, with the heading that the reply needs.
 Traps:
 
 * Strings of a client's body come out of ``envelope`` unchecked: bytes that are no UTF-8 are lone surrogates in them,
-  so that the refusal can name the field.  Only what went through :mod:`bulletin.core.board.rules` may be stored or
+  so that the refusal can name the field.  Only what went through :mod:`bulletin.core.board.validation` may be stored or
   repeated.
 * ``bool`` is an ``int`` in Python and no number on the wire: ask ``type(value) is int``.
 * Clients search replies for words (``erro``, ``sucesso``, ``OK``): see :mod:`~bulletin.core.wire.replies` before

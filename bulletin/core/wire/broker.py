@@ -5,7 +5,7 @@ from typing import Annotated, Any, Final, NamedTuple, Protocol as Shape, TypeVar
 
 import attrs
 
-from bulletin.core.board.rules import Text
+from bulletin.core.board.validation import Text
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, CLOCK_MAX, NAME_BYTES_MAX
 from bulletin.core.value import value

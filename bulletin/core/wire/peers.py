@@ -9,7 +9,7 @@ import msgpack
 
 from bulletin.core.board.outcome import HASH_BYTES
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.log.roster import ID_BYTES
+from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.value import value
 
 NUMBER_MAX: Final = 2**63 - 1

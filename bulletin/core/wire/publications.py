@@ -14,7 +14,7 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Annotated, Any, Final
 
-from bulletin.core.board import rules
+from bulletin.core.board import validation
 from bulletin.core.board.outcome import File, Post, Reactions, StreamKind
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Code, Reason, Refusal
@@ -75,7 +75,7 @@ def _file(given: object, field: str) -> File:
 
 
 def _reactions(given: object, field: str) -> Reactions:
-    read = each(rules.name)
+    read = each(validation.name)
     return tuple((emoji, read(users, field)) for emoji, users in of_type(dict, given, field).items())
 
 
@@ -112,7 +112,7 @@ class _Heads(Field):
         for kind, field in ((StreamKind.CHANNEL, "channels"), (StreamKind.INBOX, "users")):
             streams = of_type(dict, fields.get(field), field)
             heads += [
-                Head(kind, rules.name(name, field), _COUNT(seq, "seq")) for name, seq in streams.items()
+                Head(kind, validation.name(name, field), _COUNT(seq, "seq")) for name, seq in streams.items()
             ]
         return tuple(heads)
 
@@ -131,9 +131,9 @@ class Published:
     kind: StreamKind
     stream: str
     seq: Annotated[int, Field("seq", _COUNT)]
-    id: Annotated[str, Field("id", rules.operation_id)]
+    id: Annotated[str, Field("id", validation.operation_id)]
     user: str
-    message: Annotated[str | None, Field("message", rules.message, None)]
+    message: Annotated[str | None, Field("message", validation.message, None)]
     timestamp: Annotated[float, _TIMESTAMP]
     sent: Annotated[int | float | str | None, Field("enviado", _sent, None)]
     clock: Annotated[int, _CLOCK]
@@ -170,7 +170,7 @@ class Heads:
 class Election:
     """The servers' leader changed."""
 
-    coordinator: Annotated[str, Field("coordinator", rules.name)]
+    coordinator: Annotated[str, Field("coordinator", validation.name)]
     clock: Annotated[int, _CLOCK]
     timestamp: Annotated[float, _TIMESTAMP]
 
@@ -186,14 +186,14 @@ class Changes:
     heads: Annotated[tuple[Head, ...], _Heads()]
     clock: Annotated[int, _CLOCK]
     timestamp: Annotated[float, _TIMESTAMP]
-    settings: Annotated[tuple[str, ...], Field("settings", each(rules.name), ())] = ()
+    settings: Annotated[tuple[str, ...], Field("settings", each(validation.name), ())] = ()
 
 
 @value
 class Presence:
     """A user is present.  The client repeats this from time to time."""
 
-    user: Annotated[str, Field("user", rules.name)]
+    user: Annotated[str, Field("user", validation.name)]
     clock: Annotated[int, _CLOCK]
     timestamp: Annotated[float, _TIMESTAMP]
 
@@ -308,7 +308,7 @@ def read_flat(fields: object) -> Published:
     if places is None:
         raise Refusal(Code.INVALID_FIELD, "type", Reason.UNKNOWN_VALUE)
     kind, sender, stream = places
-    name, user = rules.name(fields.get(stream), stream), rules.name(fields.get(sender), sender)
+    name, user = validation.name(fields.get(stream), stream), validation.name(fields.get(sender), sender)
     values = _WITHOUT_RARE | {name: field.read(fields) for name, field in _OFTEN}
     values |= {name: field.read(fields) for name, field in _RARE if field.name in fields}
     return Published(kind=kind, stream=name, user=user, **values)

@@ -6,11 +6,11 @@ the reply uses the same.  In JSON, bytes are hexadecimal.
 
 from typing import Annotated, Any, Final
 
-from bulletin.core.board.rules import Text
+from bulletin.core.board.validation import Text
 from bulletin.core.clocks import SECONDS_MAX, Standing, State
 from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.limits import ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX, RANK_MAX
-from bulletin.core.log.roster import ID_BYTES
+from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.value import value
 from bulletin.core.wire.envelope import (
     UNREADABLE,
@@ -186,7 +186,7 @@ class HeartbeatRequest(ReferenceRequest):
     """The server is alive.
 
     :param cluster: the cluster's id, or None if the server is empty.
-    :param roster: all servers of the board (:class:`bulletin.core.log.roster.Roster`); the leader sends it.
+    :param roster: all servers of the board (:class:`bulletin.core.log.membership.Roster`); the leader sends it.
     """
 
     user: Annotated[str, _USER]

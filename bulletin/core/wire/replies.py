@@ -13,7 +13,7 @@ from typing import Annotated, Any, Final
 
 import attrs
 
-from bulletin.core.board import rules
+from bulletin.core.board import validation
 from bulletin.core.board.history import Page
 from bulletin.core.codec import pack
 from bulletin.core.errors import BY_WORD, REASON_BY_WORD, Code, Reason, Refusal
@@ -98,7 +98,7 @@ _COUNT: Final = Integer(0, CLOCK_MAX)
 _EXISTING: Final = Field("existente", FLAG)
 _MORE: Final = Field("mais more", FLAG)
 _SEQ: Final = Field("seq", _COUNT)
-_NAMES: Final = each(rules.name)
+_NAMES: Final = each(validation.name)
 _SEQS: Final = each(lambda seq, field: None if seq is None else _COUNT(seq, field))
 
 
@@ -185,7 +185,7 @@ class Posted(Reply):
     :param seq: the post's number in its channel or inbox.
     """
 
-    id: Annotated[str, Field("id", rules.operation_id)]
+    id: Annotated[str, Field("id", validation.operation_id)]
     seq: Annotated[int, _SEQ]
     receipt: Annotated[Receipt, Field("recibo", fields_in(Receipt), pack=sent)]
 
@@ -262,9 +262,9 @@ class Webhook:
     """
 
     id: Annotated[str, Field("id", _text)]
-    channel: Annotated[str, Field("canal channel", rules.name, "", always=True)]
-    name: Annotated[str, Field("nome name", rules.name)]
-    creator: Annotated[str, Field("criador creator", rules.name, "", always=True)]
+    channel: Annotated[str, Field("canal channel", validation.name, "", always=True)]
+    name: Annotated[str, Field("nome name", validation.name)]
+    creator: Annotated[str, Field("criador creator", validation.name, "", always=True)]
     created: Annotated[float, Field("criado created", Real(-1e18, 1e18))]
 
 
@@ -399,7 +399,7 @@ def _shown(fields: dict[str, Any], name: str) -> str:
 def _similar(given: object) -> str | None:
     """A name that a refusal proposes, if it can be one."""
     try:
-        return rules.name(given, "parecido")
+        return validation.name(given, "parecido")
     except Refusal:
         return None
 
@@ -430,7 +430,7 @@ def read(body: bytes) -> Received:
         envelope.dialect,
         envelope.encoding,
         repeatable(envelope.name),
-        None if id_ is None else rules.operation_id(id_, "id"),
+        None if id_ is None else validation.operation_id(id_, "id"),
     )
     clock, timestamp = clock_of(fields.get("clock")), seconds_of(fields.get("timestamp"))
     status = fields.get("status")

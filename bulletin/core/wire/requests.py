@@ -3,7 +3,7 @@
 The classes with ``@operation`` are the table of operations.  A new operation is one more of them, and the code that does it.
 
 Requests are read liberally where that does no harm: every name of every operation and field counts in both envelopes, and unknown
-fields are ignored.  But there are strict rules for everything that is stored: :mod:`bulletin.core.board.rules`.
+fields are ignored.  But there are strict rules for everything that is stored: :mod:`bulletin.core.board.validation`.
 """
 
 import re
@@ -15,7 +15,7 @@ from typing import Annotated, Any, ClassVar, Final, TypeVar
 
 import attrs
 
-from bulletin.core.board import rules
+from bulletin.core.board import validation
 from bulletin.core.board.commands import Value, is_file_id, token_id
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import Answer, StreamKind
@@ -144,7 +144,7 @@ def _media_type(given: object, field: str) -> str:
 
 def _emoji(given: object, field: str) -> str:
     """Check an emoji.  Letters and smileys like ``:-)`` are refused: emojis have higher code points than most scripts."""
-    text = rules.name(given, field)
+    text = validation.name(given, field)
     if len(text.encode()) > EMOJI_BYTES_MAX or " " in text or not any(char >= "\u2000" for char in text):
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     return text
@@ -176,26 +176,28 @@ def _setting(given: object, field: str) -> str:
 
 _LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 _CAREFUL: Final = Field("conferir", _is_true, absent=False)
-_USER: Final = Field("user", rules.own_name)
-_ASKING: Final = Field("user", rules.name, "")
-_SENDER: Final = Field("user src from", rules.own_name)
-_AMENDING: Final = Field("user src from", rules.name)
-_CHANNEL: Final = Field("canal channel name", rules.own_name)
-_ASKED_CHANNEL: Final = Field("canal channel name", rules.name, "")
-_RECEIVER: Final = Field("receptor dst to", rules.own_name)
-_ASKED_RECEIVER: Final = Field("receptor dst to", rules.name, "")
-_PARTNER: Final = Field("com with", rules.name, None)
-_MESSAGE: Final = Field("message content", _text(rules.new_message))
+_USER: Final = Field("user", validation.own_name)
+_ASKING: Final = Field("user", validation.name, "")
+_SENDER: Final = Field("user src from", validation.own_name)
+_AMENDING: Final = Field("user src from", validation.name)
+_CHANNEL: Final = Field("canal channel name", validation.own_name)
+_ASKED_CHANNEL: Final = Field("canal channel name", validation.name, "")
+_RECEIVER: Final = Field("receptor dst to", validation.own_name)
+_ASKED_RECEIVER: Final = Field("receptor dst to", validation.name, "")
+_PARTNER: Final = Field("com with", validation.name, None)
+_MESSAGE: Final = Field("message content", _text(validation.new_message))
 # The name after which a list goes on.  Other clients use the field for something else, so only a string counts.
 _AFTER: Final = Field(
-    "desde since", lambda given, field: rules.name(given, field) if isinstance(given, str) else None, None
+    "desde since",
+    lambda given, field: validation.name(given, field) if isinstance(given, str) else None,
+    None,
 )
 _SINCE: Final = _number("desde since", 0, CLOCK_MAX)
 _BEFORE: Final = _number("antes before", 0, CLOCK_MAX)
 _LIMIT: Final = _number("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_DEFAULT)
 _SEQ: Final = _number("seq", 1, CLOCK_MAX, required=True)
 _SETTING: Final = Field("ajuste setting", _setting)
-_WHICH: Final = Field("qual which", rules.name, "")
+_WHICH: Final = Field("qual which", validation.name, "")
 _VALUE: Final = Field("valor value", lambda given, field: (given, field), None)
 
 
@@ -204,7 +206,7 @@ class Attached:
     """A file that a post names."""
 
     id: Annotated[str, Field("id", _file)]
-    name: Annotated[str, Field("nome name", rules.file_name)]
+    name: Annotated[str, Field("nome name", validation.file_name)]
     type: Annotated[str, Field("tipo type", _media_type, UNKNOWN_TYPE)]
     width: Annotated[int, _number("largura width", 0, PIXELS_MAX, 0)] = 0
     height: Annotated[int, _number("altura height", 0, PIXELS_MAX, 0)] = 0
@@ -219,7 +221,7 @@ _REPLY: Final = Field(
 )
 _FILE: Final = Field("arquivo file", _file)
 _FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [sent(file) for file in files])
-_SECRET: Final = Field("segredo secret", rules.secret, "")
+_SECRET: Final = Field("segredo secret", validation.secret, "")
 
 
 # The table.
@@ -315,10 +317,10 @@ class Enter(Write):
     """
 
     user: Annotated[str, _USER]
-    password: Annotated[str | None, Field("senha password", rules.secret, None)]
-    new: Annotated[str | None, Field("nova new_password", rules.secret, None)] = None
-    invite: Annotated[str | None, Field("convite invite", rules.secret, None)] = None
-    device: Annotated[str, Field("aparelho device", rules.name, "")] = ""
+    password: Annotated[str | None, Field("senha password", validation.secret, None)]
+    new: Annotated[str | None, Field("nova new_password", validation.secret, None)] = None
+    invite: Annotated[str | None, Field("convite invite", validation.secret, None)] = None
+    device: Annotated[str, Field("aparelho device", validation.name, "")] = ""
     days: Annotated[int, _number("dias days", 1, TOKEN_DAYS_MAX, TOKEN_DAYS)] = TOKEN_DAYS
     careful: Annotated[bool, _CAREFUL] = False
 
@@ -485,8 +487,8 @@ class Search(Query):
     """
 
     user: Annotated[str, _ASKING]
-    text: Annotated[str, Field("texto text", _text(rules.message))]
-    channel: Annotated[str | None, Field("canal channel name", rules.name, None)]
+    text: Annotated[str, Field("texto text", _text(validation.message))]
+    channel: Annotated[str | None, Field("canal channel name", validation.name, None)]
     before: Annotated[int | None, _BEFORE]
     limit: Annotated[int, _LIMIT]
 
@@ -515,7 +517,7 @@ class Amend(Write):
     inbox: bool
     stream: str
     seq: Annotated[int, _SEQ]
-    message: Annotated[str, Field("message", _text(rules.new_message), "")]
+    message: Annotated[str, Field("message", _text(validation.new_message), "")]
     secret: Annotated[str, _SECRET] = ""
 
 
@@ -608,8 +610,8 @@ class CreateWebhook(Write):
     """
 
     user: Annotated[str, _ASKING]
-    channel: Annotated[str, Field("canal channel", rules.name)]
-    name: Annotated[str, Field("nome name", lambda given, _: rules.own_name(given, "nome"))]
+    channel: Annotated[str, Field("canal channel", validation.name)]
+    name: Annotated[str, Field("nome name", lambda given, _: validation.own_name(given, "nome"))]
     key: Annotated[str, Field("chave key", _webhook_key)]
 
 
@@ -629,7 +631,7 @@ class RevokeWebhook(Write):
 
     user: Annotated[str, _ASKING]
     channel: Annotated[str, _ASKED_CHANNEL]
-    webhook: Annotated[str, Field("gancho webhook", rules.name)]
+    webhook: Annotated[str, Field("gancho webhook", validation.name)]
 
 
 @operation("publicar por gancho", "hook", result=Posted)
@@ -721,7 +723,7 @@ def read_envelope(envelope: Envelope) -> Incoming:
         # counts as received even if it is refused for its content.
         given = inner.get("id")
         if given is not None and given != "":
-            id_ = rules.operation_id(given, "id")
+            id_ = validation.operation_id(given, "id")
         clock = clock_of(inner.get("clock"))
         if clock is None:  # the one beside the inner map counts
             clock = clock_of(outer.get("clock"))

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.rules import CONTROL, CONTROL_IN_TEXT
+from bulletin.core.board.validation import CONTROL, CONTROL_IN_TEXT
 from bulletin.core.errors import Character, Reason, Refusal
 
 MESSAGES: Final = ("message", "content", "texto", "text")

@@ -15,7 +15,7 @@ from twisted.web.iweb import IPolicyForHTTPS
 from zope.interface import implementer
 
 from bulletin.core.etcd.keys import WATCH, Json
-from bulletin.core.etcd.line import Ask
+from bulletin.core.etcd.requests import Ask
 from bulletin.roles.server.options import EtcdAddress
 
 LOGIN: Final = "/v3/auth/authenticate"

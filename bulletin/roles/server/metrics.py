@@ -9,7 +9,7 @@ import attrs
 from bulletin.core.clocks import State
 from bulletin.core.errors import Code
 from bulletin.core.server.server import Server
-from bulletin.core.store.port import Store
+from bulletin.core.store.interface import Store
 from bulletin.monitoring.metrics import Sample
 
 _REFUSALS: Final = dict.fromkeys((code.value.code for code in Code), 0)

@@ -11,7 +11,7 @@ import attrs
 from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, MEMBERS_MAX, MIB, RETAIN_SECONDS
-from bulletin.core.store.port import StoreError
+from bulletin.core.store.interface import StoreError
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.options import (
     CLOCK_DRIFT,
@@ -31,7 +31,7 @@ from bulletin.runtime.options import (
     needs_code,
     with_scheme_and_port,
 )
-from bulletin.storage.pool import Place, take_place
+from bulletin.storage.data_pool import Place, take_place
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
 DATA: Final = "bulletin-server-data"

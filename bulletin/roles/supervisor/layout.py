@@ -11,8 +11,8 @@ from typing import Any, Final
 import attrs
 
 from bulletin.runtime.options import Mistake
-from bulletin.storage.files import replace_durably
-from bulletin.transport.keys import ENCRYPTED_PORTS_ON, encrypted
+from bulletin.storage.filesystem import replace_durably
+from bulletin.transport.curve import ENCRYPTED_PORTS_ON, encrypted
 
 HOST: Final = "127.0.0.1"
 BASE_PORT: Final = 5555

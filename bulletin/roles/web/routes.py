@@ -18,7 +18,7 @@ from zope.interface import implementer
 
 from bulletin.client.cluster_status import Cluster
 from bulletin.client.connection import Link
-from bulletin.core.board import rules
+from bulletin.core.board import validation
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
@@ -227,7 +227,7 @@ class Pages(Resource):
         fields = query(request)
         user = dict(fields).get("user") or None
         if user is not None:
-            rules.name(user, "user")
+            validation.name(user, "user")
         if len(self._live) >= LISTENERS_MAX:
             raise Refusal(Code.OVERLOADED)
         if self._live.closed:

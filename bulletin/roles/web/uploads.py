@@ -13,7 +13,7 @@ from urllib.parse import unquote_to_bytes
 
 from bulletin.client.attachments import cancel_uploads, line_of, reader_of, upload
 from bulletin.client.connection import Link, NoAnswer, Refused
-from bulletin.core.board import rules
+from bulletin.core.board import validation
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
@@ -53,7 +53,7 @@ class Uploads:
         """Upload the body; post it at once, if the address names a channel."""
         fields = dict(query(request))
         user, token = caller_of(request)
-        rules.own_name(user or None, "user")
+        validation.own_name(user or None, "user")
         channel, name, id_ = fields.get("channel", ""), _file_name(request), os.urandom(16).hex()
         post = _post(request, user, channel, id_, name) if channel else None
         try:
@@ -137,7 +137,7 @@ def _too_large() -> Refusal:
 
 def _file_name(request: Any) -> str:
     last = unquote_to_bytes(request.path.rpartition(b"/")[2]).decode("utf-8", "replace")
-    return rules.file_name(last, "nome")
+    return validation.file_name(last, "nome")
 
 
 def _post(request: Any, user: str, channel: str, id_: str, name: str) -> Publish:

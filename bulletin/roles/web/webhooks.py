@@ -13,7 +13,7 @@ from urllib.parse import unquote
 from twisted.internet.threads import deferToThread
 
 from bulletin.client.connection import Link, NoAnswer, Refused
-from bulletin.core.board.rules import is_blank
+from bulletin.core.board.validation import is_blank
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.replies import TOKEN_MARK, Posted

@@ -4,7 +4,7 @@ import shutil
 from random import Random
 from typing import Final
 
-from bulletin.torture.board import RoleProcess
+from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.faults.fault import Scene
 from bulletin.torture.faults.processes import Kill
 

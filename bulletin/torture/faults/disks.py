@@ -8,7 +8,7 @@ from threading import Event
 from typing import Final
 
 from bulletin.core.limits import MIB
-from bulletin.torture.board import RoleProcess, values_of
+from bulletin.torture.cluster import RoleProcess, values_of
 from bulletin.torture.faults.fault import READY, Conditions, Fault, Scene
 from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe
 from bulletin.torture.faults.processes import majority_of

@@ -5,8 +5,8 @@ from random import Random
 from time import monotonic
 from typing import ClassVar, Final
 
-from bulletin.simulation.weather import both_ways
-from bulletin.torture.board import RoleProcess
+from bulletin.simulation.network_faults import both_ways
+from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.etcd import EtcdMember
 from bulletin.torture.faults.fault import READY, Fault, Scene
 from bulletin.torture.faults.links import Cut

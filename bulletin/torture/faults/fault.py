@@ -11,7 +11,7 @@ import attrs
 
 from bulletin.monitoring.control_socket import SOCKET
 from bulletin.torture.abilities import Abilities
-from bulletin.torture.board import Board, RoleProcess
+from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.network import Network
 from bulletin.torture.record import Late
 

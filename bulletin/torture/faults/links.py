@@ -2,8 +2,8 @@
 
 from random import Random
 
-from bulletin.simulation.weather import both_ways
-from bulletin.torture.board import RoleProcess
+from bulletin.simulation.network_faults import both_ways
+from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.faults.fault import Conditions, Fault, Scene
 from bulletin.torture.lag import Quality
 from bulletin.torture.network import Network, Slow

@@ -7,7 +7,7 @@ from threading import Event
 from typing import ClassVar, Final
 
 from bulletin.core.server.server import TRIM_SECONDS
-from bulletin.torture.board import STOP_SECONDS, RoleProcess
+from bulletin.torture.cluster import STOP_SECONDS, RoleProcess
 from bulletin.torture.faults.fault import Fault, Scene
 from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe
 

@@ -6,8 +6,8 @@ from random import Random
 import zmq
 
 from bulletin.torture import flood
-from bulletin.torture.board import RoleProcess
 from bulletin.torture.calls import patient_socket
+from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.faults.fault import Fault, Scene
 
 

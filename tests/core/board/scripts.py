@@ -4,6 +4,14 @@ from attrs import evolve
 from hypothesis import strategies as st
 
 from bulletin.core.board.commands import Command, Kind, OperationId, Proof, Scope, encode
+from bulletin.core.board.dedup import (
+    block_of,
+    blocks_forgotten,
+    content_hash,
+    operation_key,
+    pack_operations,
+    session_id,
+)
 from bulletin.core.board.outcome import (
     OperationRow,
     PostRow,
@@ -14,15 +22,7 @@ from bulletin.core.board.outcome import (
     StreamRow,
     StreamState,
 )
-from bulletin.core.board.remembered import (
-    block_of,
-    blocks_forgotten,
-    content_hash,
-    operation_key,
-    pack_operations,
-    session_id,
-)
-from bulletin.core.log.port import position_of
+from bulletin.core.log.interface import position_of
 
 SALT = bytes(range(16))
 

@@ -4,8 +4,8 @@ import msgpack
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Kind, Proof
+from bulletin.core.board.state_machine import Board
 from tests.core.board.scripts import Driver, create, login, publish
 
 HEART, RED_HEART = "\u2764", "\u2764\ufe0f"

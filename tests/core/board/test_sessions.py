@@ -5,13 +5,13 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import OperationId, Scope
-from bulletin.core.board.outcome import SessionsRow
-from bulletin.core.board.remembered import (
+from bulletin.core.board.dedup import (
     NUMBER_MAX,
     SessionId,
     Sessions,
     pack_sessions,
 )
+from bulletin.core.board.outcome import SessionsRow
 from bulletin.core.limits import SESSIONS_PER_USER
 from tests.core.board.scripts import content_of, create, key_of, publish, send, session_of
 

@@ -7,9 +7,9 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import changes
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Amendment, Change, Entrance, Kind, Proof
 from bulletin.core.board.settings import RULES, Place
+from bulletin.core.board.state_machine import Board
 from tests.core.board.scripts import Driver, Tables, create, login, publish
 
 USERS = ("ana", "bia", "caio")

@@ -5,9 +5,9 @@ from functools import partial
 from random import Random
 from typing import Any
 
-from bulletin.core.etcd.etcd import Etcd
+from bulletin.core.etcd.backend import Etcd
 from bulletin.core.etcd.keys import TXN, WATCH
-from bulletin.core.etcd.line import Ask
+from bulletin.core.etcd.requests import Ask
 from tests.core.etcd.memory import MemoryEtcd
 from tests.core.server.cluster import Cluster, Server
 

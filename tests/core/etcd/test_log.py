@@ -7,9 +7,9 @@ from pathlib import Path
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.etcd import etcd, keys, node
+from bulletin.core.etcd import backend, keys, node
 from bulletin.core.etcd.keys import LATE, TXN, Keys
-from bulletin.core.log.port import EntryKind, encode_batch
+from bulletin.core.log.interface import EntryKind, encode_batch
 from bulletin.core.server import server as servers
 from tests.core.etcd.cluster import MEMBERS, EtcdCluster
 from tests.core.etcd.memory import Key
@@ -359,23 +359,23 @@ class TrimmingTests(LogCase):
         cluster.run(4.0)
         newcomer = cluster.add()
         cluster.run(4.0)
-        self.assertEqual(newcomer.replica.unready(), etcd.NO_DATA)
+        self.assertEqual(newcomer.replica.unready(), backend.NO_DATA)
         self.assertFalse(newcomer.replica.brokers.accepting)
         old[0].start()
         self.agree(cluster, 60)
 
     def test_nobody_compacts_etcd(self) -> None:
         """Then it will be full one day, which the leader says."""
-        self.patch(etcd, "HISTORY_SECONDS", 5.0)
+        self.patch(backend, "HISTORY_SECONDS", 5.0)
         cluster = self.cluster()
         cluster.run(6.0)
-        told = [server for server in cluster.servers if etcd.HISTORY in server.events]
+        told = [server for server in cluster.servers if backend.HISTORY in server.events]
         self.assertEqual(told, [cluster.leader])
         told[0].events.clear()
         cluster.run(1.0)
         cluster.etcd.compact()
         cluster.run(4.0)
-        self.assertNotIn(etcd.HISTORY, told[0].events)
+        self.assertNotIn(backend.HISTORY, told[0].events)
 
 
 class MovingTests(LogCase):
@@ -426,7 +426,7 @@ class WrongEtcdTests(LogCase):
         (first,) = cluster.servers
         second = cluster.add(first.name)
         cluster.run(4.0)
-        self.assertEqual(second.replica.unready(), etcd.NAME_TAKEN)
+        self.assertEqual(second.replica.unready(), backend.NAME_TAKEN)
         first.kill()
         cluster.until(lambda: not second.replica.is_empty)
 

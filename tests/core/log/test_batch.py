@@ -4,7 +4,7 @@ import msgpack
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.port import ENTRY_COMMANDS, decode_batch, encode_batch, split_batch
+from bulletin.core.log.interface import ENTRY_COMMANDS, decode_batch, encode_batch, split_batch
 
 COMMANDS = st.lists(st.binary(max_size=300), min_size=1, max_size=100)
 

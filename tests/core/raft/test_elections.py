@@ -7,8 +7,8 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.port import EntryKind
-from bulletin.core.log.roster import Roster, Seat
+from bulletin.core.log.interface import EntryKind
+from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.raft.journal import Journal, pack
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.simulation.disk import SimulatedFiles

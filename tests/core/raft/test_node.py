@@ -6,8 +6,8 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.port import EntryKind
-from bulletin.core.log.roster import Roster, Seat
+from bulletin.core.log.interface import EntryKind
+from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.raft.journal import Journal, pack
 from bulletin.core.raft.node import Node
 from bulletin.simulation.disk import SimulatedFiles

@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core import codec
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference import coordinator
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import NAMES_MAX, Record

@@ -1,7 +1,7 @@
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference.registration import NAMES_MAX, Record
 
 CLUSTER = bytes(range(16))

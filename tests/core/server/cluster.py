@@ -20,7 +20,7 @@ from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.server import Server as Replica, ServerSettings
-from bulletin.core.store.port import StoreError
+from bulletin.core.store.interface import StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 

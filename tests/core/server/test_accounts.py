@@ -8,12 +8,12 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import changes
-from bulletin.core.board.board import Board
 from bulletin.core.board.changes import TOKENS_MAX
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.outcome import SettingRow
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.board.state import Settings
+from bulletin.core.board.state_machine import Board
 from bulletin.core.server import retention
 from bulletin.core.server.passwords import derive_at_once, token_of
 from bulletin.core.wire.publications import Changes, read

@@ -1,6 +1,6 @@
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.roster import FoundingDocument, Roster, Seat
+from bulletin.core.log.membership import FoundingDocument, Roster, Seat
 from bulletin.core.server.cluster import Addresses
 from bulletin.core.server.outlets import Notices, Reach
 from bulletin.core.wire.reference import ListedServer

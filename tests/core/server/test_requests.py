@@ -7,8 +7,8 @@ import msgpack
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.board import Board
 from bulletin.core.board.commands import Command, Kind, OperationId, Scope, decode
+from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.outlets import Publisher

@@ -4,7 +4,7 @@ from typing import Any
 
 from hypothesis import strategies as st
 
-from bulletin.core.board.rules import Text
+from bulletin.core.board.validation import Text
 from bulletin.core.wire import broker
 from bulletin.core.wire.fields import Beside, Field, Integer, Octets, OneOf, Real, Rows, fields_of
 from bulletin.core.wire.reference import known

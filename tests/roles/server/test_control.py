@@ -15,7 +15,7 @@ from bulletin.cli.admin.program import NoAnswer
 from bulletin.core.board.settings import TOPIC
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.log.roster import Roster, Seat
+from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.server.membership import ListServers, Outcome, ServerRow, Servers, SetVote, VoteSet
 from bulletin.core.wire.replies import Noted, refuse, write
 from bulletin.core.wire.requests import Set, read

@@ -9,8 +9,8 @@ from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET, Site
 
 from bulletin.core.etcd.keys import GRANT, KEEP, TXN, WATCH, Keys
-from bulletin.core.etcd.line import Ask
-from bulletin.core.log.port import EntryKind
+from bulletin.core.etcd.requests import Ask
+from bulletin.core.log.interface import EntryKind
 from bulletin.roles.server.etcd import LOGIN, EtcdClient
 from bulletin.roles.server.options import EtcdAddress
 from tests.core.etcd.memory import MemoryEtcd

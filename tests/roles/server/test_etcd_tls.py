@@ -12,11 +12,11 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import TestCase
 
 from bulletin.core.etcd.keys import TXN, Keys
-from bulletin.core.etcd.line import Ask
+from bulletin.core.etcd.requests import Ask
 from bulletin.roles.server.etcd import EtcdClient
 from bulletin.roles.server.options import LOG, tls_options
 from bulletin.runtime.options import Mistake
-from bulletin.torture.board import free_base_port
+from bulletin.torture.cluster import free_base_port
 from bulletin.torture.etcd import WITHOUT, installed
 from bulletin.torture.waiting import until
 

@@ -13,7 +13,7 @@ import msgpack
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.wire import publications, reference as reference_wire
 from bulletin.core.wire.broker import (
     TO_BROKER,

@@ -8,9 +8,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import MIB
-from bulletin.core.log.roster import FoundingDocument, Seat
+from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.server.server import BROKEN
-from bulletin.core.store.port import StoreError, StoreFull
+from bulletin.core.store.interface import StoreError, StoreFull
 from bulletin.core.wire import peers as peer_wire, publications, reference as reference_wire
 from bulletin.core.wire.broker import (
     BEAT,

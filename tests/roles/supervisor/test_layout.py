@@ -4,7 +4,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.supervisor.layout import REMEMBERED, lay_out, ports, recall, remember
 from bulletin.runtime.options import Mistake
-from bulletin.transport.keys import Keys
+from bulletin.transport.curve import Keys
 
 KEYS = Keys(b"public", b"secret", Path("/data/keys"))
 

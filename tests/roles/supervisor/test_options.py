@@ -16,9 +16,9 @@ from bulletin.roles.supervisor.layout import REMEMBERED, recall, remember
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.key_options import create
-from bulletin.storage import files
+from bulletin.storage import filesystem
 from bulletin.storage.directory import lock_file
-from bulletin.torture.board import free_base_port
+from bulletin.torture.cluster import free_base_port
 
 PATIENCE = 60
 
@@ -56,7 +56,7 @@ class OptionsTests(SynchronousTestCase):
         self.assertEqual(recall(self.directory), (2, self.base))
         self.assertIn(f"--servers 2 --base-port {self.base}", self.refused("--servers", 3))
         # A full disk must not keep it from starting.
-        self.patch(files.SystemFiles, "open", lambda *_: self.fail("it writes"))
+        self.patch(filesystem.SystemFiles, "open", lambda *_: self.fail("it writes"))
         options = self.parse()
         self.assertEqual((options["servers"], options["base-port"]), (2, self.base))
 

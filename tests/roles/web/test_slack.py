@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import rules
+from bulletin.core.board import validation
 from bulletin.core.errors import Refusal
 from bulletin.roles.web.slack.message import text_of
 from bulletin.roles.web.slack.payload import message_in
@@ -357,4 +357,4 @@ class PropertyTests(SynchronousTestCase):
         for seed in range(200):
             maker = RandomMessage(seed)
             message = {name: damaged(value, maker.random) for name, value in maker.message().items()}
-            self.assertNotRegex(text_of(message), rules.CONTROL_IN_TEXT, seed)
+            self.assertNotRegex(text_of(message), validation.CONTROL_IN_TEXT, seed)

@@ -7,7 +7,7 @@
     SQLite ─────── DiskVFS ──────▶ opened files ──┘             what was done in between          pending
 
 ``disk.py`` is the disk: files with their bytes, names, what is not synced of both, faults.  ``mount.py`` is one process's
-view of it, which implements :class:`bulletin.storage.files.Files`; ``vfs.py`` is the same for SQLite; ``keeping.py`` says
+view of it, which implements :class:`bulletin.storage.filesystem.Files`; ``vfs.py`` is the same for SQLite; ``keeping.py`` says
 what of the unsynced a power cut leaves.
 
 - *Power cuts.*  :meth:`~tests.storage.simulated_disk.disk.SimulatedDisk.cut` throws away what is not synced, but for what

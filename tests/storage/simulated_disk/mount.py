@@ -5,18 +5,18 @@ import os
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from bulletin.core.store.port import StoreBusy, StoreError
+from bulletin.core.store.interface import StoreBusy, StoreError
 from tests.storage.simulated_disk.file import File
 from tests.storage.simulated_disk.keeping import Renamed, Truncated, Wrote
 from tests.storage.simulated_disk.vfs import DiskVFS
 
 if TYPE_CHECKING:
-    from bulletin.storage.files import Lock
+    from bulletin.storage.filesystem import Lock
     from tests.storage.simulated_disk.disk import SimulatedDisk
 
 
 class OpenedFile:
-    """An open file; implements :class:`bulletin.storage.files.OpenFile`."""
+    """An open file; implements :class:`bulletin.storage.filesystem.OpenFile`."""
 
     def __init__(self, mount: "Mount", path: str, file: File, *, synced: bool = False) -> None:
         """It is open.
@@ -31,13 +31,13 @@ class OpenedFile:
         """Its bytes."""
 
     def read(self, size: int, offset: int) -> bytes:
-        """See :meth:`bulletin.storage.files.OpenFile.read`."""
+        """See :meth:`bulletin.storage.filesystem.OpenFile.read`."""
         if not self._mount.dead:
             self._disk.happen(self._mount, self._path, "read")
         return bytes(self.file.content[offset : offset + size])
 
     def write(self, data: bytes, offset: int) -> None:
-        """See :meth:`bulletin.storage.files.OpenFile.write`."""
+        """See :meth:`bulletin.storage.filesystem.OpenFile.write`."""
         self._disk.happen(self._mount, self._path, "write")
         self._disk.room_for(offset + len(data) - len(self.file.content))
         self.file.do(Wrote(offset, bytes(data)))
@@ -50,24 +50,24 @@ class OpenedFile:
         self.file.do(Truncated(size))
 
     def reserve(self, size: int) -> None:
-        """See :meth:`bulletin.storage.files.OpenFile.reserve`."""
+        """See :meth:`bulletin.storage.filesystem.OpenFile.reserve`."""
         if len(self.file.content) < size:
             self._disk.happen(self._mount, self._path, "truncate")
             self._disk.room_for(size - len(self.file.content))
             self.file.do(Truncated(size))
 
     def sync(self) -> None:
-        """See :meth:`bulletin.storage.files.OpenFile.sync`."""
+        """See :meth:`bulletin.storage.filesystem.OpenFile.sync`."""
         self._disk.happen(self._mount, self._path, "sync")
         if not self._disk.lies(self._path):
             self.file.sync()
 
     def close(self) -> None:
-        """See :meth:`bulletin.storage.files.OpenFile.close`."""
+        """See :meth:`bulletin.storage.filesystem.OpenFile.close`."""
 
 
 class Mount:
-    """Implements :class:`bulletin.storage.files.Files`."""
+    """Implements :class:`bulletin.storage.filesystem.Files`."""
 
     def __init__(self, disk: "SimulatedDisk", number: int) -> None:
         """A process begins.
@@ -84,26 +84,26 @@ class Mount:
 
     @property
     def vfs(self) -> str:
-        """See :attr:`bulletin.storage.files.Files.vfs`."""
+        """See :attr:`bulletin.storage.filesystem.Files.vfs`."""
         if self._vfs is None:
             self._vfs = DiskVFS(self)
         return self._vfs.name
 
     def exists(self, path: Path) -> bool:
-        """See :meth:`bulletin.storage.files.Files.exists`."""
+        """See :meth:`bulletin.storage.filesystem.Files.exists`."""
         return str(path) in self.disk.names
 
     def identity(self, path: Path) -> object:
-        """See :meth:`bulletin.storage.files.Files.identity`."""
+        """See :meth:`bulletin.storage.filesystem.Files.identity`."""
         return self._find(str(path))
 
     def names(self, directory: Path) -> list[str]:
-        """See :meth:`bulletin.storage.files.Files.names`."""
+        """See :meth:`bulletin.storage.filesystem.Files.names`."""
         self._find(str(directory))
         return sorted(Path(path).name for path in self.disk.names if Path(path).parent == directory)
 
     def open(self, path: Path, flags: int) -> OpenedFile:
-        """See :meth:`bulletin.storage.files.Files.open`."""
+        """See :meth:`bulletin.storage.filesystem.Files.open`."""
         name = str(path)
         if flags & os.O_CREAT and name not in self.disk.names:
             self.make(name)
@@ -117,7 +117,7 @@ class Mount:
         return opened
 
     def make_directory(self, path: Path) -> None:
-        """See :meth:`bulletin.storage.files.Files.make_directory`."""
+        """See :meth:`bulletin.storage.filesystem.Files.make_directory`."""
         if str(path) not in self.disk.names:
             self.make(str(path), is_directory=True)
 
@@ -128,7 +128,7 @@ class Mount:
         return OpenedFile(self, "", file)
 
     def free(self, directory: Path) -> int:
-        """See :meth:`bulletin.storage.files.Files.free`."""
+        """See :meth:`bulletin.storage.filesystem.Files.free`."""
         self._find(str(directory))
         return self.disk.free
 
@@ -141,19 +141,19 @@ class Mount:
         return file
 
     def remove(self, path: Path) -> None:
-        """See :meth:`bulletin.storage.files.Files.remove`."""
+        """See :meth:`bulletin.storage.filesystem.Files.remove`."""
         file = self._find(str(path))
         self.disk.happen(self, str(path), "name")
         self.disk.rename(Renamed(str(path), None, file))
 
     def rename(self, source: Path, target: Path) -> None:
-        """See :meth:`bulletin.storage.files.Files.rename`."""
+        """See :meth:`bulletin.storage.filesystem.Files.rename`."""
         file = self._find(str(source))
         self.disk.happen(self, str(target), "name")
         self.disk.rename(Renamed(str(source), str(target), file))
 
     def sync(self, path: Path) -> None:
-        """See :meth:`bulletin.storage.files.Files.sync`."""
+        """See :meth:`bulletin.storage.filesystem.Files.sync`."""
         file = self._find(str(path))
         self.disk.happen(self, str(path), "sync")
         if file.is_directory:
@@ -162,7 +162,7 @@ class Mount:
             file.sync()
 
     def lock(self, directory: Path) -> "Lock":
-        """See :meth:`bulletin.storage.files.Files.lock`."""
+        """See :meth:`bulletin.storage.filesystem.Files.lock`."""
         return DiskLock(self, directory)
 
     def _find(self, path: str) -> File:
@@ -173,7 +173,7 @@ class Mount:
 
 
 class DiskLock:
-    """Implements :class:`bulletin.storage.files.Lock`."""
+    """Implements :class:`bulletin.storage.filesystem.Lock`."""
 
     def __init__(self, mount: Mount, directory: Path) -> None:
         """It is not taken yet."""
@@ -182,7 +182,7 @@ class DiskLock:
         self._is_held = False
 
     def acquire(self) -> None:
-        """See :meth:`bulletin.storage.files.Lock.acquire`."""
+        """See :meth:`bulletin.storage.filesystem.Lock.acquire`."""
         disk, directory = self._mount.disk, self._directory
         try:
             for missing in (*reversed(directory.parents), directory):
@@ -197,7 +197,7 @@ class DiskLock:
         self._is_held = True
 
     def release(self) -> None:
-        """See :meth:`bulletin.storage.files.Lock.release`."""
+        """See :meth:`bulletin.storage.filesystem.Lock.release`."""
         if self._is_held and not self._mount.dead:
             self._mount.disk.locked.discard(str(self._directory))
         self._is_held = False

@@ -8,8 +8,8 @@ from random import Random
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.port import StoreBusy
-from bulletin.storage.files import replace_durably
+from bulletin.core.store.interface import StoreBusy
+from bulletin.storage.filesystem import replace_durably
 from tests.storage.simulated_disk.disk import SimulatedDisk
 from tests.storage.simulated_disk.keeping import SECTOR, everything, nothing, some
 

@@ -1,0 +1,114 @@
+"""Databases of earlier versions open whole.
+
+Each was stored by its own version, and copied while the server ran, so its last entries are only in its log.
+"""
+
+import tarfile
+from contextlib import closing
+from pathlib import Path
+
+import apsw
+import attrs
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.history import PageQuery
+from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.state_machine import Board
+from bulletin.core.store.errors import StoreError
+from bulletin.storage import migrations
+from bulletin.storage.offline_reader import apply, entry_of
+from bulletin.storage.tables import VERSION, check
+from tests.storage.stores import SqliteHarness
+
+WINDOW = 40
+PEER = b"another-16-bytes"
+GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
+
+
+class UpgradeTests(SynchronousTestCase):
+    def disk(self, version):
+        """A server's directory as it was stored."""
+        disk = SqliteHarness.hasty(self)
+        disk.window = disk.tuning["window"] = WINDOW
+        with tarfile.open(Path(__file__).with_name(f"version-{version}.tar.xz")) as packed:
+            packed.extractall(disk.directory, filter="data")
+        return disk
+
+    def check_whole(self, disk):
+        path = str(disk.directory / "board.sqlite")
+        connection = apsw.Connection(path, flags=apsw.SQLITE_OPEN_READONLY)
+        self.addCleanup(connection.close)
+        self.assertEqual(connection.pragma("user_version"), VERSION)
+        check(connection, WINDOW)
+
+    def test_changed_and_removed_posts(self):
+        for version, left, digest in ((6, 20, "c1566623950bbb8a"), (7, 0, "86df442cce3e7ed7")):
+            disk = self.disk(version)
+            opened = disk.start()
+            self.assertEqual(opened.notes, ())
+            journal = opened.journal
+            self.assertEqual((opened.board.marks.applied, journal.first, journal.last), (23, 24, 24))
+            posts = disk.page(GENERAL).posts
+            texts = [f"texto {number}" for number in range(11, 21)]
+            texts[1:4] = "editado", "de novo", ""
+            self.assertEqual([post.message for post in posts], texts)
+            self.assertEqual([post.seq for post in posts if post.deleted], [14])
+            self.assertEqual([post.seq for post in posts if post.edited is not None], [12, 13])
+            inbox = PageQuery(StreamKind.INBOX, "ana", "rui", None, None, 50)
+            texts = [f"{text} {number}" for number in range(1, 21) for text in ("olá", "olé")]
+            self.assertEqual([post.message for post in disk.page(inbox).posts], texts)
+            outro = attrs.evolve(GENERAL, stream="outro")
+            self.assertEqual(len(disk.page(outro).posts), left)
+            board = Board(opened.board, WINDOW)
+            apply(board, entry_of(journal, 24))
+            self.assertEqual(board.marks().digest.hex()[:16], digest)
+            disk.stop()
+            self.check_whole(disk)
+            names = {path.name for path in disk.directory.iterdir()} - {"lock"}
+            self.assertEqual({name.split("-")[0] for name in names}, {"board.sqlite", "log.1"})
+            again = disk.start()
+            self.assertEqual((again.board, again.journal.last), (opened.board, 24))
+            disk.stop()
+            self.assertEqual(disk.failures, [])
+
+    def test_version_4(self):
+        disk = self.disk(4)
+        opened = disk.start()
+        journal = opened.journal
+        self.assertEqual((journal.first, journal.last, journal.term, journal.vote), (15, 16, 3, PEER))
+        self.assertEqual([journal.term_of(index) for index in (14, 15, 16)], [1, 3, 3])
+        messages = [post.message for post in disk.page(GENERAL).posts]
+        self.assertEqual(messages, [f"texto {number}" for number in range(12)])
+        disk.stop()
+        self.check_whole(disk)
+
+    def test_files_of_version_9_are_found_by_their_names(self):
+        disk = SqliteHarness.hasty(self)
+        scribe = disk.begin()
+        commands = scribe.channel("geral"), *scribe.post_with_file("geral", "vejam", "ab" * 16, "plano.pdf")
+        disk.write(scribe.persist(commands), scribe.apply())
+        disk.stop()
+        with closing(apsw.Connection(str(disk.directory / "board.sqlite"))) as connection:
+            connection.execute("DROP TABLE attachments; UPDATE meta SET value = 9 WHERE key = 'compatible'")
+            connection.pragma("user_version", 9)
+        disk.tuning["search"] = True
+        disk.start()
+        self.assertEqual([post.message for post in disk.search("plano").posts], ["vejam"])
+        disk.stop()
+
+    def test_one_that_does_not_come_to_an_end(self):
+        """The database is as it was, and the next start does it again."""
+        disk = self.disk(7)
+        patch = self.patch(migrations, "amend_post", lambda *_: 1 // 0)
+        self.assertRaises(ZeroDivisionError, disk.start)
+        patch.restore()
+        disk.start()
+        self.assertEqual(len(disk.page(GENERAL).posts), 10)
+        disk.stop()
+
+    def test_before_the_first_release(self):
+        disk = self.disk(4)
+        with apsw.Connection(str(disk.directory / "board.sqlite")) as connection:
+            connection.pragma("user_version", 3)
+        self.assertRaises(StoreError, disk.start)
+        disk.store = None
