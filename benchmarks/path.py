@@ -8,7 +8,7 @@ A maintainer may have to read them all.  Some of them also run while the board i
 import argparse
 import sys
 
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 def functions_in(action):

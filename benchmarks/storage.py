@@ -21,7 +21,7 @@ from benchmarks.filled import Loop, fail
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.storage.store import Store
-from tests.storage.scribe import Scribe, document
+from tests.support.fake_server_core import Scribe, document
 
 SECONDS = 1.0
 TEXT = "x" * 100

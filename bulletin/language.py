@@ -5,7 +5,7 @@
     language.say(N_("You left {channel}."), channel=name)
     language.count("{number} post", "{number} posts", number)
 
-``python -m tests.catalogue`` brings ``locale/pt_BR/LC_MESSAGES/bulletin.po`` and its compiled form up to date.  Sentences without a
+``python -m tools.translations`` brings ``locale/pt_BR/LC_MESSAGES/bulletin.po`` and its compiled form up to date.  Sentences without a
 translation fail the tests.  The board's refusals are in ``core/errors``, in both languages.  Logs are in English only.
 """
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 import bulletin
-from tests import catalogue
+from tools import translations
 
 PAGE = Path(bulletin.__file__).parent / "roles/web/page"
 
@@ -29,12 +29,12 @@ def forms(message):
 
 class Catalogues(SynchronousTestCase):
     def setUp(self):
-        self.catalogues = [(path, catalogue.read(path)) for path in catalogue.files()]
+        self.catalogues = [(path, translations.read(path)) for path in translations.files()]
         self.assertTrue(self.catalogues)
 
     def test_nothing_lacks_and_nothing_is_unused(self):
-        """If this fails: ``python -m tests.catalogue``, then translate."""
-        said = {message.id for message in catalogue.sentences() if message.id}
+        """If this fails: ``python -m tools.translations``, then translate."""
+        said = {message.id for message in translations.sentences() if message.id}
         self.assertGreater(len(said), 10)
         for path, translated in self.catalogues:
             self.assertEqual({message.id for message in translated if message.id} ^ said, set(), path)
@@ -52,13 +52,13 @@ class Catalogues(SynchronousTestCase):
 
     def test_no_sentence_is_in_an_f_string(self):
         """There the extractor doesn't find it before Python 3.12, so nobody would translate it."""
-        for path in catalogue.PACKAGE.rglob("*.py"):
+        for path in translations.PACKAGE.rglob("*.py"):
             nodes = ast.walk(ast.parse(path.read_text()))
             texts = [ast.unparse(node) for node in nodes if isinstance(node, ast.JoinedStr)]
             self.assertEqual([text for text in texts if "N_(" in text], [], path)
 
     def test_the_compiled_form_is_of_today(self):
-        """If this fails: ``python -m tests.catalogue``."""
+        """If this fails: ``python -m tools.translations``."""
 
         def messages(data):
             catalogued = gettext.GNUTranslations(BytesIO(data))._catalog
@@ -66,7 +66,7 @@ class Catalogues(SynchronousTestCase):
 
         for path, translated in self.catalogues:
             installed = messages(path.with_suffix(".mo").read_bytes())
-            self.assertEqual(installed, messages(catalogue.compiled(translated)), path)
+            self.assertEqual(installed, messages(translations.compiled(translated)), path)
 
 
 class PageSentences(SynchronousTestCase):

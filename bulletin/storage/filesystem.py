@@ -1,6 +1,6 @@
 """The file system as a store uses it, with so few operations that a simulated disk can have them all.
 
-:class:`SystemFiles` is the real one; :mod:`tests.storage.simulated_disk` has the simulated one.  SQLite uses the same
+:class:`SystemFiles` is the real one; :mod:`tests.support.simulated_disk` has the simulated one.  SQLite uses the same
 files through the VFS that :attr:`Files.vfs` names.
 """
 

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles import web
 from tests.browser.people import MISSING, Person
-from tests.called import CALLED, PEOPLE
+from tests.support.mention_cases import CALLED, PEOPLE
 
 
 class Files(SimpleHTTPRequestHandler):

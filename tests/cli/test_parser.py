@@ -15,7 +15,7 @@ from bulletin.cli.output import in_doubt
 from bulletin.cli.parser import stay_in_foreground
 from bulletin.language import Language
 from bulletin.runtime import text_input
-from tests import catalogue
+from tools import translations
 
 
 class Parsed(SynchronousTestCase):
@@ -234,7 +234,7 @@ class Parsed(SynchronousTestCase):
 
     def test_help_in_portuguese(self):
         """No sentence of it is left in English."""
-        (translated,) = (catalogue.read(path) for path in catalogue.files())
+        (translated,) = (translations.read(path) for path in translations.files())
         english = {message.id for message in translated if message.id and message.id != message.string}
         shown = self.help("--lang", "pt", "--help")
         for command in COMMANDS:

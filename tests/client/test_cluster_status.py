@@ -27,7 +27,7 @@ from bulletin.core.wire.reference import (
     read_request,
 )
 from bulletin.runtime.service import Role
-from tests.memory_transport import Network
+from tests.support.memory_transport import Network
 
 ENDPOINT = "tcp://127.0.0.1:5560"
 MANUAL = Path(__file__).parent.parent.parent / "docs/http.md"

@@ -17,8 +17,8 @@ from bulletin.core.wire.requests import Login
 from bulletin.roles.bot import Bot, Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
-from tests.memory_transport import Network
 from tests.support.fake_board import WALL, FakeBoard
+from tests.support.memory_transport import Network
 
 ANY = ("tcp://127.0.0.1:0",)
 

@@ -14,8 +14,8 @@ from bulletin.core.limits import BATCH_BYTES_MAX, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire
 from bulletin.roles.broker import TICK_SECONDS, Broker, Options
 from bulletin.runtime.service import StartError
-from tests.core.broker.bench import body, opened, refused
-from tests.roles.memory_sockets import Sockets
+from tests.support.fake_broker_peers import body, opened, refused
+from tests.support.memory_sockets import Sockets
 from tests.transport.loopback import Loopback
 
 ANY = "tcp://127.0.0.1:0"

@@ -17,7 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase, TestCase
 
 from bulletin.monitoring.metrics import exposition
 from bulletin.roles.proxy import Options, Proxy
-from tests.memory_transport import Network
+from tests.support.memory_transport import Network
 
 ANY = ("tcp://127.0.0.1:0",)
 

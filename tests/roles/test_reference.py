@@ -23,7 +23,7 @@ from bulletin.roles.reference import SENTENCES_A_MINUTE, Options, Reference
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.storage.reference_state import FILE_NAME, RankStore
-from tests.roles.memory_sockets import Sockets
+from tests.support.memory_sockets import Sockets
 
 
 def frame(body):

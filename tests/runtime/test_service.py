@@ -14,7 +14,7 @@ from bulletin.core.clocks import Instant
 from bulletin.monitoring.metrics import exposition, gauge
 from bulletin.runtime.options import HostPort
 from bulletin.runtime.service import CLOSE_SECONDS, DRAIN_SECONDS, Role, StartError
-from tests.memory_transport import Network
+from tests.support.memory_transport import Network
 
 HERE = "tcp://127.0.0.1:0"
 

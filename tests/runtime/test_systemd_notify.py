@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.monitoring.health import Health
 from bulletin.runtime.process import Notifier, Process
 from bulletin.runtime.service import Role
-from tests.memory_transport import Network
+from tests.support.memory_transport import Network
 
 
 class Waiting(Role):

@@ -12,10 +12,10 @@ from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.machine import Machine
 from bulletin.storage.store import Store, Tuning
-from tests.storage.hasty import HastyFiles
-from tests.storage.scribe import Scribe, document
-from tests.storage.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk
-from tests.storage.simulated_disk.host import Host
+from tests.support.fake_server_core import Scribe, document
+from tests.support.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk
+from tests.support.simulated_disk.host import Host
+from tests.support.unsynced_files import HastyFiles
 
 
 class Loop:

@@ -11,8 +11,8 @@ from bulletin.language import Complaint
 from bulletin.storage import database, offline_reader
 from bulletin.storage.backup import back_up, restore
 from bulletin.storage.filesystem import SystemFiles
-from tests.storage.scribe import CLUSTER, Scribe
 from tests.storage.stores import SqliteHarness
+from tests.support.fake_server_core import CLUSTER, Scribe
 
 TABLES = ("streams", "heads", "posts", "conversations", "operations", "sessions")
 

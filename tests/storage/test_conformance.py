@@ -9,8 +9,8 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.store.interface import StoreBusy
 from bulletin.core.store.snapshots import Piece
-from tests.storage.scribe import Scribe, document
 from tests.storage.stores import MemoryHarness, SqliteHarness
+from tests.support.fake_server_core import Scribe, document
 
 
 def channel(name, since=None, before=None, limit=50):

@@ -14,8 +14,8 @@ from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.server_directory import DATABASE
 from bulletin.storage.tables import found
-from tests.storage.scribe import document
 from tests.storage.system_calls import recorded_syncs
+from tests.support.fake_server_core import document
 
 
 def take_and_tell(path, start, told, end):

@@ -11,9 +11,9 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.store.interface import StoreError
 from bulletin.storage.offline_reader import apply, entry_of
-from tests.storage.scribe import Scribe
-from tests.storage.simulated_disk.keeping import everything, nothing, some
 from tests.storage.stores import SimulatedHarness
+from tests.support.fake_server_core import Scribe
+from tests.support.simulated_disk.keeping import everything, nothing, some
 
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 

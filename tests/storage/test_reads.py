@@ -6,8 +6,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.limits import PAGE_BYTES_MAX
-from tests.storage.hasty import HastyFile, HastyFiles
 from tests.storage.stores import SqliteHarness
+from tests.support.unsynced_files import HastyFile, HastyFiles
 
 POSTS = 120
 TEXT = "x" * 60_000

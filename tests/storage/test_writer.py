@@ -12,8 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.store.interface import StoreError, StoreFull
-from tests.storage.simulated_disk.keeping import everything, nothing, some
 from tests.storage.stores import SimulatedHarness
+from tests.support.simulated_disk.keeping import everything, nothing, some
 
 QUERY = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 

@@ -2,8 +2,8 @@
 
 from bulletin.core.board.settings import PAGE
 from bulletin.core.wire import replies, requests
-from tests.core.server.cluster import Cluster
 from tests.support.fake_board import WALL
+from tests.support.memory_cluster import Cluster
 
 ADDRESS = "http://10.0.0.1:5559"
 

@@ -23,7 +23,7 @@ from bulletin.core.wire.replies import (
     UserNames,
 )
 from bulletin.transport.bounds import Counters
-from tests.roles.memory_sockets import Transport
+from tests.support.memory_sockets import Transport
 
 WALL = 1_700_000_000.0
 NAMES_A_PAGE = 3

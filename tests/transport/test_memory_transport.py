@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase, TestCase
 from bulletin.transport.bounds import Bounds, Full
 from bulletin.transport.endpoints import EndpointError
 from bulletin.transport.sockets import ZEROMQ
-from tests.memory_transport import Network
+from tests.support.memory_transport import Network
 from tests.transport.loopback import Loopback
 
 ANY = "tcp://127.0.0.1:0"

@@ -8,7 +8,7 @@
               │
             Etcd             founds the board, sends the requests, and says why etcd can't be used (``advice.py``)
 
-``roles/server/etcd.py`` sends by HTTP, and ``tests/core/etcd/memory.py`` is an etcd in memory.
+``roles/server/etcd.py`` sends by HTTP, and ``tests/support/fake_etcd.py`` is an etcd in memory.
 
 etcd keeps old versions of all keys until it is told to *compact* them.  The board never does that: others may use the same etcd, and want
 their history.  If a watch needs versions that are gone, the board reads the present keys instead.

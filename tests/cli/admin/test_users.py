@@ -14,8 +14,8 @@ from bulletin.cli.output import Console, Show, moment
 from bulletin.core.board.settings import ACT_FIELDS as FIELDS, MUTED, OWNER, ROLE
 from bulletin.language import Complaint, Language
 from bulletin.runtime.options import WrongUsage
-from tests.core.server.cluster import WALL, Cluster
 from tests.runtime.test_process import NO_SOCKETS
+from tests.support.memory_cluster import WALL, Cluster
 
 
 class PeopleTests(SynchronousTestCase):

@@ -20,9 +20,9 @@ from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import Published
 from bulletin.language import Language
 from bulletin.runtime.escape import harmless
-from tests.called import CALLED, PEOPLE
 from tests.support.fake_board import Screen
 from tests.support.fake_terminal import Seen
+from tests.support.mention_cases import CALLED, PEOPLE
 
 NOW = 1_700_000_000.0
 

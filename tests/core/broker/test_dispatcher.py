@@ -7,7 +7,7 @@ from bulletin.core.broker import DRAIN, GIVEN_BYTES, GIVEN_MAX, OVERDUE, PATIENC
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, KIB, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire, replies, requests
-from tests.core.broker.bench import PREFIX, Bench, body, opened, refused
+from tests.support.fake_broker_peers import PREFIX, Bench, body, opened, refused
 
 A, B, C = b"A", b"B", b"C"
 

@@ -18,7 +18,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.broker import PATIENCE, Bounds, Dispatcher
 from bulletin.core.clocks import Instant
 from bulletin.core.wire import broker as wire
-from tests.core.broker.bench import PREFIX, WALL, body, opened
+from tests.support.fake_broker_peers import PREFIX, WALL, body, opened
 
 BOUNDS = Bounds(requests=12)
 SERVERS = [b"A", b"B", b"C"]

@@ -11,9 +11,9 @@ from bulletin.core.etcd import backend, keys, node
 from bulletin.core.etcd.keys import LATE, TXN, Keys
 from bulletin.core.log.interface import EntryKind, encode_batch
 from bulletin.core.server import server as servers
-from tests.core.etcd.cluster import MEMBERS, EtcdCluster
-from tests.core.etcd.memory import Key
-from tests.core.server.cluster import Asked, Cluster
+from tests.support.fake_etcd import Key
+from tests.support.memory_cluster import Asked, Cluster
+from tests.support.memory_etcd_cluster import MEMBERS, EtcdCluster
 
 RECORDED = Path(__file__).with_name("log_2834dba.json")
 

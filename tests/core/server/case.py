@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 class BoardTestCase(SynchronousTestCase):

@@ -17,7 +17,7 @@ from bulletin.core.board.state_machine import Board
 from bulletin.core.server import retention
 from bulletin.core.server.passwords import derive_at_once, token_of
 from bulletin.core.wire.publications import Changes, read
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 class AccountsTestCase(SynchronousTestCase):

@@ -4,7 +4,7 @@ from bulletin.core.server import server as module
 from bulletin.core.server.membership import Answer, ListServers
 from bulletin.simulation import store
 from tests.core.server.case import BoardTestCase
-from tests.core.server.cluster import Cluster, Server
+from tests.support.memory_cluster import Cluster, Server
 
 
 class BehindTests(BoardTestCase):

@@ -4,7 +4,7 @@ from bulletin.core.limits import MIB, RETAIN_SECONDS
 from bulletin.core.server import server as servers, snapshot_transfer
 from bulletin.simulation import store
 from tests.core.server.case import BoardTestCase
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 class CatchUpCase(BoardTestCase):

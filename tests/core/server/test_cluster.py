@@ -28,7 +28,7 @@ from bulletin.core.wire.reference import (
     decode_reply,
     encode,
 )
-from tests.core.server.cluster import Asked, Cluster
+from tests.support.memory_cluster import Asked, Cluster
 
 
 def seqs(page: dict[str, Any]) -> list[int]:

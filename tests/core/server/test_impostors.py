@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.raft.journal import pack
 from bulletin.core.wire import peers
-from tests.core.server.cluster import Cluster, Server
+from tests.support.memory_cluster import Cluster, Server
 
 NUMBERS = st.integers(0, 40) | st.integers(0, peers.NUMBER_MAX)
 RECORDS = st.builds(pack, NUMBERS, NUMBERS, st.binary(max_size=40)) | st.binary(max_size=40)

@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.server.server import BROKEN
 from bulletin.core.store.interface import StoreError
 from bulletin.core.wire.broker import TO_BROKER, Replies
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 class InputTests(SynchronousTestCase):

@@ -2,7 +2,7 @@
 
 from bulletin.core.server.membership import GONE_SECONDS as GONE, ListServers, Outcome, Servers, SetVote
 from tests.core.server.case import BoardTestCase
-from tests.core.server.cluster import Server
+from tests.support.memory_cluster import Server
 
 
 class Joining(BoardTestCase):

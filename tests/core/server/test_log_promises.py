@@ -2,7 +2,7 @@
 
 from bulletin.core.raft.journal import JournalDamaged
 from tests.core.server.case import BoardTestCase
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 def followers_of(cluster):

@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.passwords import derive_at_once
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 ANSWERED_SECONDS = 5.0
 """Documented: every request is answered within these."""

@@ -8,8 +8,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import RULES, Level
 from bulletin.core.wire.requests import BY_NAME
-from tests.core.server.cluster import Cluster
 from tests.core.server.test_accounts import AccountsTestCase
+from tests.support.memory_cluster import Cluster
 
 CHANNEL = "sala"
 TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"

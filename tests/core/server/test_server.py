@@ -18,7 +18,7 @@ from bulletin.core.wire.broker import (
     ServerHeartbeat,
     ToBroker,
 )
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 class ServerTests(SynchronousTestCase):

@@ -13,7 +13,7 @@ from bulletin.core.etcd.requests import Ask
 from bulletin.core.log.interface import EntryKind
 from bulletin.roles.server.etcd import LOGIN, EtcdClient
 from bulletin.roles.server.options import EtcdAddress
-from tests.core.etcd.memory import MemoryEtcd
+from tests.support.fake_etcd import MemoryEtcd
 
 KEYS = Keys("board")
 

@@ -1,7 +1,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.server.metrics import samples_of
-from tests.core.server.cluster import Cluster
+from tests.support.memory_cluster import Cluster
 
 
 class FollowerTests(SynchronousTestCase):

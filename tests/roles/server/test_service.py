@@ -38,7 +38,7 @@ from bulletin.roles.server.service import MEASURE_SECONDS, TICK_SECONDS, Server
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
-from tests.roles.memory_sockets import Sockets
+from tests.support.memory_sockets import Sockets
 
 BROKER, PROXY, REFERENCE = "tcp://127.0.0.1:5556", "tcp://127.0.0.1:5557", "tcp://127.0.0.1:5560"
 OWN, OTHER = "tcp://127.0.0.1:5561", "tcp://127.0.0.1:5562"

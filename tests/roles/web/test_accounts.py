@@ -13,8 +13,8 @@ from bulletin.core.wire.publications import (
 )
 from bulletin.core.wire.replies import LoggedIn, Noted
 from bulletin.roles.web.events import ABSENT_SECONDS
-from tests.roles.web.browser import HOST, InMemory
 from tests.support.fake_board import WALL, FakeBoard
+from tests.support.fake_browser import HOST, InMemory
 
 GERAL = Stream(StreamKind.CHANNEL, "geral")
 SECRET = Stream(StreamKind.CHANNEL, "segredo")

@@ -5,7 +5,7 @@ from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire import requests
 from bulletin.monitoring.site import IDLE_SECONDS
 from bulletin.roles.web import routes
-from tests.roles.web.browser import HOST, Connection, InMemory
+from tests.support.fake_browser import HOST, Connection, InMemory
 
 
 class Operations(InMemory):

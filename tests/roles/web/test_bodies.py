@@ -6,8 +6,8 @@ from bulletin.monitoring.site import IDLE_SECONDS
 from bulletin.roles.web.body import BUFFER_BYTES
 from bulletin.roles.web.http_channel import LINGER_BYTES, LINGER_SECONDS
 from bulletin.roles.web.uploads import SPOOLED_MAX
-from tests.roles.web.browser import HOST, InMemory
 from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_browser import HOST, InMemory
 
 CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"
 UPLOAD = "/api/files/a.bin?user=bia&channel=geral"

@@ -3,8 +3,8 @@
 from urllib.parse import quote
 
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
-from tests.roles.web.browser import InMemory
 from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_browser import InMemory
 
 DATA = bytes(range(256)) * 1200  # four pieces, and more than the board sends at once
 

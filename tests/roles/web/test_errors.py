@@ -5,7 +5,7 @@ import json
 from bulletin.client.cluster_status import Cluster
 from bulletin.core.errors import ENGLISH, PORTUGUESE
 from bulletin.roles.web.origins import Door
-from tests.roles.web.browser import HOST, Connection, InMemory
+from tests.support.fake_browser import HOST, Connection, InMemory
 
 FRIEND = "https://class.example.org"
 

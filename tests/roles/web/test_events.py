@@ -8,7 +8,7 @@ from bulletin.core.wire.publications import write_post
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.routes import UNREAD_BYTES_MAX
-from tests.roles.web.browser import InMemory
+from tests.support.fake_browser import InMemory
 
 
 def texts(connection):

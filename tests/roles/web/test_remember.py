@@ -1,6 +1,6 @@
 """What the page has the browser keep for people without a password."""
 
-from tests.roles.web.browser import HOST, InMemory
+from tests.support.fake_browser import HOST, InMemory
 
 
 class RememberTests(InMemory):

@@ -10,9 +10,9 @@ from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.roles.web import webhooks
 from bulletin.roles.web.service import CALL_SECONDS
-from tests.roles.web.browser import InMemory
 from tests.roles.web.test_slack import ALERT, JENKINS
 from tests.support.core_backed_board import CoreBoard
+from tests.support.fake_browser import InMemory
 
 KEY = "bib_" + "k" * 32
 PATH = f"/hooks/geral/alertas/{KEY}"

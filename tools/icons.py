@@ -1,4 +1,4 @@
-"""Makes the page's icons for home screens from icon.svg: ``python -m tests.browser.icons``."""
+"""Makes the page's icons for home screens from icon.svg: ``python -m tools.icons``."""
 
 import base64
 from pathlib import Path

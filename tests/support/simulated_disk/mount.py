@@ -6,13 +6,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from bulletin.core.store.interface import StoreBusy, StoreError
-from tests.storage.simulated_disk.file import File
-from tests.storage.simulated_disk.keeping import Renamed, Truncated, Wrote
-from tests.storage.simulated_disk.vfs import DiskVFS
+from tests.support.simulated_disk.file import File
+from tests.support.simulated_disk.keeping import Renamed, Truncated, Wrote
+from tests.support.simulated_disk.vfs import DiskVFS
 
 if TYPE_CHECKING:
     from bulletin.storage.filesystem import Lock
-    from tests.storage.simulated_disk.disk import SimulatedDisk
+    from tests.support.simulated_disk.disk import SimulatedDisk
 
 
 class OpenedFile:

@@ -1,4 +1,4 @@
-"""Brings the catalogues up to date with the sentences in the code: ``python -m tests.catalogue``.
+"""Brings the catalogues up to date with the sentences in the code: ``python -m tools.translations``.
 
 New sentences come in empty, to be translated; those that are no longer in the code go.  Run it again after translating: it
 compiles, too.  A merge conflict in a compiled catalogue is solved by running it, once the other one is merged.

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Final
 
 from bulletin.storage.machine import Machine, Stepping
-from tests.storage.simulated_disk.disk import SimulatedDisk
+from tests.support.simulated_disk.disk import SimulatedDisk
 
 
 class Host:

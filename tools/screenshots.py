@@ -1,4 +1,4 @@
-"""Makes the pictures of the page for README and docs: ``python -m tests.browser.screenshots DIRECTORY``."""
+"""Makes the pictures of the page for README and docs: ``python -m tools.screenshots DIRECTORY``."""
 
 import os
 import struct

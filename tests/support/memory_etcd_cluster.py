@@ -1,4 +1,4 @@
-"""A board in memory whose log is in an etcd in memory: see :mod:`tests.core.server.cluster`."""
+"""A board in memory whose log is in an etcd in memory: see :mod:`tests.support.memory_cluster`."""
 
 from collections.abc import Callable
 from functools import partial
@@ -8,8 +8,8 @@ from typing import Any
 from bulletin.core.etcd.backend import Etcd
 from bulletin.core.etcd.keys import TXN, WATCH
 from bulletin.core.etcd.requests import Ask
-from tests.core.etcd.memory import MemoryEtcd
-from tests.core.server.cluster import Cluster, Server
+from tests.support.fake_etcd import MemoryEtcd
+from tests.support.memory_cluster import Cluster, Server
 
 MEMBERS = 3
 ADDRESSES = tuple(f"etcd{number}:2379" for number in range(MEMBERS))

@@ -10,8 +10,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.interface import StoreBusy
 from bulletin.storage.filesystem import replace_durably
-from tests.storage.simulated_disk.disk import SimulatedDisk
-from tests.storage.simulated_disk.keeping import SECTOR, everything, nothing, some
+from tests.support.simulated_disk.disk import SimulatedDisk
+from tests.support.simulated_disk.keeping import SECTOR, everything, nothing, some
 
 DIRECTORY = Path("/board")
 FILE = DIRECTORY / "file"

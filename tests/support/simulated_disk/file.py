@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Final
 
-from tests.storage.simulated_disk.keeping import Keep, Operation, Truncated, Wrote
+from tests.support.simulated_disk.keeping import Keep, Operation, Truncated, Wrote
 
 
 class File:

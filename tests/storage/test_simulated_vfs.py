@@ -6,9 +6,9 @@ from random import Random
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.storage.simulated_disk.disk import SimulatedDisk
-from tests.storage.simulated_disk.keeping import any_of
-from tests.storage.simulated_disk.vfs import seed_sqlite
+from tests.support.simulated_disk.disk import SimulatedDisk
+from tests.support.simulated_disk.keeping import any_of
+from tests.support.simulated_disk.vfs import seed_sqlite
 
 DIRECTORY = Path("/db")
 DATABASE = str(DIRECTORY / "x.sqlite")

@@ -10,7 +10,7 @@
 view of it, which implements :class:`bulletin.storage.filesystem.Files`; ``vfs.py`` is the same for SQLite; ``keeping.py`` says
 what of the unsynced a power cut leaves.
 
-- *Power cuts.*  :meth:`~tests.storage.simulated_disk.disk.SimulatedDisk.cut` throws away what is not synced, but for what
+- *Power cuts.*  :meth:`~tests.support.simulated_disk.disk.SimulatedDisk.cut` throws away what is not synced, but for what
   the cut keeps: nothing, everything, or any part, the last write of a file torn at a sector.  Names are like bytes: a file
   that was made, renamed or removed is so for good when its directory was synced.  ``image`` gives the disk as such a cut
   would leave it, and leaves this one as it is: so each moment of one run can be looked at.
@@ -22,7 +22,7 @@ what of the unsynced a power cut leaves.
 - *Damage*: bits are flipped by ``flip``; a full disk by ``capacity``; other errors by ``fault``, which is asked before each
   operation.
 - *Determinism*: everything drawn comes from the disk's generator, in an order that follows from the operations.
-  SQLite's own generator (it salts the WAL) is seeded by :func:`~tests.storage.simulated_disk.vfs.seed_sqlite`.
+  SQLite's own generator (it salts the WAL) is seeded by :func:`~tests.support.simulated_disk.vfs.seed_sqlite`.
 
 Nothing here waits for a real disk.  The one thing that is real is an empty file for each database, in a temporary directory:
 SQLite's VFS ``unix-excl`` locks it, and keeps the index of the WAL in memory by it, which ``apsw`` cannot do in Python.

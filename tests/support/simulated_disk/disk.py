@@ -11,9 +11,9 @@ from pathlib import Path
 from random import Random
 from typing import Final
 
-from tests.storage.simulated_disk.file import File
-from tests.storage.simulated_disk.keeping import Keep, Renamed, some
-from tests.storage.simulated_disk.mount import Mount
+from tests.support.simulated_disk.file import File
+from tests.support.simulated_disk.keeping import Keep, Renamed, some
+from tests.support.simulated_disk.mount import Mount
 
 Fault = Callable[[str, str], OSError | None]
 """Given a path and what is to be done (``write``, ``truncate``, ``sync``, ``name``, ``read``): the error that it ends with,

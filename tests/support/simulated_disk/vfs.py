@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 import apsw
 
 if TYPE_CHECKING:
-    from tests.storage.simulated_disk.mount import Mount, OpenedFile
+    from tests.support.simulated_disk.mount import Mount, OpenedFile
 
 _NEW_JOURNAL: Final = apsw.SQLITE_OPEN_MAIN_JOURNAL | apsw.SQLITE_OPEN_SUPER_JOURNAL | apsw.SQLITE_OPEN_WAL
 """Files whose first sync syncs their directory too: so it is in SQLite's VFS for Unix."""
