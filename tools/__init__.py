@@ -1,0 +1,1 @@
+"""Tools for contributors; run them as ``python -m tools.NAME``."""

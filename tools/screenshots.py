@@ -44,7 +44,7 @@ PORTUGUESE = (
 )
 
 
-PICTURES = Path(__file__).parents[2] / "docs/pictures"
+PICTURES = Path(__file__).parents[1] / "docs/pictures"
 
 
 def upload(page, user, path):

@@ -1,0 +1,1 @@
+"""The ``bulletin`` command: one-shot commands, the chat session and administration."""

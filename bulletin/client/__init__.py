@@ -20,9 +20,6 @@ from functools import cache
 from secrets import token_hex
 from typing import Any, TypeVar
 
-from bulletin.cli.chat.service import choose_reactor
-from bulletin.cli.main import Options
-from bulletin.cli.outage_notice import not_there
 from bulletin.client.api import Board
 from bulletin.client.connection import Link, NoAnswer, Refused, reach_of
 from bulletin.runtime.service import Role, take_reactor
@@ -49,6 +46,9 @@ def run(
     :param password: only needed for a name that has one, if the command ``bulletin login`` has not logged it in on this machine.
     :param options: those of the command ``bulletin``, such as ``broker="10.0.0.1"``, which by default is the remembered board.
     """
+    from bulletin.cli.chat.service import choose_reactor
+    from bulletin.cli.main import Options
+
     mistake = choose_reactor()
     if mistake is not None:
         raise RuntimeError(mistake)
@@ -85,6 +85,8 @@ def _runner() -> asyncio.Runner:
 
 
 async def _log_in(board: Board, password: str | None) -> None:
+    from bulletin.cli.outage_notice import not_there
+
     try:
         await board.login(password)
     except Refused as refused:
@@ -99,7 +101,7 @@ class _Program(Role):
 
     label = "program"
 
-    def __init__(self, options: Options) -> None:
+    def __init__(self, options: Any) -> None:
         super().__init__(keys=options["board-key"])
         link = Link(self, reach_of(options, options["timeout"]))
         link.wait = lambda deferred: deferred.asFuture(asyncio.get_running_loop())

@@ -1,0 +1,1 @@
+"""Shared by services and commands: the service base class, options, signals and shutdown."""

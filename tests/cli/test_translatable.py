@@ -6,12 +6,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli import admin, service
-from bulletin.roles import short
+from bulletin import cli, client
+from bulletin.runtime import text_input
 
-MODULES = sorted(
-    path for program in (admin, service, short) for path in Path(program.__file__).parent.rglob("*.py")
-)
+MODULES = sorted(path for package in (cli, client) for path in Path(package.__file__).parent.rglob("*.py"))
+MODULES.append(Path(text_input.__file__))
 WORD = re.compile(r"[^\W\d_]{2,}")
 SENTENCE = re.compile(r"[^\W\d_]{2,}[,;:]? [^\W\d_]+")
 MARKS = {"N_", "count", "command", "usage"}  # the last two take the name of a command

@@ -21,7 +21,7 @@ from twisted.application.service import IServiceMaker
 from twisted.plugin import getPlugins
 from twisted.scripts import twistd
 
-import bulletin.roles
+import bulletin.cli
 from bulletin.cli.main import main as bulletin_main
 
 PROGRAMS = {"twistd": twistd.run, "bulletin": bulletin_main}
@@ -30,7 +30,7 @@ PROGRAMS = {"twistd": twistd.run, "bulletin": bulletin_main}
 
 def load():
     """Import what the commands import, but no reactor: each process needs its own."""
-    for module in pkgutil.walk_packages(bulletin.roles.__path__, "bulletin.roles."):
+    for module in pkgutil.walk_packages(bulletin.cli.__path__, "bulletin.cli."):
         importlib.import_module(module.name)
     importlib.import_module("twisted.internet.epollreactor")
     list(getPlugins(IServiceMaker))

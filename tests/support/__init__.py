@@ -1,0 +1,1 @@
+"""Fakes that several test packages share, each named for what it replaces."""
