@@ -1,22 +1,23 @@
-"""The board without sockets, disks and clocks: read it to understand the whole of it.
+"""The logic of all roles, without sockets, disks or system clocks.
 
-Everything here is values in, values out.  Time comes in as an :class:`~bulletin.core.clocks.Instant`,
-randomness as bytes or a seeded generator; nothing here imports Twisted, ZeroMQ, SQLite, threads or a clock, so any
-run can be repeated exactly.  Layers, each importing only what is below it::
+Callers pass in the time, as an :class:`~bulletin.core.clocks.Instant` or a function, and randomness, as bytes
+or a seeded generator. Nothing here imports Twisted, ZeroMQ, SQLite, threads or a clock, so any run can be
+replayed exactly. Each layer imports only the layers below it::
 
-    server  broker  reference  client      each role's logic, one value machine each
-    wire                                   values <-> frames
-    store                                  what the disk holds, and what of it is believed
-    raft  board                            the ordered log's engine; the replicated state machine
-    log                                    the port between those two, entries, the founding document
-    clocks                                 instants, the Lamport clock
-    codec                                  bytes <-> bounded plain values
-    errors                                 the catalogue of refusals
-    limits                                 every bound
+    server  broker  reference  client      the logic of each role
+    wire                                   encoding and decoding of messages
+    etcd  store                            the log in etcd; the store's interface and row formats
+    raft  board                            the log by Raft; the replicated state machine
+    log                                    the log's interface, its entries, and the cluster membership
+    clocks                                 instants, the Lamport clock and the corrected clock
+    codec                                  MessagePack and JSON, within size limits
+    errors                                 error codes and refusals
+    limits  value                          size limits; the decorator for plain data classes
 
-The value machines share one form: ``receive(…, now)``, ``tick(now)``, and ``ready()``, which returns what to
-persist, send, answer and publish.
+Each role is driven by calls for incoming messages and timer ticks. The server and the broker send their output
+through callbacks, and batch it until the end of the reactor's turn. The reference's coordinator instead returns
+its output from ``ready()``.
 
-Trap: input from outside is refused (:class:`~bulletin.core.errors.Refusal`), never asserted on; an invariant of our
-own is asserted, in production too, since stopping beats a wrong answer.
+Invalid input from outside raises :class:`~bulletin.core.errors.Refusal`, and never fails an assertion. Internal
+invariants are asserted, in production too, because stopping is better than giving a wrong answer.
 """

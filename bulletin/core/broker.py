@@ -1,8 +1,9 @@
-"""The broker without sockets: keeps each request until it is answered, and distributes the requests among the servers.
+"""The logic of the broker, without I/O: it distributes requests to servers and retries them until answered.
 
-All requests of one turn of the reactor go to one server, in one message; those of the next turn go to the next server.  If the servers are
-busy, requests wait, and the connections take turns.  If a server is lost or answers LATER, another one gets the request.  So two servers
-may work on the same request, but it takes effect only once, by its id.
+All requests of one turn of the reactor go to one server in one message, and those of the next turn go to the
+next server. If the servers are busy, requests are queued fairly between client connections. If a server is
+lost or replies LATER, another server gets the request. Two servers may therefore work on the same request,
+but deduplication by id lets it take effect only once.
 """
 
 from collections.abc import Callable, Sequence
@@ -18,88 +19,94 @@ from bulletin.core.limits import MIB, REQUEST_BYTES_MAX
 from bulletin.core.value import value
 from bulletin.core.wire import broker as wire, replies, requests
 
-PATIENCE: Final = 4.5
-"""Seconds after which the broker itself answers a request: clients wait 5."""
+REQUEST_TIMEOUT_SECONDS: Final = 4.5
+"""The broker itself answers a request that is this old, just before clients time out after 5 s."""
 
-OVERDUE: Final = 1.0
-"""Seconds after which a request goes to the next server even if the first one is alive: that may have passed it on to a dead one."""
+RETRY_AFTER_SECONDS: Final = 1.0
+"""After this long, a request is retried even if its server is alive: it may have gone on to a dead leader."""
 
 DRAIN: Final = 2.0
-"""Seconds for which a broker that stops waits for replies."""
+"""How long a stopping broker waits for outstanding replies."""
 
-GIVEN_MAX: Final = 512
-"""Requests that all servers have at once: enough for their full speed.  Others wait here, where clients with few requests overtake."""
+IN_FLIGHT_REQUESTS_MAX: Final = 512
+"""Maximum number of requests in flight to all servers, which is enough for their full throughput.
 
-GIVEN_BYTES: Final = 8 * MIB
-"""A server that has this many bytes of requests gets no more: its connection takes twice as much, and counts as lost if it is full."""
+The rest are queued in the broker, where clients with few requests can overtake.
+"""
 
-CLIENT_SHARE: Final = 4
-"""Each client's connection may use the broker's :class:`Bounds` divided by this."""
+IN_FLIGHT_BYTES_PER_SERVER: Final = 8 * MIB
+"""A server with this many bytes of requests in flight gets no more.
+
+Its connection buffers twice as much, and the server counts as lost if that buffer fills up.
+"""
+
+CLIENT_SHARE_DIVISOR: Final = 4
+"""Each client connection may use the broker's :class:`Bounds` divided by this."""
 
 BY_A_SERVER: Final = "servidor"
-"""Stands for the code of a refusal that a server gave for good, such as that a channel does not exist."""
+"""The metrics label for all final refusals from servers, such as for a channel that does not exist."""
 
 Envelope = tuple[bytes, ...]
-"""The frames that lead back to a client.  The first one names its connection."""
+"""The routing frames that lead back to a client. The first one identifies its connection."""
 
 
 @value
 class Bounds:
-    """How much a broker holds at most: requests, and their bytes."""
+    """The maximum number and total size of the requests that a broker holds."""
 
     requests: int = 8192
     size: int = 64 * MIB
 
 
 @attrs.define(eq=False)
-class Server:
-    """The connection of a server.
+class ServerConnection:
+    """The broker's view of one connected server.
 
-    :param heard: when it was last heard, in monotonic seconds.
+    :param heard_at: when the server last sent anything, in monotonic seconds.
     :param requests: the requests that it has not answered yet, by id.
-    :param size: their bytes.
+    :param size: the total bytes of these requests.
     """
 
     identity: bytes
     name: str
     session: int
     accepts: bool
-    heard: float
-    requests: "dict[bytes, Pending]" = attrs.Factory(dict)
+    heard_at: float
+    requests: "dict[bytes, PendingRequest]" = attrs.Factory(dict)
     size: int = 0
 
 
 @attrs.define(eq=False)
-class Pending:
-    """A request that is not answered yet.
+class PendingRequest:
+    """A request that has not been answered yet.
 
-    :param arrived: when it came, in monotonic seconds.
-    :param round: orders the requests that wait: in each round, every connection may have one.
-    :param turn: the turn in which it was first given to a server.  Each further attempt goes to the next server.
-    :param attempt: how often it was given to a server.
-    :param server: the server that has it; None while it waits.
-    :param given: when that server got it.
-    :param refusal: from a LATER reply: the client gets it if no other server answers.
+    :param arrived_at: when it arrived, in monotonic seconds.
+    :param round: its position in the fair queue. Each connection has at most one request per round.
+    :param turn: the turn in which it was first dispatched. Each retry goes to the next server.
+    :param attempt: the number of times that it was dispatched.
+    :param server: the server that is working on it, or None while it is queued.
+    :param dispatched_at: when it was sent to that server.
+    :param refusal: the body of a LATER reply, which the client gets if no other server answers.
     """
 
     id: bytes
     envelope: Envelope
     body: bytes
     size: int
-    arrived: float
+    arrived_at: float
     round: int
     turn: int = 0
     attempt: int = 0
-    server: Server | None = None
-    given: float = 0.0
+    server: ServerConnection | None = None
+    dispatched_at: float = 0.0
     refusal: bytes = b""
 
 
 @attrs.define
-class Load:
-    """The open requests of one client's connection.
+class ClientLoad:
+    """The number and total size of the pending requests of one client connection.
 
-    :param round: the round of its latest request.
+    :param round: the fair queue round of its latest request.
     """
 
     requests: int = 0
@@ -109,17 +116,17 @@ class Load:
 
 @attrs.define
 class Counters:
-    """What has happened since the start.
+    """The broker's counters since it started. The field names are part of the metric names.
 
-    :param taken: requests that were not refused at once.
-    :param refused: answers of refusal, by their code or as `BY_A_SERVER`.
-    :param handed_out: requests given to servers; one that is given twice counts twice.
-    :param handed_on: requests taken back from a server that was lost or late.
-    :param later: requests that a server gave back.
-    :param stray: replies to requests that were answered or given to another server.
-    :param malformed: messages of servers that could not be read.
-    :param unsent: messages that a server's connection did not take.
-    :param latency_seconds: sum of the times from arrival to answer, over ``answered`` requests.
+    :param taken: requests that were not refused on arrival.
+    :param refused: refusals, by error code or under `BY_A_SERVER`.
+    :param handed_out: dispatches to servers, including retries.
+    :param handed_on: requests taken back from a server that was lost or slow.
+    :param later: requests to which a server replied LATER.
+    :param stray: replies to requests that were already answered or retried.
+    :param malformed: messages from servers that could not be decoded.
+    :param unsent: messages that a server's connection did not accept.
+    :param latency_seconds: the total time from arrival to answer of the ``answered`` requests.
     """
 
     taken: int = 0
@@ -136,10 +143,11 @@ class Counters:
 
 
 class Dispatcher:
-    """Answers each request exactly once, within `PATIENCE`.
+    """Dispatches requests to servers, and answers each exactly once within `REQUEST_TIMEOUT_SECONDS`.
 
-    :param prefix: 8 bytes that no other start of a broker has; half of each request's id.
-    :param to_server: sends a frame to a connection; False if that is gone or does not read.
+    :param prefix: 8 bytes that are unique to this run of the broker. They are the first half of each request
+        id.
+    :param to_server: sends a frame to a server, and returns False if its connection is gone or full.
     """
 
     def __init__(
@@ -155,67 +163,70 @@ class Dispatcher:
         self._to_server = to_server
         self._to_client = to_client
         self._bounds = bounds or Bounds()
-        self._number = self._turn = self._term = self._round = 0
-        self._beaten = now.monotonic
-        self._waiting: list[Pending] = []
-        """Requests that no server has.  Some may be answered by now."""
-        self._declined: list[Pending] = []
-        """Requests that all servers gave back: they wait for the next tick."""
+        self._request_count = self._turn = self._term = self._round = 0
+        self._heartbeat_sent_at = now.monotonic
+        self._waiting: list[PendingRequest] = []
+        """Requests that are queued for dispatch. Some may have been answered in the meantime."""
+        self._declined: list[PendingRequest] = []
+        """Requests to which every server has replied LATER. They are retried at the next tick."""
         self._drain_until: float | None = None
-        self.pending: dict[bytes, Pending] = {}
-        """All requests, in order of arrival."""
+        self.pending: dict[bytes, PendingRequest] = {}
+        """All unanswered requests, in order of arrival."""
         self.size = 0
-        self.clients: dict[bytes, Load] = {}
-        self.servers: dict[bytes, Server] = {}
+        self.clients: dict[bytes, ClientLoad] = {}
+        self.servers: dict[bytes, ServerConnection] = {}
         self.clock = LamportClock()
         self.counters = Counters()
 
     # Requests
 
     def client(self, envelope: Envelope, body: Sequence[bytes], now: Instant) -> None:
-        """Handle a client's message: the frames that lead back to the client, and those after them."""
+        """Queue or refuse a client's message, given its routing frames and its remaining frames."""
         self._now = now
         if len(body) != 1:
             self._refuse(envelope, body[0] if body else b"", Refusal(Code.MALFORMED, reason=Reason.FRAMES))
             return
-        (asked,) = body
-        size = len(asked) + sum(map(len, envelope))
+        (payload,) = body
+        size = len(payload) + sum(map(len, envelope))
         load = self.clients.get(envelope[0])
-        if len(asked) > REQUEST_BYTES_MAX:
-            self._refuse(envelope, asked, Refusal(Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES))
+        if len(payload) > REQUEST_BYTES_MAX:
+            self._refuse(envelope, payload, Refusal(Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES))
         elif self._drain_until is not None:
-            self._refuse(envelope, asked, Refusal(Code.NO_SERVERS))
+            self._refuse(envelope, payload, Refusal(Code.NO_SERVERS))
         elif self._is_full(load, size):
-            self._refuse(envelope, asked, Refusal(Code.OVERLOADED))
+            self._refuse(envelope, payload, Refusal(Code.OVERLOADED))
         else:
-            self._number += 1
-            name = self.prefix + self._number.to_bytes(8, "big")
+            self._request_count += 1
+            request_id = self.prefix + self._request_count.to_bytes(8, "big")
             if load is None:
-                load = self.clients[envelope[0]] = Load()
+                load = self.clients[envelope[0]] = ClientLoad()
             load.round = max(load.round, self._round) + 1
-            request = Pending(name, envelope, asked, size, now.monotonic, load.round)
-            self.pending[name] = request
+            request = PendingRequest(request_id, envelope, payload, size, now.monotonic, load.round)
+            self.pending[request_id] = request
             self._waiting.append(request)
             load.requests += 1
             load.size += size
             self.size += size
             self.counters.taken += 1
 
-    def _is_full(self, load: Load | None, size: int) -> bool:
-        most = self._bounds
-        if len(self.pending) >= most.requests or self.size + size > most.size:
+    def _is_full(self, load: ClientLoad | None, size: int) -> bool:
+        bounds = self._bounds
+        if len(self.pending) >= bounds.requests or self.size + size > bounds.size:
             return True
         return load is not None and (
-            load.requests >= most.requests // CLIENT_SHARE or load.size + size > most.size // CLIENT_SHARE
+            load.requests >= bounds.requests // CLIENT_SHARE_DIVISOR
+            or load.size + size > bounds.size // CLIENT_SHARE_DIVISOR
         )
 
     def turn_ended(self) -> None:
-        """Give the requests that wait to the next server."""
+        """Dispatch the queued requests to the next server."""
         while self._waiting:
             ready = [
-                server for server in self.servers.values() if server.accepts and server.size < GIVEN_BYTES
+                server
+                for server in self.servers.values()
+                if server.accepts and server.size < IN_FLIGHT_BYTES_PER_SERVER
             ]
-            room = GIVEN_MAX - sum(len(server.requests) for server in self.servers.values())
+            room = IN_FLIGHT_REQUESTS_MAX - sum(len(server.requests) for server in self.servers.values())
             if not ready or room <= 0:
                 return
             self._turn += 1
@@ -223,42 +234,42 @@ class Dispatcher:
             if len(waiting) > room:
                 waiting.sort(key=attrgetter("round"))
             waiting, self._waiting = waiting[:room], waiting[room:]
-            shares: list[list[Pending]] = [[] for _ in ready]
+            shares: list[list[PendingRequest]] = [[] for _ in ready]
             for request in waiting:
                 self._round = max(self._round, request.round)
                 request.turn = request.turn or self._turn
                 shares[(request.turn + request.attempt) % len(ready)].append(request)
             for server, share in zip(ready, shares, strict=True):
-                self._give_all(server, share)
+                self._dispatch(server, share)
 
-    def _give_all(self, server: Server, requests: list[Pending]) -> None:
-        """Give a server as many of these requests as it has room for."""
+    def _dispatch(self, server: ServerConnection, requests: list[PendingRequest]) -> None:
+        """Dispatch as many of these requests as the server has room for, and queue the rest again."""
         for batch in wire.batches(requests):
-            if server.size < GIVEN_BYTES:
-                self._give(server, batch)
+            if server.size < IN_FLIGHT_BYTES_PER_SERVER:
+                self._dispatch_batch(server, batch)
             else:
                 self._waiting.extend(batch)
 
-    def _give(self, server: Server, batch: tuple[Pending, ...]) -> None:
+    def _dispatch_batch(self, server: ServerConnection, batch: tuple[PendingRequest, ...]) -> None:
         now = self._now.monotonic
         rows = tuple(
             [
                 wire.Request(
                     request.id,
                     request.attempt + 1,
-                    max(0, int(1000 * (request.arrived + PATIENCE - now))),
+                    max(0, int(1000 * (request.arrived_at + REQUEST_TIMEOUT_SECONDS - now))),
                     request.body,
                 )
                 for request in batch
             ]
         )
-        if not self._tell(server, wire.Requests(server.session, rows, self.clock.tick(), self._now.wall)):
+        if not self._send(server, wire.Requests(server.session, rows, self.clock.tick(), self._now.wall)):
             self._waiting.extend(batch)
             return
         self.counters.handed_out += len(batch)
         for request in batch:
             request.attempt += 1
-            request.server, request.given, request.refusal = server, now, b""
+            request.server, request.dispatched_at, request.refusal = server, now, b""
             server.requests[request.id] = request
             server.size += request.size
 
@@ -276,27 +287,32 @@ class Dispatcher:
         server = self.servers.get(identity)
         if isinstance(message, wire.Replies):
             for reply in message.replies:
-                self._reply(reply)
+                self._handle_reply(reply)
         else:
             if server is not None and server.session != message.session:
-                self._lose(server)
+                self._drop_server(server)
                 server = None
             if server is None:
-                server = Server(identity, message.name, message.session, message.accepts, now.monotonic)
+                server = ServerConnection(
+                    identity, message.name, message.session, message.accepts, now.monotonic
+                )
                 self.servers[identity] = server
-                self._beat(server)
+                self._send_heartbeat(server)
             server.accepts = message.accepts
             if message.accepts and message.term > self._term:
                 self._term = message.term
-                self._begin_anew(server)
+                self._resend_to_leader(server)
         if server is not None:
-            server.heard = now.monotonic
+            server.heard_at = now.monotonic
 
-    def _begin_anew(self, leader: Server) -> None:
-        """Give a new leader all requests: the old one may have had any of them, and the other servers may not know the new one yet."""
-        self._give_all(leader, [request for request in self.pending.values() if self._take_back(request)])
+    def _resend_to_leader(self, leader: ServerConnection) -> None:
+        """Resend all requests in flight to a new leader.
 
-    def _reply(self, reply: wire.Reply) -> None:
+        The old leader may have held any of them, and the other servers may not know the new leader yet.
+        """
+        self._dispatch(leader, [request for request in self.pending.values() if self._take_back(request)])
+
+    def _handle_reply(self, reply: wire.Reply) -> None:
         request = self.pending.get(reply.id)
         if request is None or reply.attempt > request.attempt:
             self.counters.stray += 1
@@ -304,7 +320,7 @@ class Dispatcher:
             self.counters.succeeded += 1
             self._answer(request, reply.body)
         elif reply.attempt < request.attempt:
-            self.counters.stray += 1  # this refusal says nothing of the newer attempt
+            self.counters.stray += 1  # the newer attempt may still succeed
         elif reply.result == wire.REFUSAL:
             self._count_refusal(BY_A_SERVER)
             self._answer(request, reply.body)
@@ -312,22 +328,22 @@ class Dispatcher:
             self.counters.later += 1
             request.refusal = reply.body
             if self._take_back(request):
-                everywhere = request.attempt % max(1, len(self.servers)) == 0
-                (self._declined if everywhere else self._waiting).append(request)
+                all_declined = request.attempt % max(1, len(self.servers)) == 0
+                (self._declined if all_declined else self._waiting).append(request)
 
-    def _tell(self, server: Server, message: wire.ToServer) -> bool:
-        """Send a message; a server whose connection does not take it is lost."""
+    def _send(self, server: ServerConnection, message: wire.ToServer) -> bool:
+        """Send a message and return whether that worked. If it didn't, drop the server."""
         if self._to_server(server.identity, wire.TO_SERVER.encode(message)):
             return True
         self.counters.unsent += 1
-        self._lose(server)
+        self._drop_server(server)
         return False
 
-    def _beat(self, server: Server) -> None:
-        self._tell(server, wire.BrokerHeartbeat(self.prefix, self.clock.tick(), self._now.wall))
+    def _send_heartbeat(self, server: ServerConnection) -> None:
+        self._send(server, wire.BrokerHeartbeat(self.prefix, self.clock.tick(), self._now.wall))
 
-    def _lose(self, server: Server) -> None:
-        """Forget a server until it is heard again.  Other servers get its requests."""
+    def _drop_server(self, server: ServerConnection) -> None:
+        """Drop a server until it is heard from again, and queue its requests for the other servers."""
         self.servers.pop(server.identity, None)
         lost = [*server.requests.values()]
         for request in lost:
@@ -335,8 +351,8 @@ class Dispatcher:
         self._waiting[:0] = lost
         self.counters.handed_on += len(lost)
 
-    def _take_back(self, request: Pending) -> bool:
-        """Take a request from the server that has it; False if none has."""
+    def _take_back(self, request: PendingRequest) -> bool:
+        """Detach a request from the server that is working on it. Return False if there is no such server."""
         if request.server is None:
             return False
         del request.server.requests[request.id]
@@ -344,39 +360,41 @@ class Dispatcher:
         request.server = None
         return True
 
-    # Time
+    # Timers
 
     def tick(self, now: Instant) -> None:
-        """Handle a timer tick, every 50 to 100 ms."""
+        """Drop silent servers, send heartbeats, and retry or time out requests. Call this every 50 to 100 ms."""
         self._now = now
         moment = now.monotonic
         for server in [*self.servers.values()]:
-            if moment - server.heard >= wire.SILENCE:
-                self._lose(server)
-        if moment - self._beaten >= wire.BEAT:
-            self._beaten = moment
+            if moment - server.heard_at >= wire.SILENCE:
+                self._drop_server(server)
+        if moment - self._heartbeat_sent_at >= wire.BEAT:
+            self._heartbeat_sent_at = moment
             for server in [*self.servers.values()]:
-                self._beat(server)
+                self._send_heartbeat(server)
         self._waiting[:0] = self._declined
         self._declined.clear()
-        self._look_at_oldest(moment)
+        self._check_timeouts(moment)
         if self._drain_until is not None and moment >= self._drain_until:
             for request in [*self.pending.values()]:
-                self._give_up(request)
+                self._time_out(request)
 
-    def _look_at_oldest(self, now: float) -> None:
-        late = [*takewhile(lambda request: now - request.arrived >= OVERDUE, self.pending.values())]
+    def _check_timeouts(self, now: float) -> None:
+        late = [
+            *takewhile(lambda request: now - request.arrived_at >= RETRY_AFTER_SECONDS, self.pending.values())
+        ]
         for request in late:
-            if now - request.arrived >= PATIENCE:
-                self._give_up(request)
-            elif now - request.given >= OVERDUE and self._take_back(request):
+            if now - request.arrived_at >= REQUEST_TIMEOUT_SECONDS:
+                self._time_out(request)
+            elif now - request.dispatched_at >= RETRY_AFTER_SECONDS and self._take_back(request):
                 self._waiting.append(request)
                 self.counters.handed_on += 1
         if late:
             self._waiting = [request for request in self._waiting if request.id in self.pending]
 
     def drain(self, now: Instant) -> None:
-        """Refuse new requests.  Until `DRAIN` has passed, wait for the replies to the others."""
+        """Start shutting down: refuse new requests, and wait up to `DRAIN` for outstanding replies."""
         self._drain_until = now.monotonic + DRAIN
 
     @property
@@ -385,26 +403,26 @@ class Dispatcher:
 
     # Answers
 
-    def _give_up(self, request: Pending) -> None:
-        """Answer a request that no server answered in time."""
+    def _time_out(self, request: PendingRequest) -> None:
+        """Answer a request that no server has answered in time."""
         if request.refusal:
-            self._count_refusal(_word_of(request.refusal))
+            self._count_refusal(_error_code_of(request.refusal))
             self._answer(request, request.refusal)
         else:
-            # Once a server had the request, it may still take effect.
+            # A request that was dispatched may still take effect.
             is_served = any(server.accepts for server in self.servers.values())
-            never_given = Code.OVERLOADED if is_served else Code.NO_SERVERS
-            refusal = Refusal(Code.TIMED_OUT if request.attempt else never_given)
-            self._answer(request, self._refusal(request.body, refusal))
+            undispatched_code = Code.OVERLOADED if is_served else Code.NO_SERVERS
+            refusal = Refusal(Code.TIMED_OUT if request.attempt else undispatched_code)
+            self._answer(request, self._encode_refusal(request.body, refusal))
 
-    def _answer(self, request: Pending, body: bytes) -> None:
+    def _answer(self, request: PendingRequest, body: bytes) -> None:
         self._take_back(request)
         self._forget(request)
         self.counters.answered += 1
-        self.counters.latency_seconds += self._now.monotonic - request.arrived
+        self.counters.latency_seconds += self._now.monotonic - request.arrived_at
         self._to_client(request.envelope, body)
 
-    def _forget(self, request: Pending) -> None:
+    def _forget(self, request: PendingRequest) -> None:
         del self.pending[request.id]
         self.size -= request.size
         client = request.envelope[0]
@@ -415,21 +433,21 @@ class Dispatcher:
             del self.clients[client]
 
     def _refuse(self, envelope: Envelope, body: bytes, refusal: Refusal) -> None:
-        self._to_client(envelope, self._refusal(body, refusal))
+        self._to_client(envelope, self._encode_refusal(body, refusal))
 
-    def _refusal(self, body: bytes, refusal: Refusal) -> bytes:
-        """A refusal in the dialect and encoding of the request.  Only for this does the broker decode a request."""
+    def _encode_refusal(self, body: bytes, refusal: Refusal) -> bytes:
+        """Encode a refusal in the request's dialect and encoding. Only here does the broker decode a request."""
         incoming = requests.read(body)
         self.clock.receive(incoming.clock)
         self._count_refusal(refusal.word)
         return replies.refuse(incoming.heading, refusal, self.clock.tick(), self._now.wall)
 
-    def _count_refusal(self, word: str) -> None:
-        self.counters.refused[word] = self.counters.refused.get(word, 0) + 1
+    def _count_refusal(self, code: str) -> None:
+        self.counters.refused[code] = self.counters.refused.get(code, 0) + 1
 
 
-def _word_of(refusal: bytes) -> str:
-    """The code in a server's refusal, which says why no server could do what was asked."""
+def _error_code_of(refusal: bytes) -> str:
+    """Return the error code in the body of a server's LATER reply."""
     try:
         result = replies.read(refusal).result
     except Refusal:

@@ -1,7 +1,7 @@
-"""Clocks.  None of them asks the operating system for the time: the shells pass it in, as an :class:`Instant`.
+"""Logical and physical clocks. None of them reads the system time: callers pass in an :class:`Instant`.
 
-``docs/clocks.md`` explains the arithmetic.  Nothing is ordered by physical time: the log gives the order.  Waiting is
-measured on ``Instant.monotonic``.
+``docs/clocks.md`` explains the arithmetic. Nothing is ordered by physical time, because the log defines the
+order. Timeouts are measured on ``Instant.monotonic``.
 """
 
 from collections.abc import Collection
@@ -16,10 +16,10 @@ from bulletin.core.value import value
 
 @value
 class Instant:
-    """One moment, as the process that runs the core saw it.
+    """A point in time, as read from this machine's two clocks.
 
-    :param monotonic: seconds on a clock that never goes back; all waiting is measured on it.
-    :param wall: seconds since the Unix epoch by this machine's clock, which may be wrong.
+    :param monotonic: seconds on a clock that never goes back, for measuring timeouts.
+    :param wall: seconds since the Unix epoch on the wall clock, which may be wrong.
     """
 
     monotonic: float
@@ -29,7 +29,7 @@ class Instant:
 class LamportClock:
     """A Lamport clock: each event gets a larger value than the events that caused it.
 
-    :param value: where to begin; a server begins at the largest clock in its log.
+    :param value: the initial value. A server starts at the largest clock in its log.
     """
 
     __slots__ = ("value",)
@@ -38,98 +38,101 @@ class LamportClock:
         self.value = value
 
     def tick(self) -> int:
-        """The value for a new event.  Call this before sending a message, which carries the value."""
+        """Advance the clock and return its value. Call this to stamp each outgoing message."""
         self.value += 1
         return self.value
 
     def receive(self, clock: int | None) -> None:
-        """Merge the clock of a received message: keep the larger one.
+        """Merge the clock of a received message by keeping the larger value.
 
-        None (the message had no valid clock) is ignored.  So is a clock more than
-        :data:`~bulletin.core.limits.CLOCK_JUMP_MAX` above this one: a single message with the largest legal clock would
-        spread to every process for ever, and all would refuse the next value.  A clock above half the largest one is
-        ignored, too, so that there is always room to count on, even if somebody raises the clock in small steps.
+        Three kinds of values are ignored:
+
+        - None, which means that the message had no valid clock.
+        - A clock more than :data:`~bulletin.core.limits.CLOCK_JUMP_MAX` ahead. Otherwise one message with the
+          largest legal clock would spread to every process, and all of them would refuse the next value.
+        - A clock above half the maximum, so that there is always room to count, even if an attacker raises
+          the clock in small steps.
         """
         if clock is not None and self.value < clock <= min(self.value + CLOCK_JUMP_MAX, CLOCK_MAX // 2):
             self.value = clock
 
     def restore(self, value: int) -> None:
-        """Continue from a clock that this process had before (in the log or the tables).  Never goes back; jumps as far as needed."""
+        """Advance to a value from this process's own log or tables, however far ahead. Never go back."""
         self.value = max(self.value, value)
 
     def join(self, clock: int | None) -> None:
-        """Take over the clock of a running board, however far it is ahead.
+        """Adopt the clock of a running cluster, however far ahead it is.
 
-        After an hour, a board is further ahead of a new process than :meth:`receive` accepts, so the process would
-        never catch up.  Only a clock above half the largest one is ignored.
+        After an hour, a cluster is further ahead of a new process than :meth:`receive` accepts, so the
+        process would never catch up. Only a clock above half the maximum is ignored.
         """
         if clock is not None and clock <= CLOCK_MAX // 2:
             self.restore(clock)
 
 
 ROUND_SECONDS: Final = 2.0
-"""Seconds from one round to the next, unless a server asks for one sooner."""
+"""Interval between rounds of clock synchronization, unless a server requests one sooner."""
 
-GAMMA: Final = 0.1
-"""Clocks that differ by at most this many seconds agree."""
+AGREEMENT_SECONDS: Final = 0.1
+"""Two clocks agree if they differ by at most this much."""
 
 
 class Standing(StrEnum):
-    """The result of a round for one clock."""
+    """The result of a synchronization round for one clock."""
 
     COUNTED = "conta"
-    """It agrees with the board's time."""
+    """The clock agrees with the board's time."""
     OUTLIER = "fora"
-    """It does not agree with the board's time."""
+    """The clock does not agree with the board's time."""
     SLOW = "lento"
-    """There was no answer in time."""
+    """The server did not answer the probe in time."""
     SILENT = "calado"
-    """The server is not there."""
+    """The server is not sending heartbeats."""
 
 
-def agreeing(clocks: Collection[float]) -> list[float]:
-    """The largest group of clocks that agree.  Of several, the one that is nearest to 0, the clock of the process that asks."""
-    groups = [[clock for clock in clocks if first <= clock <= first + GAMMA] for first in clocks]
+def largest_agreeing_group(clocks: Collection[float]) -> list[float]:
+    """Return the largest group of clocks that agree. A tie goes to the group nearest to 0, the local clock."""
+    groups = [[clock for clock in clocks if first <= clock <= first + AGREEMENT_SECONDS] for first in clocks]
     return max(groups, key=lambda group: (len(group), -abs(median(group))), default=[])
 
 
 SLEW: Final = 0.9
-"""How much faster or slower a clock runs while it is being corrected."""
+"""The fraction by which a clock runs faster or slower while it is being corrected."""
 
 FAR_OFF: Final = 1.0
-"""A clock that is behind by more seconds is set forward at once."""
+"""A clock that is behind by more than this is stepped forward instead of slewed."""
 
-STEER: Final = 200e-6
-"""How fast the reference may change the board's time: enough for the largest drift of its own machine."""
+STEER_RATE_MAX: Final = 200e-6
+"""Maximum rate at which the reference changes the board's time. It covers the drift of its own machine."""
 
-DRIFT_BOUND: Final = 400e-6 + STEER
-"""How fast a clock can depart from the board's time: both machines drift by up to 200 ppm."""
+DRIFT_RATE_MAX: Final = 400e-6 + STEER_RATE_MAX
+"""Maximum rate at which a clock diverges from the board's time. Each machine drifts by up to 200 ppm."""
 
 FREE_AFTER: Final = 5 * ROUND_SECONDS
-"""Seconds without a measurement after which a clock runs free."""
+"""A clock counts as free-running after this long without a measurement."""
 
 SECONDS_MAX: Final = 1e11
 """Times further from the epoch than this are refused."""
 
 
 class State(StrEnum):
-    """How far a clock can be trusted."""
+    """The synchronization state of a clock."""
 
     NEVER = "nunca"
-    """It was never compared with the board's time."""
+    """The clock has never been compared with the board's time."""
     IN_STEP = "em_passo"
-    """It takes part in the rounds."""
+    """The clock takes part in the synchronization rounds."""
     FREE = "livre"
-    """There was no round lately."""
+    """The clock is free-running: there has been no recent round."""
 
 
 @value
 class Measured:
-    """The board's time, as a round measured it.
+    """A measurement of the board's time, from one synchronization round.
 
-    :param at: when, in this process's monotonic seconds.
-    :param error: the largest error of that.
-    :param source: measurements from different sources can't be compared.
+    :param at: when it was measured, in this process's monotonic seconds.
+    :param error: the maximum error of ``time``.
+    :param source: identifies the time base. Measurements from different sources can't be compared.
     """
 
     at: float
@@ -139,82 +142,84 @@ class Measured:
 
 
 class CorrectedClock:
-    """A clock that follows the board's time.  Once it is in use, it never goes back.
+    """A clock that follows the board's time. Once it is in use, it never goes back.
 
-    :param offset: makes the clock wrong by this many seconds, to try the synchronization.
-    :param drift_ppm: makes it gain this many microseconds a second, to try the same.
+    :param offset: an artificial error in seconds, for experiments with the synchronization.
+    :param drift_ppm: an artificial drift in microseconds per second, for the same purpose.
     """
 
     def __init__(self, now: Instant, offset: float = 0.0, drift_ppm: float = 0.0) -> None:
         self._speed = max(1e-3, 1.0 + drift_ppm * 1e-6)
         self._anchor = now.monotonic
         self._time = now.wall + offset
-        self._left = 0.0
+        self._remaining = 0.0
         self._in_use = False
-        self._known: Measured | None = None
+        self._measurement: Measured | None = None
         self._heard_at: float | None = None
         self.steps = 0
-        """How often it jumped."""
+        """The number of times that the clock was stepped."""
         self.stepped = 0.0
-        """The sum of the jumps, in seconds."""
+        """The sum of all steps, in seconds."""
         self.jumped_at = now.monotonic
-        """When it started or last jumped, in monotonic seconds."""
+        """When the clock started or was last stepped, in monotonic seconds."""
 
     def read(self, now: Instant) -> float:
-        """The time, in seconds since the epoch."""
+        """Return the time, in seconds since the epoch."""
         elapsed = (now.monotonic - self._anchor) * self._speed
-        corrected = elapsed + self._left
-        # Neither of the two ever falls, so the result doesn't either, not even by rounding.
-        if self._left < 0.0:
+        corrected = elapsed + self._remaining
+        # Neither argument ever decreases, so the result doesn't either, not even through rounding.
+        if self._remaining < 0.0:
             return self._time + max(elapsed * (1.0 - SLEW), corrected)
         return self._time + min(elapsed * (1.0 + SLEW), corrected)
 
     def left(self, now: Instant) -> float:
-        """Seconds that are still to be corrected."""
-        left = abs(self._left) - SLEW * (now.monotonic - self._anchor) * self._speed
-        return copysign(left, self._left) if left > 0.0 else 0.0
+        """Return the correction that has yet to be applied, in seconds."""
+        remaining = abs(self._remaining) - SLEW * (now.monotonic - self._anchor) * self._speed
+        return copysign(remaining, self._remaining) if remaining > 0.0 else 0.0
 
     def goal(self, now: Instant) -> float:
-        """The time with the whole correction applied at once."""
+        """Return the time that the clock would show if the whole correction were applied at once."""
         return self.read(now) + self.left(now)
 
     def bound(self, now: Instant) -> float | None:
-        """How far the clock can be from the board's time, in seconds; None if it was never compared."""
-        known = self._known
-        if known is None:
+        """Return the maximum distance from the board's time, in seconds, or None before the first measurement."""
+        previous = self._measurement
+        if previous is None:
             return None
-        return known.error + DRIFT_BOUND * max(0.0, now.monotonic - known.at) + abs(self.left(now))
+        return previous.error + DRIFT_RATE_MAX * max(0.0, now.monotonic - previous.at) + abs(self.left(now))
 
     def state(self, now: Instant) -> State:
-        """How far the clock can be trusted."""
         if self._heard_at is None:
             return State.NEVER
         return State.FREE if now.monotonic - self._heard_at >= FREE_AFTER else State.IN_STEP
 
     def correction(self, now: Instant) -> float:
-        """How far the clock is ahead of the machine's own."""
+        """Return how far this clock is ahead of the machine's wall clock."""
         return self.read(now) - now.wall
 
     def fix(self) -> None:
-        """Note that the clock is in use: from now on, it must not jump back."""
+        """Mark the clock as in use, so that it never steps back from now on."""
         self._in_use = True
 
-    def adjust(self, found: Measured, now: Instant) -> bool:
-        """Correct the clock by a measurement.
+    def adjust(self, measurement: Measured, now: Instant) -> bool:
+        """Correct the clock with a measurement.
 
-        :returns: False if the measurement was ignored: the last one is more exact, and does not contradict it.
+        :returns: False if the measurement was ignored because the previous one is more precise and does not
+            contradict it.
         :raises ValueError: the time is out of range.
         """
-        difference = found.time + (now.monotonic - found.at) * self._speed - self.read(now)
-        if not (isfinite(difference) and abs(found.time) <= SECONDS_MAX and found.error >= 0.0):
+        difference = measurement.time + (now.monotonic - measurement.at) * self._speed - self.read(now)
+        if not (isfinite(difference) and abs(measurement.time) <= SECONDS_MAX and measurement.error >= 0.0):
             raise ValueError("the board's time is out of range")
         self._heard_at = now.monotonic
-        known = self._known
-        if known is not None and known.source == found.source:
-            old, new = (each.error + DRIFT_BOUND * (now.monotonic - each.at) for each in (known, found))
+        previous = self._measurement
+        if previous is not None and previous.source == measurement.source:
+            old, new = (
+                each.error + DRIFT_RATE_MAX * (now.monotonic - each.at) for each in (previous, measurement)
+            )
             if old <= new and abs(difference - self.left(now)) <= old + new:
                 return False
-        self._known = found
+        self._measurement = measurement
         self._correct(difference, now)
         return True
 
@@ -226,9 +231,9 @@ class CorrectedClock:
     def _correct(self, difference: float, now: Instant) -> None:
         time = self.read(now)
         if self._in_use and difference <= FAR_OFF:
-            self._left = difference
+            self._remaining = difference
         else:
-            self._left = 0.0
+            self._remaining = 0.0
             time += difference
             self.steps += 1
             self.stepped += difference

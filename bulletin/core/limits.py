@@ -1,4 +1,4 @@
-"""Every bound of the wire in one place: what is larger is refused before anything is built from it."""
+"""Size limits and defaults of the protocol. Oversized input is refused before anything is built from it."""
 
 from typing import Final
 
@@ -6,128 +6,128 @@ KIB: Final = 1024
 MIB: Final = 1024 * KIB
 
 REQUEST_BYTES_MAX: Final = 1 * MIB
-"""A client's request: its one body frame, in bytes.  Larger ones are answered with ``grande_demais``."""
+"""Maximum size of a client's request body. A larger request is refused with ``grande_demais``."""
 
 REQUEST_BYTES_CUT: Final = 4 * MIB
-"""A client's frame above this many bytes costs the client its connection (ZeroMQ's MAXMSGSIZE)."""
+"""A client that sends a larger frame is disconnected (ZeroMQ's MAXMSGSIZE)."""
 
 FRAME_BYTES_MAX: Final = 8 * MIB
-"""A frame between roles, in bytes."""
+"""Maximum size of a frame between roles."""
 
 BATCH_BYTES_MAX: Final = 4 * MIB
-"""What one batch (a log entry's body, a message between broker and server) gathers at most, in bytes."""
+"""Maximum size of a batch: a log entry's body, or a message between a broker and a server."""
 
 NESTING_MAX: Final = 8
-"""Maps and arrays inside each other in a client's body."""
+"""Maximum nesting depth of maps and arrays in a client's request."""
 
 ITEMS_MAX: Final = 1024
-"""Values in a client's body, counted over all its maps and arrays (keys count too)."""
+"""Maximum number of values in a client's request, counted over all maps and arrays, including keys."""
 
 NESTING_INTERNAL_MAX: Final = 12
-"""Maps and arrays inside each other in a frame between roles."""
+"""Maximum nesting depth of maps and arrays in a frame between roles."""
 
 ITEMS_INTERNAL_MAX: Final = 400_000
-"""Values in a frame between roles."""
+"""Maximum number of values in a frame between roles."""
 
 MEMBERS_MAX: Final = 64
-"""Servers of a cluster."""
+"""Maximum number of servers in a cluster."""
 
 RANK_MAX: Final = 2**31 - 1
-"""The largest rank of a server."""
+"""The highest rank that a server can have."""
 
 NAME_BYTES_MAX: Final = 64
-"""The name of a user, a channel or a server, in bytes of UTF-8."""
+"""Maximum length of the name of a user, channel or server, in bytes of UTF-8."""
 
 MESSAGE_BYTES_MAX: Final = 64 * KIB
-"""The text of a post, in bytes of UTF-8."""
+"""Maximum length of a post's text, in bytes of UTF-8."""
 
 PIECE_BYTES: Final = 96 * KIB
-"""A piece of a file.  Servers copy it between two heartbeats, also on a slow network."""
+"""Size of one piece of an upload: small enough to replicate between two heartbeats on a slow network."""
 
 FILE_BYTES_MAX: Final = 100 * MIB
-"""A file, if an administrator has set no other limit."""
+"""Default for the maximum size of a file. An administrator can change it."""
 
 OWN_FILES_BYTES: Final = 1024 * MIB
-"""All files of a name with a password, likewise."""
+"""Default quota for all files of one user who has a password."""
 
 OPEN_FILES_BYTES: Final = 10 * 1024 * MIB
-"""All files of all names without a password, likewise.  Anybody can invent names, so these names share one limit."""
+"""Default quota shared by all users without a password. It is shared because anybody can invent names."""
 
 FILES_MAX: Final = 1_000_000
-"""Files that were ever uploaded to a board: each one costs about a KiB of memory, even after it was deleted."""
+"""Maximum number of files ever uploaded to a board. Each costs about 1 KiB of memory, even once deleted."""
 
 FILES_PER_POST: Final = 20
 
 FILE_NAME_BYTES_MAX: Final = 1 * KIB
-"""A file's name, in bytes of UTF-8: operating systems allow 255 characters."""
+"""Maximum length of a file name, in bytes of UTF-8. Operating systems allow 255 characters."""
 
 ID_BYTES_MAX: Final = 64
-"""A request's ``id``, in bytes of UTF-8."""
+"""Maximum length of a request's ``id``, in bytes of UTF-8."""
 
 SECRET_BYTES_MAX: Final = 256
-"""A password or an invitation code, in bytes of UTF-8."""
+"""Maximum length of a password or an invitation code, in bytes of UTF-8."""
 
 TOKEN_DAYS: Final = 90
-"""How long a token is good when the login gives no ``dias``."""
+"""Lifetime of a token if the login request has no ``dias``."""
 
 TOKEN_DAYS_MAX: Final = 3650
 
 ENDPOINT_BYTES_MAX: Final = 256
-"""A ZeroMQ endpoint on the wire, in bytes."""
+"""Maximum length of a ZeroMQ endpoint in a message."""
 
 CLOCK_MAX: Final = 2**53
-"""The largest Lamport clock on the wire: the largest integer that every client's JSON keeps exactly."""
+"""The largest Lamport clock in a message: the largest integer that every JSON library represents exactly."""
 
 CLOCK_JUMP_MAX: Final = 2**20
-"""A received clock further ahead of one's own than this is not merged."""
+"""A received Lamport clock is ignored if it is further than this ahead of the local one."""
 
 USERS_MAX: Final = 100_000
-"""Users of a board, as its founding document has it by default."""
+"""Default for the maximum number of users, which is stored in the bootstrap document."""
 
 CHANNELS_MAX: Final = 10_000
-"""Channels of a board, as its founding document has it by default."""
+"""Default for the maximum number of channels, which is stored in the bootstrap document."""
 
 PAGE_POSTS_DEFAULT: Final = 50
-"""Posts in a page of history when the request gives no ``limite``."""
+"""Number of posts in a page of history if the request has no ``limite``."""
 
 PAGE_POSTS_MAX: Final = 500
-"""Posts in a page of history at most."""
+"""Maximum number of posts in a page of history."""
 
 PAGE_BYTES_MAX: Final = 512 * KIB
-"""Bytes of texts and names after which a page of history ends early."""
+"""A page of history ends early once its texts and names reach this size."""
 
 BESIDE_ITEMS_MAX: Final = 100
-"""Names or posts in a list that a reply repeats beside ``data``; a longer one is only inside."""
+"""Maximum length of a list that a reply repeats at its top level. A longer list appears only in ``data``."""
 
 HEADS_PER_FRAME_MAX: Final = 1024
-"""Streams in one frame of a head beacon."""
+"""Maximum number of streams in one frame of a head beacon."""
 
 PUBLICATION_BYTES_MAX: Final = 256 * KIB
-"""A publication's body, in bytes: a text twice, names and fields; or a chunk of a head beacon."""
+"""Maximum size of a publication's body, which holds a post (with its text twice) or part of a head beacon."""
 
 PUBLICATION_ITEMS_MAX: Final = 2 * HEADS_PER_FRAME_MAX + 64
-"""Values in a publication's body, counted as :data:`ITEMS_MAX` are."""
+"""Maximum number of values in a publication's body, counted as for :data:`ITEMS_MAX`."""
 
 LIST_BYTES_MAX: Final = 2 * MIB
-"""Bytes of names after which a list of users or channels ends early (a reply repeats it up to three times)."""
+"""A list of users or channels ends early once its names reach this size. A reply has up to three copies."""
 
 ENTRIES_RETAINED: Final = 65_536
-"""Entries that stay in a server's log for others that were away, unless the server is told otherwise."""
+"""Default for the number of entries that a server's log keeps for peers that were away."""
 
 RETAIN_SECONDS: Final = 720
-"""How long the log keeps the entries that an absent server lacks, by default: ten minutes away, and a slow restart."""
+"""Default for how long the log keeps the entries that an absent server lacks: ten minutes plus a slow restart."""
 
 LOG_BUDGET_BYTES: Final = 1024 * MIB
-"""The most that the log keeps for absent or slow servers.  On a small disk, the budget is a quarter of the available space."""
+"""Maximum bytes that the log keeps for absent or slow servers. A small disk allows a quarter of its space."""
 
 OPERATIONS_REMEMBERED: Final = 131_072
-"""Operations whose ids and first answers the replicated state remembers."""
+"""Size of the deduplication window: the number of operations whose ids and first results are kept."""
 
 SESSIONS_PER_USER: Final = 16
-"""Sessions of a user whose highest evicted number the replicated state remembers."""
+"""Number of sessions per user for which the deduplication window keeps the highest evicted sequence number."""
 
 BALLAST_BYTES: Final = 8 * MIB
-"""The default of ``--ballast``.  A server needs twice as much free space to start, and eight times as much to take writes."""
+"""Default of ``--ballast``. A server needs twice as much free space to start, and eight times to take writes."""
 
 FILES_ROOM: Final = 512 * MIB
-"""The leader refuses uploads if its disk has less free space: the rest is for texts."""
+"""The leader refuses uploads if its disk has less free space than this, which is reserved for posts."""

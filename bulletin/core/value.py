@@ -1,7 +1,8 @@
-"""``value``: the decorator of classes that are nothing but their fields, of which every post makes dozens.
+"""The ``value`` decorator, for plain data classes of which every post creates dozens.
 
-Readers and mypy treat them as frozen: no code assigns to their fields.  At run time they are ordinary classes with
-slots, compared and hashed by their fields, since making one of attrs' frozen classes takes three times as long.
+Treat these classes as frozen, as mypy does: never assign to their fields. At run time they are ordinary
+classes with slots that compare and hash by their fields, because instantiating a frozen attrs class takes
+three times as long.
 """
 
 from typing import TYPE_CHECKING
@@ -11,18 +12,17 @@ if TYPE_CHECKING:
 else:
     from attrs import define, fields
 
-    def _shown(self: object) -> str:
-        shown = (f"{each.name}={getattr(self, each.name)!r}" for each in fields(type(self)) if each.repr)
-        return f"{type(self).__qualname__}({', '.join(shown)})"
+    def _repr(self: object) -> str:
+        parts = (f"{field.name}={getattr(self, field.name)!r}" for field in fields(type(self)) if field.repr)
+        return f"{type(self).__qualname__}({', '.join(parts)})"
 
-    def value(made: type) -> type:
-        """See the module."""
-        own = made.__dict__.get("__repr__", _shown)
-        made = define(made, unsafe_hash=True, repr=False)
-        made.__repr__ = (
-            own  # attrs compiles one for each class, which takes a third of the time of its import
-        )
-        return made
+    def value(cls: type) -> type:
+        """Turn ``cls`` into a hashable attrs class with slots."""
+        repr_method = cls.__dict__.get("__repr__", _repr)
+        cls = define(cls, unsafe_hash=True, repr=False)
+        # Letting attrs compile a __repr__ for each class would take a third of the class's import time.
+        cls.__repr__ = repr_method
+        return cls
 
 
 __all__ = ["value"]

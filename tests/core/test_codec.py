@@ -1,4 +1,4 @@
-"""The codec: what it reads and writes, and that no bytes make it raise anything but a refusal."""
+"""Tests for the codec, including that no input makes it raise anything but a refusal."""
 
 import json
 import math
@@ -69,12 +69,12 @@ JSON = [
 
 
 class CodecCase(SynchronousTestCase):
-    def refused(self, decode, data, code=Code.MALFORMED, reason=Reason.NOT_DECODABLE, **bounds):
+    def assert_refused(self, decode, data, code=Code.MALFORMED, reason=Reason.NOT_DECODABLE, **bounds):
         refusal = self.assertRaises(Refusal, decode, data, **{**BOUNDS, **bounds})
         self.assertEqual((refusal.code, refusal.reason), (code, reason), data[:40])
 
 
-def assert_little_is_built(case, decode, data, bytes_max):
+def assert_refused_within_memory(case, decode, data, bytes_max):
     tracemalloc.start()
     try:
         case.assertRaises(Refusal, decode, data, **BOUNDS)
@@ -84,14 +84,14 @@ def assert_little_is_built(case, decode, data, bytes_max):
     case.assertLess(peak, bytes_max)
 
 
-class MessagePack(CodecCase):
-    def test_values_and_bytes_both_ways(self):
+class MessagePackTests(CodecCase):
+    def test_values_encode_to_and_decode_from_their_canonical_bytes(self):
         for value, data in MESSAGEPACK:
             self.assertEqual(pack(value), data)
             self.assertEqual(unpack(data, **BOUNDS), value)
             self.assertIs(type(unpack(data, **BOUNDS)), type(value))
 
-    def test_longer_forms_than_needed_are_read(self):
+    def test_non_minimal_encodings_are_accepted(self):
         for data, value in (
             (b"\xcf" + b"\x00" * 7 + b"\x05", 5),
             (b"\xd3" + b"\xff" * 8, -1),
@@ -102,23 +102,23 @@ class MessagePack(CodecCase):
         ):
             self.assertEqual(unpack(data, **BOUNDS), value)
 
-    def test_every_prefix_is_refused(self):
+    def test_truncated_input_is_refused(self):
         for _, data in MESSAGEPACK:
             for size in {*range(min(len(data), 40)), len(data) - 1}:
-                self.refused(unpack, data[:size])
+                self.assert_refused(unpack, data[:size])
 
     def test_trailing_bytes_are_refused(self):
         for _, data in MESSAGEPACK:
-            self.refused(unpack, data + b"\x00")
+            self.assert_refused(unpack, data + b"\x00")
 
     def test_extension_types_and_timestamps_are_refused(self):
         for value in (msgpack.ExtType(5, b"x" * n) for n in (1, 2, 3, 4, 8, 16, 300, 70000)):
-            self.refused(unpack, msgpack.packb(value))
-            self.refused(unpack, msgpack.packb({"a": [value]}))
-        self.refused(unpack, msgpack.packb(msgpack.Timestamp(1, 2)))
+            self.assert_refused(unpack, msgpack.packb(value))
+            self.assert_refused(unpack, msgpack.packb({"a": [value]}))
+        self.assert_refused(unpack, msgpack.packb(msgpack.Timestamp(1, 2)))
 
-    def test_of_a_client_timestamps_are_seconds_and_other_extension_types_bytes(self):
-        """Go's and JavaScript's libraries write their dates so."""
+    def test_lenient_mode_decodes_timestamps_as_seconds_and_other_extensions_as_bytes(self):
+        """The Go and JavaScript libraries encode dates as timestamps."""
         for size in (1, 2, 3, 4, 8, 16, 300, 70000):
             for value in (msgpack.ExtType(5, b"x" * size), [msgpack.ExtType(127, b"x" * size), 1]):
                 expected = b"x" * size if isinstance(value, msgpack.ExtType) else [b"x" * size, 1]
@@ -126,40 +126,40 @@ class MessagePack(CodecCase):
         for moment in (1764000000.0, 1764000000.5, 2.0**34, -1.25):
             data = msgpack.packb({"timestamp": msgpack.Timestamp.from_unix(moment)})
             self.assertEqual(unpack(data, lenient=True, **BOUNDS), {"timestamp": moment})
-        self.refused(unpack, b"\xc7\x05\xff12345", lenient=True)
-        self.refused(unpack, b"\xc7\x05\x05123", lenient=True)
-        self.refused(unpack, b"\xc9\xff\xff\xff\xff\x05123", lenient=True)
+        self.assert_refused(unpack, b"\xc7\x05\xff12345", lenient=True)
+        self.assert_refused(unpack, b"\xc7\x05\x05123", lenient=True)
+        self.assert_refused(unpack, b"\xc9\xff\xff\xff\xff\x05123", lenient=True)
 
-    def test_the_unused_head_is_refused(self):
-        self.refused(unpack, b"\xc1")
+    def test_reserved_type_byte_is_refused(self):
+        self.assert_refused(unpack, b"\xc1")
 
-    def test_keys_that_are_no_strings_are_refused(self):
+    def test_non_string_map_keys_are_refused(self):
         for key in (1, None, 1.5, True):
-            self.refused(unpack, msgpack.packb({key: 1}))
-        self.refused(unpack, b"\x81\x90\x01")
-        self.refused(unpack, b"\x81\x80\x01")
+            self.assert_refused(unpack, msgpack.packb({key: 1}))
+        self.assert_refused(unpack, b"\x81\x90\x01")
+        self.assert_refused(unpack, b"\x81\x80\x01")
 
-    def test_binary_keys_come_through(self):
+    def test_binary_map_keys_are_accepted(self):
         self.assertEqual(unpack(b"\x81\xc4\x01a\x01", **BOUNDS), {b"a": 1})
 
-    def test_invalid_utf8_is_refused_or_marked(self):
+    def test_invalid_utf8_is_refused_or_escaped_in_lenient_mode(self):
         for text in (b"\xff\xfe", b"\xed\xa0\x80", b"\xc0\x80", b"\xf5\x80\x80\x80"):
             data = bytes([0xA0 + len(text)]) + text
-            self.refused(unpack, data, reason=Reason.NOT_UNICODE)
+            self.assert_refused(unpack, data, reason=Reason.NOT_UNICODE)
             marked = unpack(data, lenient=True, **BOUNDS)
             self.assertRaises(UnicodeEncodeError, marked.encode, "utf-8")
 
-    def test_nesting_is_bounded(self):
+    def test_nesting_beyond_the_limit_is_refused(self):
         for opening, depth in ((b"\x91", 8), (b"\x81\xa1a", 8), (b"\xdd\x00\x00\x00\x01", 8)):
             unpack(opening * depth + b"\x00", **BOUNDS)
             for deeper in (depth + 1, 2000):
-                self.refused(unpack, opening * deeper + b"\x00", Code.TOO_LARGE, Reason.TOO_DEEP)
+                self.assert_refused(unpack, opening * deeper + b"\x00", Code.TOO_LARGE, Reason.TOO_DEEP)
 
     def test_empty_containers_count_as_nesting(self):
         unpack(b"\x91" * 7 + b"\x90", **BOUNDS)
-        self.refused(unpack, b"\x91" * 8 + b"\x90", Code.TOO_LARGE, Reason.TOO_DEEP)
+        self.assert_refused(unpack, b"\x91" * 8 + b"\x90", Code.TOO_LARGE, Reason.TOO_DEEP)
 
-    def test_items_are_bounded(self):
+    def test_too_many_values_are_refused(self):
         for value in ([0] * 1023, [[]] * 1023, {str(n): n for n in range(511)}, [[0] * 510, [0] * 511]):
             unpack(pack(value), **BOUNDS)
         for value in (
@@ -169,46 +169,46 @@ class MessagePack(CodecCase):
             [[0] * 511, [0] * 511],
             [[0] * 1000, *[0] * 100],
         ):
-            self.refused(unpack, pack(value), Code.TOO_LARGE, Reason.TOO_MANY_ITEMS)
+            self.assert_refused(unpack, pack(value), Code.TOO_LARGE, Reason.TOO_MANY_ITEMS)
 
-    def test_bytes_are_bounded(self):
+    def test_input_over_the_size_limit_is_refused(self):
         unpack(pack("x" * 10), bytes_max=11, nesting_max=1, items_max=1)
-        self.refused(unpack, pack("x" * 10), Code.TOO_LARGE, Reason.TOO_MANY_BYTES, bytes_max=10)
+        self.assert_refused(unpack, pack("x" * 10), Code.TOO_LARGE, Reason.TOO_MANY_BYTES, bytes_max=10)
 
-    def test_declared_sizes_are_held_against_what_is_there(self):
+    def test_declared_size_larger_than_the_input_is_refused(self):
         for head in (b"\xdd", b"\xdf", b"\xdb", b"\xc6"):
             for size in (2**32 - 1, 2**31, 2**16, 5):
-                self.refused(unpack, head + size.to_bytes(4, "big") + b"\x00" * 4)
+                self.assert_refused(unpack, head + size.to_bytes(4, "big") + b"\x00" * 4)
 
-    def test_little_is_built_from_declared_sizes(self):
-        assert_little_is_built(self, unpack, b"\xdc\x04\x00" * 300_000, 16 * MIB)
+    def test_large_declared_sizes_allocate_little_memory(self):
+        assert_refused_within_memory(self, unpack, b"\xdc\x04\x00" * 300_000, 16 * MIB)
 
-    def test_little_is_built_of_too_many_values(self):
-        """A million lists would hold up a server for half a second."""
+    def test_input_with_too_many_values_allocates_little_memory(self):
+        """Building a million lists would block a server for half a second."""
         lists = b"\xdc\x03\xe8" + (b"\xdc\x03\xe8" + b"\x90" * 1000) * 1000
-        assert_little_is_built(self, unpack, lists, MIB)
-        assert_little_is_built(self, unpack_json, b"[" + b"[]," * 300_000 + b"[]]", 4 * MIB)
+        assert_refused_within_memory(self, unpack, lists, MIB)
+        assert_refused_within_memory(self, unpack_json, b"[" + b"[]," * 300_000 + b"[]]", 4 * MIB)
 
-    def test_the_callers_mistakes_are_no_refusals(self):
+    def test_unencodable_value_raises_a_builtin_error_instead_of_a_refusal(self):
         self.assertRaises(TypeError, pack, object())
         self.assertRaises(ValueError, pack, "\ud800")
         self.assertRaises(OverflowError, pack, 2**64)
 
 
-class Json(CodecCase):
-    def test_values_and_bytes_both_ways(self):
+class JsonTests(CodecCase):
+    def test_values_encode_to_and_decode_from_their_canonical_bytes(self):
         for value, data in JSON:
             self.assertEqual(pack_json(value), data)
             self.assertEqual(unpack_json(data, **BOUNDS), value)
 
-    def test_no_space_before_a_colon_and_utf8_as_it_is(self):
+    def test_output_is_compact_unescaped_utf8(self):
         self.assertEqual(pack_json({"é": "\u2028ü"}), '{"é":"\u2028ü"}'.encode())
 
-    def test_a_byte_order_mark_and_white_space_do_no_harm(self):
+    def test_byte_order_mark_and_surrounding_whitespace_are_ignored(self):
         for data in (b"\xef\xbb\xbf{}", b" \r\n\t{}\n", b"\xef\xbb\xbf \n{}"):
             self.assertEqual(unpack_json(data, **BOUNDS), {})
 
-    def test_junk_is_refused(self):
+    def test_malformed_json_is_refused(self):
         for data in (
             *(
                 b"",
@@ -234,60 +234,62 @@ class Json(CodecCase):
             ),
             *(b'"', b'"\\', b'{"\\"', b'\\"[[[[[[[[[[[["', b"]", b"]]]]]]]]]]]][[[[[[[[[["),
         ):
-            self.refused(unpack_json, data)
+            self.assert_refused(unpack_json, data)
 
-    def test_no_utf8_is_refused_or_marked(self):
-        self.refused(unpack_json, b'{"a":"\xff"}', reason=Reason.NOT_UNICODE)
+    def test_invalid_utf8_is_refused_or_escaped_in_lenient_mode(self):
+        self.assert_refused(unpack_json, b'{"a":"\xff"}', reason=Reason.NOT_UNICODE)
         self.assertEqual(unpack_json(b'{"a":"\xff"}', lenient=True, **BOUNDS), {"a": "\udcff"})
         self.assertEqual(unpack_json(b'{"a":"\\ud800"}', **BOUNDS), {"a": "\ud800"})
-        self.refused(unpack_json, '{"a":1}'.encode("utf-16"), reason=Reason.NOT_UNICODE)
+        self.assert_refused(unpack_json, '{"a":1}'.encode("utf-16"), reason=Reason.NOT_UNICODE)
 
-    def test_not_a_number_and_infinities_become_floats(self):
+    def test_nan_and_infinities_are_decoded_as_floats(self):
         value = unpack_json(b"[NaN,Infinity,-Infinity,1e999]", **BOUNDS)
         self.assertTrue(math.isnan(value[0]))
         self.assertEqual(value[1:], [math.inf, -math.inf, math.inf])
 
-    def test_not_a_number_and_infinities_are_never_written(self):
+    def test_nan_and_infinities_cannot_be_encoded(self):
         for value in (math.nan, math.inf, -math.inf):
             self.assertRaises(ValueError, pack_json, value)
 
-    def test_integers_of_any_length_are_read_and_stay_out_of_range(self):
+    def test_very_long_integer_decodes_to_a_value_beyond_64_bits(self):
         for digits in ("9" * 65, "9" * 4301, "-" + "9" * 5000, "1" + "0" * 900_000):
             value = unpack_json(digits.encode(), **BOUNDS)
             self.assertIs(type(value), int)
             self.assertGreater(abs(value), 2**64)
 
-    def test_of_a_name_that_comes_twice_the_last_counts(self):
+    def test_last_value_of_a_duplicate_key_wins(self):
         self.assertEqual(unpack_json(b'{"a":1,"a":2}', **BOUNDS), {"a": 2})
 
-    def test_line_ends_within_strings_do_no_harm(self):
+    def test_raw_newline_in_a_string_is_accepted(self):
         self.assertEqual(unpack_json(b'"a\nb"', **BOUNDS), "a\nb")
 
-    def test_nesting_is_bounded(self):
+    def test_nesting_beyond_the_limit_is_refused(self):
         for opening, closing in ((b"[", b"]"), (b'{"a":', b"}")):
             unpack_json(opening * 8 + b"1" + closing * 8, **BOUNDS)
-            self.refused(unpack_json, opening * 9 + b"1" + closing * 9, Code.TOO_LARGE, Reason.TOO_DEEP)
-        self.refused(unpack_json, b"[" * 200_000, Code.TOO_LARGE, Reason.TOO_DEEP)
+            self.assert_refused(
+                unpack_json, opening * 9 + b"1" + closing * 9, Code.TOO_LARGE, Reason.TOO_DEEP
+            )
+        self.assert_refused(unpack_json, b"[" * 200_000, Code.TOO_LARGE, Reason.TOO_DEEP)
         unpack_json(b"[" + b"[]," * 20 + b"[]]", **BOUNDS)
 
-    def test_brackets_and_commas_in_strings_do_not_count(self):
+    def test_brackets_and_commas_in_strings_do_not_count_towards_limits(self):
         for text in ("[" * 5000, "," * 5000, '\\"[' * 3000, "\\\\"):
             data = b'{"a":"' + text.encode() + b'"}'
             self.assertEqual(unpack_json(data, **BOUNDS), json.loads(data))
 
-    def test_items_are_bounded(self):
+    def test_too_many_values_are_refused(self):
         unpack_json(b"[" + b"1," * 1021 + b"1]", **BOUNDS)
         for data in (
             b"[" + b"1," * 1023 + b"1]",
             b'["' + b'","' * 1023 + b'"]',
             b"[" + b"[]," * 1023 + b"[]]",
         ):
-            self.refused(unpack_json, data, Code.TOO_LARGE, Reason.TOO_MANY_ITEMS)
+            self.assert_refused(unpack_json, data, Code.TOO_LARGE, Reason.TOO_MANY_ITEMS)
 
-    def test_bytes_are_bounded(self):
-        self.refused(unpack_json, b" " * 11, Code.TOO_LARGE, Reason.TOO_MANY_BYTES, bytes_max=10)
+    def test_input_over_the_size_limit_is_refused(self):
+        self.assert_refused(unpack_json, b" " * 11, Code.TOO_LARGE, Reason.TOO_MANY_BYTES, bytes_max=10)
 
-    def test_texts_made_to_be_scanned_for_long_are_not(self):
+    def test_input_crafted_for_quadratic_scanning_is_refused(self):
         for data in (
             b'"' + b'\\"' * 500_000,
             b'\\"' * 500_000,
@@ -323,34 +325,34 @@ WIDE = {"bytes_max": MIB, "nesting_max": 64, "items_max": 100_000}
 
 
 def mutate(data, edits):
-    """Bytes with a few places overwritten, and cut at the last of them if it says so."""
+    """Return ``data`` with some bytes overwritten, and truncated wherever an edit has ``cut`` set."""
     changed = bytearray(data)
-    for place, byte, cut in edits:
+    for offset, byte, cut in edits:
         if changed:
-            changed[place % len(changed)] = byte
+            changed[offset % len(changed)] = byte
             if cut:
-                del changed[place % len(changed) :]
+                del changed[offset % len(changed) :]
     return bytes(changed)
 
 
 EDITS = st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255), st.booleans()), max_size=4)
 
 
-class Properties(SynchronousTestCase):
+class PropertyTests(SynchronousTestCase):
     @given(VALUES)
     @REPEATABLE
-    def test_messagepack_reads_what_it_writes(self, value):
+    def test_any_value_round_trips_through_messagepack(self, value):
         self.assertEqual(unpack(pack(value), **WIDE), value)
 
     @given(JSON_VALUES)
     @REPEATABLE
-    def test_json_reads_what_it_writes(self, value):
+    def test_any_value_round_trips_through_json(self, value):
         self.assertEqual(unpack_json(pack_json(value), **WIDE), value)
 
     @given(st.binary(max_size=200) | st.builds(mutate, VALUES.map(pack), EDITS))
     @REPEATABLE
-    def test_messagepack_takes_and_refuses_what_the_library_does(self, data):
-        """Within the bounds the scan decides nothing of its own, but for extension types."""
+    def test_messagepack_decoding_agrees_with_the_msgpack_library(self, data):
+        """Within the limits, the only difference is that extension types are refused."""
         extensions = []
         try:
             expected = msgpack.unpackb(
@@ -373,7 +375,7 @@ class Properties(SynchronousTestCase):
         | st.builds(mutate, JSON_VALUES.map(pack_json), EDITS)
     )
     @REPEATABLE
-    def test_json_raises_nothing_but_refusals(self, data):
+    def test_json_decoding_raises_only_refusals(self, data):
         for lenient in (False, True):
             try:
                 unpack_json(data, lenient=lenient, **BOUNDS)
@@ -382,8 +384,7 @@ class Properties(SynchronousTestCase):
 
     @given(st.text(alphabet='{}[]",:\\ 1a', max_size=60))
     @REPEATABLE
-    def test_json_nesting_is_never_undercounted(self, text):
-        """Whatever is taken is nested as deeply as allowed at most."""
+    def test_accepted_json_never_exceeds_the_nesting_limit(self, text):
         try:
             value = unpack_json(text.encode(), bytes_max=MIB, nesting_max=2, items_max=1024)
         except Refusal:

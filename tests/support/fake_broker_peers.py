@@ -1,4 +1,4 @@
-"""A dispatcher with a clock that a test turns, and servers and clients that say what the test lets them."""
+"""A harness for the broker's dispatcher, with a manual clock and scripted servers and clients."""
 
 from bulletin.core import codec
 from bulletin.core.broker import Dispatcher
@@ -10,64 +10,64 @@ WALL = 1_700_000_000.0
 
 
 def body(operation="login", **fields):
-    """A client's body: MessagePack, native envelope."""
+    """Return a client's request body, in MessagePack and the native dialect."""
     return codec.pack({"opcao": operation, "dados": {"user": "ana", "clock": 5, **fields}})
 
 
 def opened(reply):
-    """A reply's outer map, whichever encoding."""
+    """Decode a reply in either encoding, and return its outer map."""
     bounds = {"bytes_max": 10**7, "nesting_max": 12, "items_max": 10**5}
     return codec.unpack_json(reply, **bounds) if reply[:1] == b"{" else codec.unpack(reply, **bounds)
 
 
 def data_of(reply):
-    """A reply's inner map, whichever envelope."""
+    """Return the inner map of a reply in either dialect."""
     outer = opened(reply)
     return outer.get("dados") or outer["data"]
 
 
 def refused(reply):
-    """The code and the definiteness of a refusal's body."""
+    """Return a refusal's error code, and whether the request definitely had no effect."""
     inner = data_of(reply)
     assert inner["status"] == "erro", inner
     return inner["erro"], inner["definitivo"]
 
 
-class Bench:
+class DispatcherHarness:
     """Drives one dispatcher.
 
-    :ivar handed: per server, the requests that it was given and that ``take`` has not taken.
-    :ivar answers: ``(envelope, body)`` in the order in which they were given.
-    :ivar gone: servers whose connections take nothing.
+    :ivar dispatched: for each server, the requests sent to it that ``pop_requests`` has not returned yet.
+    :ivar answers: the replies to clients, in order, as ``(envelope, body)``.
+    :ivar disconnected: the servers whose connections accept no messages.
     """
 
     def __init__(self, **options):
         self.now = Instant(100.0, WALL)
-        self.handed = {}
+        self.dispatched = {}
         self.sessions = {}
         self.answers = []
         self.messages = []
-        self.gone = set()
+        self.disconnected = set()
         self.dispatcher = Dispatcher(
             PREFIX,
             self.now,
-            self.sent,
+            self._to_server,
             lambda envelope, reply: self.answers.append((envelope, reply)),
             **options,
         )
 
-    def sent(self, identity, frame):
-        if identity in self.gone:
+    def _to_server(self, identity, frame):
+        if identity in self.disconnected:
             return False
         message = wire.TO_SERVER.decode(frame)
         self.messages.append((identity, message))
         if isinstance(message, wire.Requests):
             assert message.session == self.sessions[identity]
-            self.handed.setdefault(identity, []).extend(message.requests)
+            self.dispatched.setdefault(identity, []).extend(message.requests)
         return True
 
-    def pass_time(self, seconds, *, alive=(), step=0.05):
-        """Let time pass in ticks; the servers named are heard all the while."""
+    def advance(self, seconds, *, alive=(), step=0.05):
+        """Advance the clock in ticks, with a heartbeat at each tick from the servers in ``alive``."""
         end = self.now.monotonic + seconds
         while self.now.monotonic < end - 1e-9:
             moment = min(step, end - self.now.monotonic)
@@ -77,14 +77,14 @@ class Bench:
             self.dispatcher.tick(self.now)
             self.dispatcher.turn_ended()
 
-    def ask(self, client=b"c1", content=None, *, turn=True):
-        """A client's request."""
+    def send_request(self, client=b"c1", content=None, *, turn=True):
+        """Send a request from a client."""
         self.dispatcher.client((client, b""), [content or body("listar canais")], self.now)
         if turn:
             self.dispatcher.turn_ended()
 
-    def server(self, identity, message):
-        """A message from a server."""
+    def send_from_server(self, identity, message):
+        """Send a message from a server."""
         self.dispatcher.server(identity, wire.TO_BROKER.encode(message), self.now)
         self.dispatcher.turn_ended()
 
@@ -93,16 +93,16 @@ class Bench:
         beat = wire.ServerHeartbeat(
             identity.decode(), self.sessions[identity], accepts, term, 1, self.now.wall
         )
-        self.server(identity, beat)
+        self.send_from_server(identity, beat)
 
-    def take(self, identity):
-        """What a server was given since it was last asked."""
-        return self.handed.pop(identity, [])
+    def pop_requests(self, identity):
+        """Return the requests dispatched to a server since the last call."""
+        return self.dispatched.pop(identity, [])
 
     def reply(self, identity, request, result=wire.SUCCESS, content=b"done", *, attempt=None):
-        """A server's reply to one attempt."""
+        """Send a server's reply to one attempt of a request."""
         row = wire.Reply(request.id, attempt or request.attempt, result, content)
-        self.server(identity, wire.Replies((row,), 1, self.now.wall))
+        self.send_from_server(identity, wire.Replies((row,), 1, self.now.wall))
 
     @property
     def counters(self):

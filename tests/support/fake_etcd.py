@@ -1,4 +1,4 @@
-"""An etcd in memory, as its JSON gateway has it: the few requests that :mod:`bulletin.core.etcd` makes."""
+"""An in-memory etcd that implements the parts of the JSON gateway that :mod:`bulletin.core.etcd` uses."""
 
 from base64 import b64decode, b64encode
 from collections.abc import Callable
@@ -14,7 +14,7 @@ _NO_LEASE = {"error": "no lease", "message": "requested lease not found", "code"
 
 @attrs.define
 class Key:
-    """A key's latest version."""
+    """The latest version of a key."""
 
     created: int
     modified: int
@@ -30,17 +30,17 @@ class _Lease:
 
 @attrs.frozen(eq=False)
 class Watch:
-    """Somebody follows keys from ``begin`` to ``end``."""
+    """A watch on the keys from ``begin`` up to, but not including, ``end``."""
 
     begin: bytes
     end: bytes
-    came: Callable[[Json], None]
+    callback: Callable[[Json], None]
 
 
 class MemoryEtcd:
-    """All members of an etcd: what one says, all say.
+    """A fake etcd cluster whose members all share one state.
 
-    :param now: monotonic seconds.
+    :param now: returns monotonic seconds.
     """
 
     def __init__(self, now: Callable[[], float]) -> None:
@@ -48,76 +48,72 @@ class MemoryEtcd:
         self.revision = 1
         self.compacted = 0
         self.keys: dict[bytes, Key] = {}
-        self.refuses = ""
-        """Why it writes nothing, if it does not."""
-        self.early = 0
-        """So many revisions before the one that was asked for, a watch begins."""
+        self.write_error = ""
+        """If not empty, every write fails with this error message."""
+        self.watch_rewind = 0
+        """The number of revisions by which a watch starts too early."""
         self._puts: list[tuple[int, bytes, Key]] = []
         self._leases: dict[str, _Lease] = {}
         self._numbers = count(7000)
         self._watches: list[Watch] = []
 
     def ask(self, path: str, body: Json) -> Json:
-        """The answer to a request; watches have :meth:`watch`."""
+        """Return the response to a request. For a watch, use :meth:`watch`."""
         self._expire()
-        if self.refuses and (path == GRANT or (path == TXN and "request_put" in str(body))):
-            return {"error": self.refuses, "message": self.refuses, "code": 8}
+        if self.write_error and (path == GRANT or (path == TXN and "request_put" in str(body))):
+            return {"error": self.write_error, "message": self.write_error, "code": 8}
         if path == TXN:
             return self._txn(body)
-        answer: Json = {"header": self._header()}
+        response: Json = {"header": self._header()}
         if path == RANGE:
-            return {"error": "compacted", "code": 11} if int(body["revision"]) < self.compacted else answer
+            return {"error": "compacted", "code": 11} if int(body["revision"]) < self.compacted else response
         if path == GRANT:
             lease = str(next(self._numbers))
             self._leases[lease] = _Lease(float(body["TTL"]), self._now() + float(body["TTL"]))
-            return answer | {"ID": lease, "TTL": body["TTL"]}
+            return response | {"ID": lease, "TTL": body["TTL"]}
         assert path == KEEP, path
         lease = body["ID"]
         held = self._leases.get(lease)
         if held is None:
-            return {"result": answer | {"ID": lease}}
+            return {"result": response | {"ID": lease}}
         held.ends_at = self._now() + held.seconds
-        return {"result": answer | {"ID": lease, "TTL": str(int(held.seconds))}}
+        return {"result": response | {"ID": lease, "TTL": str(int(held.seconds))}}
 
-    def watch(self, body: Json, came: Callable[[Json], None]) -> Callable[[], None]:
-        """Follow keys: ``came`` gets each answer.
-
-        :returns: ends it.
-        """
+    def watch(self, body: Json, callback: Callable[[Json], None]) -> Callable[[], None]:
+        """Start a watch that passes each response to ``callback``, and return a function that cancels it."""
         self._expire()
-        asked = body["create_request"]
+        request = body["create_request"]
         begin, end, revision = (
-            b64decode(asked["key"]),
-            b64decode(asked["range_end"]),
-            int(asked["start_revision"]),
+            b64decode(request["key"]),
+            b64decode(request["range_end"]),
+            int(request["start_revision"]),
         )
-        came({"result": {"header": self._header(), "created": True}})
+        callback({"result": {"header": self._header(), "created": True}})
         if revision <= self.compacted:
-            came({"result": {"header": {}, "canceled": True, "compact_revision": str(self.compacted)}})
+            callback({"result": {"header": {}, "canceled": True, "compact_revision": str(self.compacted)}})
             return lambda: None
         past = [
             {"kv": _kv(name, key)}
             for at, name, key in self._puts
-            if at >= revision - self.early and begin <= name < end
+            if at >= revision - self.watch_rewind and begin <= name < end
         ]
         if past:
-            came({"result": {"header": self._header(), "events": past}})
-        watch = Watch(begin, end, came)
+            callback({"result": {"header": self._header(), "events": past}})
+        watch = Watch(begin, end, callback)
         self._watches.append(watch)
 
-        def over() -> None:
+        def cancel() -> None:
             if watch in self._watches:
                 self._watches.remove(watch)
 
-        return over
+        return cancel
 
     def compact(self) -> None:
-        """Forget all but the latest versions."""
+        """Discard all but the latest version of each key."""
         self.compacted = self.revision
         self._puts = []
 
-    def under(self, prefix: bytes) -> list[bytes]:
-        """The keys with a prefix."""
+    def keys_with_prefix(self, prefix: bytes) -> list[bytes]:
         return sorted(name for name in self.keys if name.startswith(prefix))
 
     def _header(self) -> Json:
@@ -125,65 +121,65 @@ class MemoryEtcd:
 
     def _expire(self) -> None:
         for lease in [name for name, held in self._leases.items() if held.ends_at <= self._now()]:
-            self._end(lease)
+            self._revoke(lease)
 
-    def _end(self, lease: str) -> None:
+    def _revoke(self, lease: str) -> None:
         del self._leases[lease]
-        gone = [name for name, key in self.keys.items() if key.lease == lease]
-        self.revision += bool(gone)
-        for name in gone:
+        expired = [name for name, key in self.keys.items() if key.lease == lease]
+        self.revision += bool(expired)
+        for name in expired:
             del self.keys[name]
 
     def _txn(self, body: Json) -> Json:
-        good = all(self._holds(each) for each in body.get("compare", ()))
-        actions = body.get("success" if good else "failure", ())
-        lost = [
+        succeeded = all(self._compare(each) for each in body.get("compare", ()))
+        actions = body.get("success" if succeeded else "failure", ())
+        unknown_leases = [
             each["request_put"].get("lease", "0")
             for each in actions
             if "request_put" in each and each["request_put"].get("lease", "0") not in {"0", *self._leases}
         ]
-        if lost:
+        if unknown_leases:
             return _NO_LEASE
         writes = any("request_put" in each or "request_delete_range" in each for each in actions)
         self.revision += writes
         events: list[tuple[bytes, Key]] = []
-        responses = [self._act(each, events) for each in actions]
+        responses = [self._apply(each, events) for each in actions]
         for watch in list(self._watches):
             seen = [{"kv": _kv(name, key)} for name, key in events if watch.begin <= name < watch.end]
             if seen:
-                watch.came({"result": {"header": self._header(), "events": seen}})
-        answer: Json = {"header": self._header(), "responses": responses}
-        return answer | {"succeeded": True} if good else answer
+                watch.callback({"result": {"header": self._header(), "events": seen}})
+        response: Json = {"header": self._header(), "responses": responses}
+        return response | {"succeeded": True} if succeeded else response
 
-    def _holds(self, compare: Json) -> bool:
+    def _compare(self, compare: Json) -> bool:
         key = self.keys.get(b64decode(compare["key"]))
         if compare["target"] == "CREATE":
             return (0 if key is None else key.created) == int(compare["create_revision"])
         return (0 if key is None else key.modified) == int(compare["mod_revision"])
 
-    def _act(self, action: Json, events: list[tuple[bytes, Key]]) -> Json:
-        ((kind, asked),) = action.items()
-        name = b64decode(asked["key"])
+    def _apply(self, action: Json, events: list[tuple[bytes, Key]]) -> Json:
+        ((kind, request),) = action.items()
+        name = b64decode(request["key"])
         if kind == "request_put":
             before = self.keys.get(name)
             created = self.revision if before is None else before.created
-            key = Key(created, self.revision, b64decode(asked["value"]), asked.get("lease", "0"))
+            key = Key(created, self.revision, b64decode(request["value"]), request.get("lease", "0"))
             self.keys[name] = key
             self._puts.append((self.revision, name, key))
             events.append((name, key))
             return {"response_put": {"header": self._header()}}
-        end = b64decode(asked["range_end"]) if "range_end" in asked else name + b"\0"
+        end = b64decode(request["range_end"]) if "range_end" in request else name + b"\0"
         found = sorted(each for each in self.keys if name <= each < end)
         if kind == "request_delete_range":
             for each in found:
                 del self.keys[each]
             return {"response_delete_range": {"deleted": str(len(found))}}
-        if "min_mod_revision" in asked:
-            least = int(asked["min_mod_revision"])
-            found = [each for each in found if self.keys[each].modified >= least]
-        if asked.get("sort_target") == "MOD":
+        if "min_mod_revision" in request:
+            min_revision = int(request["min_mod_revision"])
+            found = [each for each in found if self.keys[each].modified >= min_revision]
+        if request.get("sort_target") == "MOD":
             found.sort(key=lambda each: self.keys[each].modified)
-        limit = int(asked.get("limit", 0)) or len(found)
+        limit = int(request.get("limit", 0)) or len(found)
         kvs = [_kv(each, self.keys[each]) for each in found[:limit]]
         more = {"more": True} if len(found) > limit else {}
         return {"response_range": {"count": str(len(found)), **({"kvs": kvs} if kvs else {}), **more}}

@@ -1,4 +1,4 @@
-"""A board in memory whose log is in an etcd in memory: see :mod:`tests.support.memory_cluster`."""
+"""An in-memory cluster whose log is in a fake etcd; see :mod:`tests.support.memory_cluster`."""
 
 from collections.abc import Callable
 from functools import partial
@@ -16,61 +16,64 @@ ADDRESSES = tuple(f"etcd{number}:2379" for number in range(MEMBERS))
 
 
 class EtcdServer(Server):
-    """A server that has no log of its own."""
+    """A server whose log is in etcd."""
 
     cluster: "EtcdCluster"
-    over: Callable[[], None] | None = None
-    """Ends its watch."""
+    cancel_watch: Callable[[], None] | None = None
+    """Cancels the server's current watch."""
 
     def etcd(self) -> Etcd:
         rng = Random(self.cluster.rng.getrandbits(64))
-        return Etcd("board", ADDRESSES, rng, partial(self._ask, self.life))
+        return Etcd("board", ADDRESSES, rng, partial(self._send_to_etcd, self.life))
 
-    def _ask(self, life: int, ask: Ask) -> None:
-        """What it asks arrives at a member after a while, and the answer, too; unless one of them is silent."""
-        cluster, line = self.cluster, ("etcd", self.name, life, ask.place, ask.path)
+    def _send_to_etcd(self, life: int, request: Ask) -> None:
+        """Deliver a request and its response after random delays, unless the etcd member is unreachable."""
+        cluster, connection = self.cluster, ("etcd", self.name, life, request.place, request.path)
         broken: list[Any] = []
 
         def arrive() -> None:
-            if not cluster.reaches(self, ask) or cluster.rng.random() < cluster.stuck:
-                if cluster.stuck and ask.path == TXN:  # a member that stood still does what it was asked
-                    cluster.after(cluster.rng.uniform(0.0, 15.0), cluster.etcd.ask, ask.path, ask.body)
+            if not cluster.reaches(self, request) or cluster.rng.random() < cluster.delay_probability:
+                if (
+                    cluster.delay_probability and request.path == TXN
+                ):  # a paused member applies the request late
+                    cluster.after(
+                        cluster.rng.uniform(0.0, 15.0), cluster.etcd.ask, request.path, request.body
+                    )
                 return
-            if ask.path != WATCH:
-                answer(cluster.etcd.ask(ask.path, ask.body))
+            if request.path != WATCH:
+                respond(cluster.etcd.ask(request.path, request.body))
                 return
-            if self.over is not None:
-                self.over()
-            self.over = cluster.etcd.watch(ask.body, answer)
+            if self.cancel_watch is not None:
+                self.cancel_watch()
+            self.cancel_watch = cluster.etcd.watch(request.body, respond)
 
-        def answer(value: Any) -> None:
-            cluster.in_order(line, 0.0005, 0.003, partial(come, value))
+        def respond(value: Any) -> None:
+            cluster.in_order(connection, 0.0005, 0.003, partial(deliver, value))
 
-        def come(value: Any) -> None:
-            if not cluster.reaches(self, ask):
-                broken.append(
-                    value
-                )  # nothing that a connection carries comes after something that is missing
+        def deliver(value: Any) -> None:
+            if not cluster.reaches(self, request):
+                # A connection delivers nothing after a lost message.
+                broken.append(value)
             if life == self.life and not broken:
-                self.input(self.replica.from_etcd, ask, value)
+                self.input(self.replica.from_etcd, request, value)
 
-        cluster.in_order((*line, "to"), 0.0005, 0.003, arrive)
+        cluster.in_order((*connection, "to"), 0.0005, 0.003, arrive)
 
 
 class EtcdCluster(Cluster):
-    """The board."""
+    """A cluster of servers that share one fake etcd."""
 
     make_server = EtcdServer
 
     def __init__(self, seed: int, size: int = 3, **more: Any) -> None:
         self.etcd = MemoryEtcd(lambda: self.time)
         self.silent: set[int] = set()
-        """Members of etcd that do not answer."""
-        self.stuck = 0.0
-        """How likely a request is carried out late, and not answered."""
-        self.apart: set[str] = set()
-        """Servers that reach no member."""
+        """The numbers of the etcd members that don't respond."""
+        self.delay_probability = 0.0
+        """The probability that a request is applied late and never answered."""
+        self.cut_off_from_etcd: set[str] = set()
+        """The names of the servers that can't reach any etcd member."""
         super().__init__(seed, size, **more)
 
-    def reaches(self, server: Server, ask: Ask) -> bool:
-        return ask.place % MEMBERS not in self.silent and server.name not in self.apart
+    def reaches(self, server: Server, request: Ask) -> bool:
+        return request.place % MEMBERS not in self.silent and server.name not in self.cut_off_from_etcd

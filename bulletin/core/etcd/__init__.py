@@ -1,15 +1,17 @@
-"""The board's log in etcd, for boards of many servers, and for those who run etcd already.
+"""The replicated log in etcd, for large clusters and for operators who already run etcd.
 
 ::
 
-    EtcdNode ──► Presence    the log as a server sees it, and the servers that are there
-        │           │
-        └──► Line ◄─┘        requests to one of etcd's members; ``keys.py`` makes their contents
-              │
-            Etcd             founds the board, sends the requests, and says why etcd can't be used (``advice.py``)
+    backend        bootstraps or joins the cluster, creates the log, and reports problems
+    node           the log interface for the server
+    leases         the registry of live servers
+    requests       timeouts and failover between etcd's members
+    keys           the key layout, and the contents of requests and responses
+    error_hints    what the operator should do about an error
 
-``roles/server/etcd.py`` sends by HTTP, and ``tests/support/fake_etcd.py`` is an etcd in memory.
+``roles/server/etcd.py`` sends the requests over HTTP, and ``tests/support/fake_etcd.py`` is an in-memory etcd.
 
-etcd keeps old versions of all keys until it is told to *compact* them.  The board never does that: others may use the same etcd, and want
-their history.  If a watch needs versions that are gone, the board reads the present keys instead.
+etcd keeps old revisions of all keys until it is *compacted*. The board never compacts it, because other programs
+that share it may need their history. If a watch needs revisions that are gone, the board reads the current keys
+instead.
 """

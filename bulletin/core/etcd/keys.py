@@ -1,14 +1,15 @@
-"""The board's keys in etcd, and the requests about them: JSON for etcd's gateway, with keys and values in Base64.
+"""The board's key layout in etcd, and the requests for etcd's JSON gateway, with Base64 keys and values.
 
 ::
 
-    PREFIX/board                     founding document, and where the log in etcd begins
-    PREFIX/log/SEEN/TICKET           a batch: one entry, unless it is late; SEEN is the last entry that its proposer knew, in hexadecimal
-    PREFIX/head                      written with each batch: its revision is the latest batch's
+    PREFIX/board                     the bootstrap document, and where the log starts
+    PREFIX/log/SEEN/TICKET           a batch, which becomes one entry unless it is late;
+                                     SEEN is the last index that its proposer knew, in hexadecimal
+    PREFIX/head                      written with each batch, so its revision is that of the latest batch
     PREFIX/read                      written by each read barrier
-    PREFIX/servers/MEMBER            a server that is there, with a lease
+    PREFIX/servers/MEMBER            a live server, attached to a lease
 
-Other programs use the same etcd, so the board touches nothing else.
+Other programs may share the etcd cluster, so the board touches no other keys.
 """
 
 from base64 import b64decode, b64encode
@@ -18,7 +19,7 @@ from typing import Any, Final
 import msgpack
 
 from bulletin.core.limits import OPERATIONS_REMEMBERED
-from bulletin.core.log.interface import ENTRY_COMMANDS, EntryKind, LogLost
+from bulletin.core.log.interface import ENTRY_COMMANDS_MAX, EntryKind, LogLost
 from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.value import value
 
@@ -28,20 +29,26 @@ GRANT: Final = "/v3/lease/grant"
 KEEP: Final = "/v3/lease/keepalive"
 RANGE: Final = "/v3/kv/range"
 
-PAGE: Final = 256
-"""Batches that are read at once."""
+PAGE_BATCHES: Final = 256
+"""Maximum number of batches read in one request."""
 
-LATE: Final = OPERATIONS_REMEMBERED // ENTRY_COMMANDS
-"""A batch is *late* if it comes this many entries after the last one that its proposer knew.  All servers ignore it.
+LATE_AFTER_ENTRIES: Final = OPERATIONS_REMEMBERED // ENTRY_COMMANDS_MAX
+"""A batch is *late*, and ignored by all servers, if it lands this many entries after its proposer's last.
 
-etcd may carry out a write long after the server has given it up.  By then, the board may have forgotten the ids of its commands, and would
-carry them out again.  All servers of a board need the same number, and logs outlive an upgrade: never change it.
+etcd may apply a write long after the server has given up on it. By then its commands may have left the
+deduplication window, and would be applied again. Never change this number: all servers of a cluster must
+agree on it, and logs outlive upgrades.
 """
 
-LEVEL: Final = 2
-"""The format of new batches.  In level 1, each command has a key of its own.  A server stops at a batch of a higher level than its own."""
+BATCH_FORMAT: Final = 2
+"""The format version of new batches. A server stops when it reads a batch of a newer format.
 
-NEWER: Final = "A server of a newer version has written to the log in etcd. Upgrade this server."
+In format 1, each command was preceded by a key.
+"""
+
+NEWER_VERSION_MESSAGE: Final = (
+    "A server of a newer version has written to the log in etcd. Upgrade this server."
+)
 
 _KINDS: Final = frozenset(EntryKind)
 
@@ -49,13 +56,14 @@ Json = dict[str, Any]
 
 
 @value
-class Beginning:
-    """The value of the key ``board``.
+class LogStart:
+    """The value of the key ``board``, which says where the log in etcd starts.
 
-    :param document: the founding document, as bytes.
-    :param base: the term of the last entry before etcd had the log.  A later entry's term is this plus the revision of its batch.
-    :param index: entries up to this one are not in etcd, or not any more.
-    :param revision: etcd's revision when the key was last written; 0: it is not written yet.
+    :param document: the encoded bootstrap document.
+    :param base: the term of the last entry before the log moved to etcd. A later entry's term is this plus
+        the revision of its batch.
+    :param index: entries up to this index were never in etcd, or have been trimmed.
+    :param revision: the etcd revision at which the key was last written, or 0 if it is not written yet.
     """
 
     document: bytes
@@ -64,17 +72,17 @@ class Beginning:
     revision: int = 0
 
     def encode(self) -> bytes:
-        """The key's value.  Its last field was a hash in earlier versions."""
+        """Encode the key's value. The empty last field held a hash in earlier versions."""
         packed: bytes = msgpack.packb([1, self.document, self.base, self.index, b""])
         return packed
 
 
 @value
 class Batch:
-    """A key under ``log/``.
+    """A batch of commands, stored as one key under ``log/``.
 
-    :param revision: etcd's revision when it was written.  It gives the order of the log.
-    :param seen: the last entry that its proposer knew.
+    :param revision: the etcd revision at which it was written, which determines its place in the log.
+    :param seen: the last index that its proposer knew.
     """
 
     revision: int
@@ -84,14 +92,14 @@ class Batch:
     body: bytes
 
     def is_late(self, last: int) -> bool:
-        """Whether this batch is to be ignored if ``last`` is the entry before it: see :data:`LATE`."""
-        return last - self.seen >= LATE
+        """Return whether this batch must be ignored if it follows entry ``last``; see :data:`LATE_AFTER_ENTRIES`."""
+        return last - self.seen >= LATE_AFTER_ENTRIES
 
 
 class Keys:
-    """The keys of one board.
+    """Builds the etcd requests for one board.
 
-    :param prefix: what all of them begin with.
+    :param prefix: the prefix of all keys of this board.
     """
 
     def __init__(self, prefix: str) -> None:
@@ -100,66 +108,69 @@ class Keys:
     def _key(self, name: str) -> str:
         return _encode(f"{self.prefix}/{name}".encode())
 
-    def _range(self, name: str, **more: Any) -> Json:
-        return {"request_range": {"key": self._key(name), **more}}
+    def _range(self, name: str, **options: Any) -> Json:
+        return {"request_range": {"key": self._key(name), **options}}
 
-    def _put(self, name: str, content: bytes = b"", **more: Any) -> Json:
-        return {"request_put": {"key": self._key(name), "value": _encode(content), **more}}
+    def _put(self, name: str, content: bytes = b"", **options: Any) -> Json:
+        return {"request_put": {"key": self._key(name), "value": _encode(content), **options}}
 
     def _absent(self, name: str) -> Json:
         return {"key": self._key(name), "target": "CREATE", "create_revision": "0"}
 
     # The log
 
-    def found(self, beginning: Beginning) -> Json:
-        """Begin the log in etcd.  If there is one already, read how it begins, and which servers are there.
+    def bootstrap(self, log_start: LogStart) -> Json:
+        """Build a transaction that creates the log, or reads its start and the live servers if it exists.
 
-        Its first entry is a roster without voters.  From that, each server's disk shows later that the log is in etcd.
+        The first entry is a membership without voters, by which each server's disk later shows that the log
+        is in etcd.
         """
-        mark = bytes((EntryKind.ROSTER, 1)) + Roster(()).encode()
+        first_entry = bytes((EntryKind.ROSTER, 1)) + Roster(()).encode()
         return {
             "compare": [self._absent("board")],
             "success": [
-                self._put("board", beginning.encode()),
-                self._put(f"log/{beginning.index:016x}/begin", mark),
+                self._put("board", log_start.encode()),
+                self._put(f"log/{log_start.index:016x}/begin", first_entry),
                 self._put("head"),
             ],
             "failure": [self._range("board"), self._range("servers/", range_end=self._key("servers0"))],
         }
 
     def write(self, seen: int, ticket: str, kind: EntryKind, body: bytes) -> Json:
-        """Add a batch to the log, unless an earlier attempt did."""
+        """Build a transaction that appends a batch, unless an earlier attempt already did."""
         name = f"log/{seen:016x}/{ticket}"
         return {
             "compare": [self._absent(name)],
-            "success": [self._put(name, bytes((kind, LEVEL)) + body), self._put("head")],
+            "success": [self._put(name, bytes((kind, BATCH_FORMAT)) + body), self._put("head")],
         }
 
     def barrier(self) -> Json:
-        """Ask for the latest batch, and how the log begins.
+        """Build a read barrier: a transaction that reads the latest batch's revision and the log's start.
 
-        This is a write: etcd's linearizable reads are stale now and then in 3.4.20 to 3.4.41, 3.5.0 to 3.5.27 and 3.6.0 to 3.6.8.
+        It includes a write, because linearizable reads are occasionally stale in etcd 3.4.20 to 3.4.41, 3.5.0
+        to 3.5.27 and 3.6.0 to 3.6.8.
         """
         return {"success": [self._put("read"), self._range("head"), self._range("board")]}
 
     def page(self, last: int, revision: int) -> Json:
-        """Read how the log begins, and the next batches.
+        """Build a transaction that reads the log's start and the next page of batches.
 
-        :param last: the last entry that this server has.  Later ones have a SEEN above ``last - LATE``, or are late.
-        :param revision: of the first batch to read.
+        :param last: the last index that this server has. Later batches have a SEEN above ``last - LATE_AFTER_ENTRIES``, or
+            are late.
+        :param revision: the revision of the first batch to read.
         """
-        some = self._range(
-            f"log/{max(0, last - LATE):016x}/",
+        batches = self._range(
+            f"log/{max(0, last - LATE_AFTER_ENTRIES):016x}/",
             range_end=self._key("log0"),
             min_mod_revision=str(revision),
             sort_target="MOD",
             sort_order="ASCEND",
-            limit=str(PAGE),
+            limit=str(PAGE_BATCHES),
         )
-        return {"success": [self._range("board"), some]}
+        return {"success": [self._range("board"), batches]}
 
     def watch(self, revision: int) -> Json:
-        """Follow the log from a revision on."""
+        """Build a request that watches the log, starting at a revision."""
         return {
             "create_request": {
                 "key": self._key("log/"),
@@ -170,87 +181,90 @@ class Keys:
             }
         }
 
-    def trim(self, known: Beginning, index: int) -> Json:
-        """Remove the log up to an entry, unless its beginning has changed since ``known``."""
-        moved = Beginning(known.document, known.base, index)
-        gone = {"key": self._key("log/"), "range_end": self._key(f"log/{max(0, index - LATE):016x}/")}
+    def trim(self, known: LogStart, index: int) -> Json:
+        """Build a transaction that trims the log up to ``index``, unless its start differs from ``known``."""
+        new_start = LogStart(known.document, known.base, index)
+        trimmed_range = {
+            "key": self._key("log/"),
+            "range_end": self._key(f"log/{max(0, index - LATE_AFTER_ENTRIES):016x}/"),
+        }
         return {
             "compare": [{"key": self._key("board"), "target": "MOD", "mod_revision": str(known.revision)}],
-            "success": [self._put("board", moved.encode()), {"request_delete_range": gone}],
+            "success": [self._put("board", new_start.encode()), {"request_delete_range": trimmed_range}],
         }
 
-    def look_back(self, revision: int) -> Json:
-        """Read a key as it was at a revision.  If that is compacted, the answer is an error."""
+    def read_at_revision(self, revision: int) -> Json:
+        """Build a request that reads a key at an old revision. It fails if that revision has been compacted."""
         return {"key": self._key("board"), "revision": str(revision)}
 
     # The servers
 
-    def look(self) -> Json:
-        """Ask which servers are there, for the latest batch, and how the log begins."""
+    def poll(self) -> Json:
+        """Build a transaction that reads the live servers, the latest batch's revision and the log's start."""
         servers = self._range("servers/", range_end=self._key("servers0"))
         return {"success": [servers, self._range("head"), self._range("board")]}
 
-    def announce(self, seat: Seat, trimmed: int, lease: str) -> Json:
-        """Write the key that shows that a server is there."""
-        packed = msgpack.packb([1, seat.member, seat.name, seat.endpoint, seat.rank, trimmed])
-        return {"success": [self._put(f"servers/{seat.member.hex()}", packed, lease=lease)]}
+    def announce(self, member: Seat, trimmed: int, lease: str) -> Json:
+        """Build a transaction that registers a server as live, under its lease."""
+        packed = msgpack.packb([1, member.member, member.name, member.endpoint, member.rank, trimmed])
+        return {"success": [self._put(f"servers/{member.member.hex()}", packed, lease=lease)]}
 
 
-def kvs_of(answer: Json, place: int) -> list[Json]:
-    """The keys that one of a transaction's ranges found."""
-    found: list[Json] = answer["responses"][place].get("response_range", {}).get("kvs", [])
-    return found
+def kvs_of(response: Json, position: int) -> list[Json]:
+    """Return the key-value pairs that the range request at ``position`` of a transaction found."""
+    kvs: list[Json] = response["responses"][position].get("response_range", {}).get("kvs", [])
+    return kvs
 
 
-def revision_of(answer: Json) -> int:
-    """The revision of etcd at the time of an answer."""
-    return int(answer["header"].get("revision", 0))
+def revision_of(response: Json) -> int:
+    """Return the etcd revision at which a response was produced."""
+    return int(response["header"].get("revision", 0))
 
 
-def beginning_of(answer: Json, place: int) -> Beginning | None:
-    """The key ``board`` in an answer, or None: it is not there.
+def log_start_of(response: Json, position: int) -> LogStart | None:
+    """Return the value of the key ``board`` in a response, or None if the key does not exist.
 
-    :raises LogLost: it is of another version.
+    :raises LogLost: a newer version wrote the key.
     """
-    for kv in kvs_of(answer, place):
+    for kv in kvs_of(response, position):
         match _unpack(b64decode(kv["value"])):
             case [1, bytes(document), int(base), int(index), bytes(_)]:
-                return Beginning(document, base, index, int(kv["mod_revision"]))
-        raise LogLost(NEWER)
+                return LogStart(document, base, index, int(kv["mod_revision"]))
+        raise LogLost(NEWER_VERSION_MESSAGE)
     return None
 
 
-def head_of(answer: Json) -> int:
-    """The revision of the latest batch, or 0, by :meth:`Keys.barrier` or :meth:`Keys.look`."""
-    return max((int(kv["mod_revision"]) for kv in kvs_of(answer, 1)), default=0)
+def head_of(response: Json) -> int:
+    """Return the latest batch's revision, or 0, from the response to a barrier or a poll."""
+    return max((int(kv["mod_revision"]) for kv in kvs_of(response, 1)), default=0)
 
 
 def batches_of(kvs: Iterable[Json]) -> Iterator[Batch]:
-    """Batches from their keys.
+    """Decode batches from their key-value pairs.
 
-    :raises LogLost: one is of another version.
+    :raises LogLost: a newer version wrote one of them.
     """
     for kv in kvs:
         _, seen, ticket = b64decode(kv["key"]).decode().rsplit("/", 2)
         content = b64decode(kv["value"])
-        if content[0] not in _KINDS or content[1] > LEVEL:
-            raise LogLost(NEWER)
+        if content[0] not in _KINDS or content[1] > BATCH_FORMAT:
+            raise LogLost(NEWER_VERSION_MESSAGE)
         yield Batch(int(kv["mod_revision"]), int(seen, 16), ticket, EntryKind(content[0]), content[2:])
 
 
-def present_in(answer: Json, place: int) -> dict[Seat, int]:
-    """The servers that are there, the oldest first, each with the last entry that it no longer needs.
+def live_servers_in(response: Json, position: int) -> dict[Seat, int]:
+    """Return the live servers, oldest first, each with the last index that it no longer needs.
 
-    Servers of versions with another format are left out.
+    Servers whose keys have an unknown format are skipped.
     """
-    found = {}
-    for kv in sorted(kvs_of(answer, place), key=lambda kv: int(kv["create_revision"])):
+    members = {}
+    for kv in sorted(kvs_of(response, position), key=lambda kv: int(kv["create_revision"])):
         match _unpack(b64decode(kv.get("value", ""))):
-            case [1, bytes(member), str(name), str(endpoint), int(rank), int(trimmed)]:
-                seat = Seat(member, name, endpoint, rank)
-                if seat.plausible():
-                    found[seat] = trimmed
-    return found
+            case [1, bytes(member_id), str(name), str(endpoint), int(rank), int(trimmed)]:
+                member = Seat(member_id, name, endpoint, rank)
+                if member.plausible():
+                    members[member] = trimmed
+    return members
 
 
 def _encode(data: bytes) -> str:

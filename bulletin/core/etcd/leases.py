@@ -1,4 +1,4 @@
-"""Which servers are there: each has a key with a lease, which etcd removes when the server is silent for long."""
+"""The registry of live servers: each has a key with a lease, which expires when the server falls silent."""
 
 from contextlib import suppress
 from typing import Final
@@ -7,94 +7,101 @@ from bulletin.core.etcd.keys import (
     GRANT,
     KEEP,
     TXN,
-    Beginning,
-    beginning_of,
+    LogStart,
     head_of,
-    present_in,
+    live_servers_in,
+    log_start_of,
     revision_of,
 )
-from bulletin.core.etcd.requests import Line, Refused, Unanswered
+from bulletin.core.etcd.requests import RequestFailed, RequestRejected, RequestScheduler
 from bulletin.core.log.membership import Roster, Seat
 
-LOOK_SECONDS: Final = 1.0
-"""How often etcd is asked who is there, which also shows that it answers."""
+POLL_SECONDS: Final = 1.0
+"""Interval at which the live servers are read from etcd, which also shows that etcd responds."""
 
-SILENCE: Final = 2.5
-"""Seconds without an answer after which etcd counts as silent: enough to ask another member if one dies."""
+UNAVAILABLE_AFTER_SECONDS: Final = 2.5
+"""etcd counts as unavailable after this long without a response. That leaves time to try another member."""
 
 LEASE_SECONDS: Final = 5
-"""etcd removes the key of a killed server after this long, or later if its members have a long election timeout."""
+"""A killed server's key expires after this long, or later if etcd has a long election timeout."""
 
-COPIES: Final = -1
-"""A server that copies another one's tables announces this in place of an entry."""
+NEEDS_SNAPSHOT: Final = -1
+"""A server that is waiting for a snapshot announces this instead of an index."""
 
 
-class Presence:
-    """The servers that are there, this one among them."""
+class ServerRegistry:
+    """Tracks the live servers, and keeps this server registered among them."""
 
-    seat: Seat
-    """This server, as the others are to know it."""
+    local_member: Seat
+    """This server, as it is announced to its peers."""
 
-    def __init__(self, line: Line) -> None:
-        self._line = line
+    def __init__(self, scheduler: RequestScheduler) -> None:
+        self._scheduler = scheduler
         self.trimmed = 0
-        """The last entry that this server no longer needs, or :data:`COPIES`."""
+        """The last index that this server no longer needs, or :data:`NEEDS_SNAPSHOT`."""
         self.servers: dict[bytes, int] = {}
-        """Each server's :attr:`trimmed`, the oldest server first, but those without data last."""
+        """Each live server's :attr:`trimmed`, oldest server first, but those without data last."""
         self.roster = Roster(())
-        """The servers, the oldest first.  None votes."""
-        self.beginning: Beginning | None = None
-        """How the log in etcd begins; None also if that is not known yet."""
+        """The live servers, oldest first. None of them is a voter."""
+        self.log_start: LogStart | None = None
+        """Where the log in etcd starts, or None if there is no log or it has not been read yet."""
         self.head = 0
         """The revision of the latest batch that is known to be in the log."""
         self.revision = 0
-        """etcd's revision in its last answer to :meth:`look`."""
-        self.refused = False
-        """Whether etcd answers, but refuses writes."""
+        """The etcd revision of the last response to :meth:`poll`."""
+        self.is_read_only = False
+        """Whether etcd responds, but rejects writes."""
         self._lease: str | None = None
-        self._said: tuple[Seat, int] | None = None
+        self._announced: tuple[Seat, int] | None = None
 
     @property
-    def is_open(self) -> bool:
-        """Whether the log takes writes, as far as is known."""
-        is_silent = self._line.now - self._line.heard_at >= SILENCE
-        return self.beginning is not None and not self.refused and not is_silent
+    def is_writable(self) -> bool:
+        """Whether the log accepts writes, as far as this server knows."""
+        is_silent = self._scheduler.now - self._scheduler.heard_at >= UNAVAILABLE_AFTER_SECONDS
+        return self.log_start is not None and not self.is_read_only and not is_silent
 
-    async def look(self) -> None:
-        """Keep asking which servers are there, and how far the log is."""
+    async def poll(self) -> None:
+        """Poll etcd forever for the live servers and the end of the log."""
         while True:
-            await self._line.pause(LOOK_SECONDS if self.refused or self.seat.member in self.servers else 0)
-            with suppress(Unanswered):
-                answer = await self._line.ask(TXN, self._line.keys.look())
-                self.revision = revision_of(answer)
-                self.head = max(self.head, head_of(answer))
-                self.beginning = beginning_of(answer, 2)
-                present = present_in(answer, 0)
-                ranked = sorted(present, key=lambda seat: present[seat] == COPIES)
-                self.servers = {seat.member: present[seat] for seat in ranked}
-                if (*present,) != self.roster.others:
-                    self.roster = Roster((), (*present,))
+            await self._scheduler.sleep(
+                POLL_SECONDS if self.is_read_only or self.local_member.member in self.servers else 0
+            )
+            with suppress(RequestFailed):
+                response = await self._scheduler.request(TXN, self._scheduler.keys.poll())
+                self.revision = revision_of(response)
+                self.head = max(self.head, head_of(response))
+                self.log_start = log_start_of(response, 2)
+                live = live_servers_in(response, 0)
+                ranked = sorted(live, key=lambda member: live[member] == NEEDS_SNAPSHOT)
+                self.servers = {member.member: live[member] for member in ranked}
+                if (*live,) != self.roster.others:
+                    self.roster = Roster((), (*live,))
 
-    async def stay(self) -> None:
-        """Keep this server's key in etcd, and its lease."""
-        line = self._line
+    async def keep_alive(self) -> None:
+        """Keep this server's key up to date, and renew its lease, forever."""
+        scheduler = self._scheduler
         while True:
-            await line.pause(LOOK_SECONDS if self._said or self.refused else 0)
+            await scheduler.sleep(POLL_SECONDS if self._announced or self.is_read_only else 0)
             try:
-                if self._lease and "TTL" not in (await line.ask(KEEP, {"ID": self._lease}))["result"]:
-                    self._lease = None  # it ran out
+                if (
+                    self._lease
+                    and "TTL" not in (await scheduler.request(KEEP, {"ID": self._lease}))["result"]
+                ):
+                    self._lease = None  # the lease has expired
                 if self._lease is None:
-                    self._lease = (await line.ask(GRANT, {"TTL": str(LEASE_SECONDS), "ID": "0"}))["ID"]
-                    self._said = None
-                if self._said != (self.seat, self.trimmed):
-                    said = self.seat, self.trimmed
-                    await line.ask(TXN, line.keys.announce(*said, self._lease))
-                    self._said, self.refused = said, False
-            except Refused:
-                self._said, self.refused = None, True
-            except Unanswered:
+                    self._lease = (await scheduler.request(GRANT, {"TTL": str(LEASE_SECONDS), "ID": "0"}))[
+                        "ID"
+                    ]
+                    self._announced = None
+                if self._announced != (self.local_member, self.trimmed):
+                    announcement = self.local_member, self.trimmed
+                    await scheduler.request(TXN, scheduler.keys.announce(*announcement, self._lease))
+                    self._announced, self.is_read_only = announcement, False
+            except RequestRejected:
+                self._announced, self.is_read_only = None, True
+            except RequestFailed:
                 pass
 
-    def doubt(self) -> None:
-        """A write failed: write this server's key, to see whether etcd takes writes."""
-        self._said = None
+    def probe_writes(self) -> None:
+        """Write this server's key again, to find out whether etcd still accepts writes."""
+        self._announced = None

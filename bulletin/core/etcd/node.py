@@ -1,6 +1,7 @@
-"""A server's log, if etcd has it.  It takes the place of :class:`bulletin.core.raft.node.Node`.
+"""The replicated log in etcd, an alternative to :class:`bulletin.core.raft.node.Node`.
 
-All batches in etcd are committed, and its revisions give their order.  Each server numbers them by itself, so all have the same entries.
+Every batch in etcd is committed, and etcd's revisions order the batches. Each server numbers them on its own
+in that order, so all servers arrive at the same entries.
 """
 
 from collections import deque
@@ -14,64 +15,64 @@ from bulletin.core.etcd.keys import (
     TXN,
     WATCH,
     Batch,
-    Beginning,
     Json,
+    LogStart,
     batches_of,
-    beginning_of,
     head_of,
     kvs_of,
+    log_start_of,
     revision_of,
 )
-from bulletin.core.etcd.leases import COPIES, Presence
-from bulletin.core.etcd.requests import Line, Unanswered
+from bulletin.core.etcd.leases import NEEDS_SNAPSHOT, ServerRegistry
+from bulletin.core.etcd.requests import RequestFailed, RequestScheduler
 from bulletin.core.limits import LOG_BUDGET_BYTES, MIB, RETAIN_SECONDS
 from bulletin.core.log.holds import Holds
-from bulletin.core.log.interface import Entry, EntryKind, Follower, LogLost, Status, is_full
+from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogLost, LogStatus, is_full
 from bulletin.core.log.membership import FoundingDocument, Roster
 
-BEHIND_SECONDS: Final = 1.0
-"""If a watch has not brought a known batch after this long, it has ended silently."""
+WATCH_TIMEOUT_SECONDS: Final = 1.0
+"""A watch that has not delivered a known batch after this long is assumed to have ended silently."""
 
-UNTAKEN_BYTES: Final = 32 * MIB
-"""If more bytes wait to be applied, this server stops reading for a while."""
+UNAPPLIED_BYTES_MAX: Final = 32 * MIB
+"""The server stops reading from etcd for a while if more than this many bytes are waiting to be applied."""
 
-WRITES_MAX: Final = 8
-"""Batches that are written at once."""
+CONCURRENT_WRITES_MAX: Final = 8
+"""Maximum number of batches that are being written concurrently."""
 
 BUDGET_BYTES: Final = 64 * MIB
-"""The most that etcd keeps for absent or slow servers.  Its default quota is 2 GiB, old versions of keys included."""
+"""Maximum bytes kept in etcd for absent or slow servers. Its default quota is 2 GiB, including old revisions."""
 
-KEY_BYTES: Final = 128
+ENTRY_OVERHEAD_BYTES: Final = 128
 """Approximate overhead of an entry in etcd."""
 
 TRIM_ENTRIES_MAX: Final = 16_384
-"""Entries that one request removes from etcd, which serves no writes meanwhile."""
+"""Maximum number of entries trimmed by one request, during which etcd serves no writes."""
 
 TRIM_RETRY_SECONDS: Final = 1.0
-"""Pause between two such requests.  One may get lost, and its effect is seen only at the next poll."""
+"""Minimum interval between trim requests. A request may be lost, and its effect shows only at the next poll."""
 
-SILENT_SECONDS: Final = 0.6
-"""If the leader is silent for this long, the next server takes its place; …"""
+LEADER_TIMEOUT_SECONDS: Final = 0.6
+"""If the leader is silent for this long, the next server in line takes over."""
 
-TURN_SECONDS: Final = 0.4
-"""… and each further one waits for this much longer."""
+TAKEOVER_STAGGER_SECONDS: Final = 0.4
+"""Each further server in line waits this much longer before it takes over."""
 
-STALL_SECONDS: Final = 20.0
-"""If the tables were not synced for this long, the disk does not answer."""
+DISK_STALL_SECONDS: Final = 20.0
+"""The disk counts as stalled if the tables have not been synced for this long."""
 
-NOT_ALONE: Final = (
+OTHER_VOTERS_MESSAGE: Final = (
     "This board has no log in etcd yet, and other servers of it have votes, too. To move it there, make a backup, restore it on one server,"
     " and start that one with --log."
 )
 
-OTHER_BOARD: Final = (
+OTHER_BOARD_MESSAGE: Final = (
     "etcd has the log of another board there. Check --log and --data. For a second board in one etcd, or a restored one, add a name to"
     " --log, such as etcd://HOST:2379/NAME."
 )
 
 
-def old_etcd() -> str:
-    """What to do if etcd has an older state than this server."""
+def outdated_etcd_message() -> str:
+    """Return the error message for an etcd whose state is older than this server's."""
     return (
         "etcd has lost entries that this server has, as after the restoration of a backup. Stop all servers. Make a new board from their"
         f" data with '{invocation.command(invocation.ADMIN, 'rescue')}', and start it with another name in --log, such as"
@@ -79,8 +80,8 @@ def old_etcd() -> str:
     )
 
 
-def gone() -> str:
-    """What to do if etcd has no log."""
+def missing_log_message() -> str:
+    """Return the error message for an etcd that does not have the log."""
     return (
         "The log of this board is not in etcd. Check --log. If somebody has deleted it, stop all servers, and make a new board from their"
         f" data with '{invocation.command(invocation.ADMIN, 'rescue')}'."
@@ -88,13 +89,13 @@ def gone() -> str:
 
 
 class EtcdNode:
-    """See :class:`bulletin.core.log.interface.Log`, also for the methods that have no docstring here.
+    """The etcd implementation of :class:`~bulletin.core.log.interface.Log`, which documents its methods.
 
     :param member: this server's id.
-    :param roster: of the board, when entry ``applied`` was applied.
-    :param applied: the last entry in the tables, and
-    :param term: its term.
-    :param tell: sends a message to a server.  It may get lost.
+    :param roster: the membership as of entry ``applied``.
+    :param applied: the index of the last entry in the tables.
+    :param term: the term of that entry.
+    :param tell: sends a message to a peer. The message may be lost.
     :param retain_seconds: how long etcd keeps the entries that an absent server lacks.
     """
 
@@ -103,8 +104,8 @@ class EtcdNode:
 
     def __init__(
         self,
-        line: Line,
-        presence: Presence,
+        scheduler: RequestScheduler,
+        registry: ServerRegistry,
         member: bytes,
         document: FoundingDocument,
         roster: Roster,
@@ -114,48 +115,48 @@ class EtcdNode:
         retain_seconds: float = RETAIN_SECONDS,
     ) -> None:
         self.commit = applied
-        """The last entry that was read."""
+        """Index of the last entry read from etcd."""
         self.term = self._last_term = term
         self.leader: bytes | None = None
         self.source: bytes | None = None
         self.snapshot_index = 0
         self.holds: Final = Holds(retain_seconds)
-        self._line, self._presence, self._tell = line, presence, tell
+        self._scheduler, self._registry, self._send = scheduler, registry, tell
         self._member, self._document = member, document
-        self._had_log = roster.voters
-        """The voters of a board whose log is not in etcd yet."""
-        self._heard: dict[bytes, float] = {}
-        """When other servers have last answered this one."""
+        self._raft_voters = roster.voters
+        """The Raft voters of a cluster whose log has not moved to etcd yet."""
+        self._heard_at: dict[bytes, float] = {}
+        """When each peer last replied to this server."""
         self._last_leader: bytes | None = None
-        self._led_at = line.now
-        """When a leader was last heard."""
-        self._lacks = False
-        """Whether the log in etcd begins after the tables' last entry."""
-        self._is_current = False
-        """Whether all batches in etcd were read, and a watch brings new ones."""
+        self._leader_heard_at = scheduler.now
+        """When this server last heard from a leader."""
+        self._needs_snapshot = False
+        """Whether etcd has trimmed entries that this server's tables lack."""
+        self._is_caught_up = False
+        """Whether all batches in etcd have been read, and a watch is delivering new ones."""
         self._revision = 0
-        """All batches up to this revision are read."""
-        self._certain = 0
-        """The revision of the barrier that this server wrote before it began to read.  It is unique to this server."""
-        self._reached_at = 0.0
+        """All batches up to this revision have been read."""
+        self._barrier_revision = 0
+        """The revision of the barrier that this server wrote before it started reading. It is unique to this server."""
+        self._caught_up_at = 0.0
         """When this server last had all known batches."""
-        self._untaken: deque[Entry] = deque()
-        self._untaken_bytes = self._proposed = self._writes = 0
+        self._unapplied: deque[Entry] = deque()
+        self._unapplied_bytes = self._proposed = self._writes = 0
         self._barriers: list[Callable[[int], object]] = []
-        """Barriers that the next request is for."""
-        self._asked: list[Callable[[int], object]] = []
+        """The barriers that the next barrier request will serve."""
+        self._barriers_in_flight: list[Callable[[int], object]] = []
         self._head = inf
-        """The barriers in ``_asked`` wait until this server has read up to this revision."""
+        """The barriers in ``_barriers_in_flight`` wait until this server has read up to this revision."""
         self._trimmed = 0
-        """The last entry that this server no longer needs."""
-        self._removed_at = -inf
-        self._synced_at = line.now
+        """The last index that this server no longer needs."""
+        self._trim_sent_at = -inf
+        self._synced_at = scheduler.now
         self._sizes: deque[int] = deque()
-        """Bytes of the latest entries, as far as they were read since the start and may still be in etcd."""
+        """Sizes of the latest entries that were read since the start and may still be in etcd."""
         self._size = 0
         self._over_budget = 0
-        """The last entry that is to be removed from etcd even if a server needs it."""
-        line.run(self._read())
+        """Entries up to this index exceed the budget, and are trimmed even if a server needs them."""
+        scheduler.run(self._read())
 
     @property
     def leads(self) -> bool:
@@ -163,47 +164,51 @@ class EtcdNode:
 
     @property
     def proven(self) -> bool:
-        return self.leader is not None and self._is_current
+        return self.leader is not None and self._is_caught_up
 
     @property
     def roster(self) -> Roster:
-        return self._presence.roster
+        return self._registry.roster
 
     def seat(self, roster: Roster) -> bool:
-        """Refuse: etcd lists the servers, and they have no votes."""
+        """Reject the change: the membership follows from the leases in etcd, and has no voters."""
         del roster
         return False
 
     def hand_over(self, unfit: frozenset[bytes] = frozenset()) -> bool:
-        able = [each for each, trimmed in self._others() if trimmed != COPIES and each not in unfit]
-        if able and self.leads:
-            self._tell(able[0], "lead", self.term)
-        return bool(able)
+        eligible = [
+            peer for peer, trimmed in self._peers() if trimmed != NEEDS_SNAPSHOT and peer not in unfit
+        ]
+        if eligible and self.leads:
+            self._send(eligible[0], "lead", self.term)
+        return bool(eligible)
 
-    def followers(self) -> list[Follower]:
-        others, now = self._others() if self.leads else [], self._line.now
-        heard = {member: self._heard.setdefault(member, now) for member, _ in others}
-        return [Follower(member, 0, heard[member], trimmed != COPIES) for member, trimmed in others]
+    def followers(self) -> list[FollowerStatus]:
+        peers, now = self._peers() if self.leads else [], self._scheduler.now
+        heard = {member: self._heard_at.setdefault(member, now) for member, _ in peers}
+        return [
+            FollowerStatus(member, 0, heard[member], trimmed != NEEDS_SNAPSHOT) for member, trimmed in peers
+        ]
 
-    def _others(self) -> list[tuple[bytes, int]]:
-        return [one for one in self._presence.servers.items() if one[0] != self._member]
+    def _peers(self) -> list[tuple[bytes, int]]:
+        return [item for item in self._registry.servers.items() if item[0] != self._member]
 
-    def status(self) -> Status:
-        is_stalled = self._line.now - self._synced_at >= STALL_SECONDS
-        return Status(self._trimmed + 1, self.commit, self.commit, self.commit, self._size, is_stalled)
+    def status(self) -> LogStatus:
+        is_stalled = self._scheduler.now - self._synced_at >= DISK_STALL_SECONDS
+        return LogStatus(self._trimmed + 1, self.commit, self.commit, self.commit, self._size, is_stalled)
 
     def tick(self) -> None:
-        self._look_for_leader()
-        self._presence.trimmed = COPIES if self._lacks else self._trimmed
-        # A server that needs a snapshot gets its hold by requesting pieces.
-        with_data = {member: trimmed for member, trimmed in self._others() if trimmed != COPIES}
+        self._update_leader()
+        self._registry.trimmed = NEEDS_SNAPSHOT if self._needs_snapshot else self._trimmed
+        # A server that needs a snapshot gets its hold by requesting chunks.
+        with_data = {member: trimmed for member, trimmed in self._peers() if trimmed != NEEDS_SNAPSHOT}
         for member, trimmed in with_data.items():
-            self.holds.hold(member, trimmed, self._line.now)
-        if self._lacks:
-            # The leader is preferred, since it trims etcd and so has to know of the transfer.
+            self.holds.hold(member, trimmed, self._scheduler.now)
+        if self._needs_snapshot:
+            # The leader is preferred, since it trims the log and so has to know about the snapshot transfer.
             self.source = self.leader if self.leader in with_data else next(iter(with_data), None)
-        elif self._is_current:
-            self._check()
+        elif self._is_caught_up:
+            self._check_watch()
             if self.leads:
                 self._trim_etcd()
                 if self.status().stalled:
@@ -212,191 +217,201 @@ class EtcdNode:
     def link_changed(self, peer: bytes, is_up: bool) -> None:
         """Ignore the hint: without a pre-vote, one flapping link would depose the leader."""
 
-    def _look_for_leader(self) -> None:
-        """Become the leader if the board has none.  The server that has been there for longest comes first.
+    def _update_leader(self) -> None:
+        """Become the leader if there is none. The server that has been live the longest goes first.
 
-        Nothing depends on there being one leader only: the log has one order.  So servers that do not reach each other may have two.
+        Safety does not depend on a single leader, because etcd orders the log. Servers that can't reach each
+        other may therefore have two leaders.
         """
-        servers, now = [*self._presence.servers], self._line.now
-        if not self._presence.is_open or self._member not in servers:
-            self.hand_over()  # others may reach etcd
-            self.leader, self._led_at = None, now
+        servers, now = [*self._registry.servers], self._scheduler.now
+        if not self._registry.is_writable or self._member not in servers:
+            self.hand_over()  # a peer may still reach etcd
+            self.leader, self._leader_heard_at = None, now
         elif self.leads:
-            for member, _ in self._others():
-                self._tell(member, "confirm", self.term, 0)
+            for member, _ in self._peers():
+                self._send(member, "confirm", self.term, 0)
         elif len(servers) == 1 or self._last_leader == self._member:
-            self._lead()
-        elif now - self._led_at >= SILENT_SECONDS:
+            self._become_leader()
+        elif now - self._leader_heard_at >= LEADER_TIMEOUT_SECONDS:
             self.leader = None
             waiting = [member for member in servers if member != self._last_leader]
-            if now - self._led_at >= SILENT_SECONDS + TURN_SECONDS * waiting.index(self._member):
-                self._lead()
+            if (
+                now - self._leader_heard_at
+                >= LEADER_TIMEOUT_SECONDS + TAKEOVER_STAGGER_SECONDS * waiting.index(self._member)
+            ):
+                self._become_leader()
 
-    def _lead(self) -> None:
+    def _become_leader(self) -> None:
         self.leader = self._last_leader = self._member
-        self.term = max(self.term, self._last_term) + 1  # brokers hear of a new leader by its higher term
-        self._presence.doubt()
-        self._look_for_leader()
+        self.term = max(self.term, self._last_term) + 1  # brokers detect a new leader by its higher term
+        self._registry.probe_writes()
+        self._update_leader()
 
     def received(self, sender: bytes, kind: str, term: int, *fields: int) -> None:
         del fields
-        if kind == "confirm":  # the sender leads
-            self._tell(sender, "confirmed", term, 0)
+        if kind == "confirm":  # the leader's heartbeat
+            self._send(sender, "confirmed", term, 0)
             if (term, sender) >= (self.term, self.leader or b""):
-                self.term, self._last_leader, self._led_at = term, sender, self._line.now
-                self.leader = sender if self._presence.is_open else None
+                self.term, self._last_leader, self._leader_heard_at = term, sender, self._scheduler.now
+                self.leader = sender if self._registry.is_writable else None
         elif kind == "confirmed":
-            self._heard[sender] = self._line.now
-        elif kind == "lead" and not self.leads and self._presence.is_open:
-            self._lead()
+            self._heard_at[sender] = self._scheduler.now
+        elif kind == "lead" and not self.leads and self._registry.is_writable:
+            self._become_leader()
 
-    # Writing: new commands gather for the next batch while one is written.  Only full batches do not wait
+    # Writing. While one batch is being written, new commands accumulate for the next. Only full batches don't
+    # wait.
 
     def propose(self, kind: EntryKind, body: bytes) -> str | None:
-        if not self._is_current or self._writes >= (WRITES_MAX if is_full(body) else 1):
+        if not self._is_caught_up or self._writes >= (CONCURRENT_WRITES_MAX if is_full(body) else 1):
             return None
         self._writes += 1
         self._proposed += 1
-        ticket = f"{self._certain:016x}{self._proposed:08x}"
-        self._line.run(self._write(self._line.keys.write(self.commit, ticket, kind, body)))
+        ticket = f"{self._barrier_revision:016x}{self._proposed:08x}"
+        self._scheduler.run(self._write(self._scheduler.keys.write(self.commit, ticket, kind, body)))
         return ticket
 
     async def _write(self, batch: Json) -> None:
-        """Write a batch.  Repeat that until etcd answers, or this server does not lead any more."""
+        """Write a batch, retrying until etcd responds or this server is no longer the leader."""
         while self.leads:
             try:
-                await self._line.ask(TXN, batch)
+                await self._scheduler.request(TXN, batch)
                 break
-            except Unanswered:
-                self._presence.doubt()
-                await self._line.pause()
+            except RequestFailed:
+                self._registry.probe_writes()
+                await self._scheduler.sleep()
         self._writes -= 1
 
     def barrier(self, done: Callable[[int], object]) -> None:
         self._barriers.append(done)
 
     def turn_ended(self) -> None:
-        if self._barriers and not self._asked and self._is_current:
-            self._asked, self._barriers, self._head = self._barriers, [], inf
-            self._line.run(self._ask_barrier())
+        if self._barriers and not self._barriers_in_flight and self._is_caught_up:
+            self._barriers_in_flight, self._barriers, self._head = self._barriers, [], inf
+            self._scheduler.run(self._request_barrier())
 
-    async def _ask_barrier(self) -> None:
-        """Ask for the latest batch, once for all barriers that gathered."""
+    async def _request_barrier(self) -> None:
+        """Fetch the latest batch's revision, in one request for all waiting barriers."""
         while self._head == inf:
             try:
-                self._head = head_of(await self._line.ask(TXN, self._line.keys.barrier()))
-            except Unanswered:
-                self._presence.doubt()
-                await self._line.pause()
-        self._pass()
+                self._head = head_of(await self._scheduler.request(TXN, self._scheduler.keys.barrier()))
+            except RequestFailed:
+                self._registry.probe_writes()
+                await self._scheduler.sleep()
+        self._release_barriers()
 
-    def _pass(self) -> None:
+    def _release_barriers(self) -> None:
         if self._head <= self._revision:
-            asked, self._asked = self._asked, []
-            for done in asked:
+            barriers, self._barriers_in_flight = self._barriers_in_flight, []
+            for done in barriers:
                 done(self.commit)
 
     # Reading
 
     def take(self) -> Iterator[Entry]:
-        while self._untaken:
-            entry = self._untaken.popleft()
-            self._untaken_bytes -= len(entry.body)
+        while self._unapplied:
+            entry = self._unapplied.popleft()
+            self._unapplied_bytes -= len(entry.body)
             yield entry
 
     async def _read(self) -> None:
-        """Read the log, and begin anew if etcd does not answer."""
-        while not self._lacks:
-            await self._line.pause()
-            if self._untaken_bytes < UNTAKEN_BYTES // 2:
-                with suppress(Unanswered):
-                    await self._read_on()
-                self._is_current = False
+        """Read the log, and start over whenever a request fails."""
+        while not self._needs_snapshot:
+            await self._scheduler.sleep()
+            if self._unapplied_bytes < UNAPPLIED_BYTES_MAX // 2:
+                with suppress(RequestFailed):
+                    await self._catch_up_and_watch()
+                self._is_caught_up = False
 
-    async def _read_on(self) -> None:
-        """Read the batches that are there, then follow the log with a watch."""
-        line, keys = self._line, self._line.keys
-        answer = await line.ask(TXN, keys.barrier())
-        beginning, self._certain = beginning_of(answer, 2), revision_of(answer)
-        if beginning is None:  # only a board of one server may move its log to etcd
-            if [one.member for one in self._had_log] != [self._member]:
-                raise LogLost(NOT_ALONE if self._had_log else gone())
-            await line.ask(TXN, keys.found(Beginning(self._document.encode(), self._last_term, self.commit)))
+    async def _catch_up_and_watch(self) -> None:
+        """Read the existing batches, then follow the log with a watch."""
+        scheduler, keys = self._scheduler, self._scheduler.keys
+        response = await scheduler.request(TXN, keys.barrier())
+        log_start, self._barrier_revision = log_start_of(response, 2), revision_of(response)
+        if log_start is None:  # only a single-voter cluster may move its log to etcd
+            if [voter.member for voter in self._raft_voters] != [self._member]:
+                raise LogLost(OTHER_VOTERS_MESSAGE if self._raft_voters else missing_log_message())
+            await scheduler.request(
+                TXN, keys.bootstrap(LogStart(self._document.encode(), self._last_term, self.commit))
+            )
             return
-        if FoundingDocument.decode(beginning.document).cluster != self._document.cluster:
-            raise LogLost(OTHER_BOARD)
-        self._had_log, base, has_more = (), beginning.base, True
+        if FoundingDocument.decode(log_start.document).cluster != self._document.cluster:
+            raise LogLost(OTHER_BOARD_MESSAGE)
+        self._raft_voters, base, has_more = (), log_start.base, True
         while has_more:
-            # A page begins with the batch of the last entry, if that is from etcd.
+            # A page starts with the batch of the last entry, if that entry came from etcd.
             last = max(0, self._last_term - base)
-            answer = await line.ask(TXN, keys.page(self.commit, last))
-            beginning = beginning_of(answer, 0)
-            if beginning is None or revision_of(answer) < self._certain:
-                return  # such reads may be stale: see `Keys.barrier`
-            if self.commit < beginning.index:
-                self._lacks, self.snapshot_index = True, beginning.index
+            response = await scheduler.request(TXN, keys.page(self.commit, last))
+            log_start = log_start_of(response, 0)
+            if log_start is None or revision_of(response) < self._barrier_revision:
+                return  # the read may be stale: see `Keys.barrier`
+            if self.commit < log_start.index:
+                self._needs_snapshot, self.snapshot_index = True, log_start.index
                 return
-            batches = list(batches_of(kvs_of(answer, 1)))
-            if (last or self.commit > beginning.index) and [each.revision for each in batches[:1]] != [last]:
-                raise LogLost(old_etcd())
+            batches = list(batches_of(kvs_of(response, 1)))
+            if (last or self.commit > log_start.index) and [batch.revision for batch in batches[:1]] != [
+                last
+            ]:
+                raise LogLost(outdated_etcd_message())
             self._revision = last
             self._add(batches, base)
-            has_more = answer["responses"][1]["response_range"].get("more", False)
-        self._revision = revision_of(answer)
-        self._is_current, self._reached_at = True, line.now
-        watch = line.ask(WATCH, keys.watch(self._revision + 1))
+            has_more = response["responses"][1]["response_range"].get("more", False)
+        self._revision = revision_of(response)
+        self._is_caught_up, self._caught_up_at = True, scheduler.now
+        watch = scheduler.request(WATCH, keys.watch(self._revision + 1))
         while True:
-            self._pass()
+            self._release_barriers()
             events = (await watch)["result"].get("events", ())
             self._add(batches_of(event["kv"] for event in events), base)
 
     def _add(self, batches: Iterable[Batch], base: int) -> None:
         for batch in batches:
-            # Watches of etcd before 3.4.38, 3.5.22 and 3.6.2 may begin too early: github.com/etcd-io/etcd/issues/20221
+            # Before etcd 3.4.38, 3.5.22 and 3.6.2, a watch may start too early:
+            # github.com/etcd-io/etcd/issues/20221
             if batch.revision <= self._revision:
                 continue
             self._revision = batch.revision
             if not batch.is_late(self.commit):
                 self.commit, self._last_term = self.commit + 1, base + batch.revision
                 entry = Entry(self.commit, self._last_term, batch.kind, batch.body, batch.ticket)
-                self._untaken.append(entry)
-                self._sizes.append(len(batch.body) + KEY_BYTES)
-                self._untaken_bytes += len(batch.body)
+                self._unapplied.append(entry)
+                self._sizes.append(len(batch.body) + ENTRY_OVERHEAD_BYTES)
+                self._unapplied_bytes += len(batch.body)
                 self._size += self._sizes[-1]
 
-    def _check(self) -> None:
-        """Begin to read anew if the watch lacks batches, the log is gone, or too much waits to be applied."""
-        presence, now = self._presence, self._line.now
-        if presence.head <= self._revision:
-            self._reached_at = now
-        if now - self._reached_at >= BEHIND_SECONDS:
-            self._line.lose("the watch has ended")
-        elif presence.beginning is None and presence.revision >= self._certain:
-            self._line.lose("the log is gone")
-        elif self._untaken_bytes > UNTAKEN_BYTES:
-            self._line.lose("the disk of this server is too slow")
+    def _check_watch(self) -> None:
+        """Restart reading if the watch misses batches, the log is gone, or too much is waiting to be applied."""
+        registry, now = self._registry, self._scheduler.now
+        if registry.head <= self._revision:
+            self._caught_up_at = now
+        if now - self._caught_up_at >= WATCH_TIMEOUT_SECONDS:
+            self._scheduler.fail_over("the watch has ended")
+        elif registry.log_start is None and registry.revision >= self._barrier_revision:
+            self._scheduler.fail_over("the log is gone")
+        elif self._unapplied_bytes > UNAPPLIED_BYTES_MAX:
+            self._scheduler.fail_over("the disk of this server is too slow")
 
     # Trimming
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
-        del erased, budget  # etcd keeps single batches, not files, and not on this server's disk
-        self._synced_at = self._line.now
+        del erased, budget  # etcd stores single batches, not files, and not on this server's disk
+        self._synced_at = self._scheduler.now
         self._trimmed = max(self._trimmed, index)
-        unneeded = self.holds.limit(self._trimmed, self._line.now)
+        trimmable = self.holds.limit(self._trimmed, self._scheduler.now)
         while self._sizes and (oldest := self.commit - len(self._sizes) + 1) <= self._trimmed:
             if self._size > BUDGET_BYTES:
                 self._over_budget = oldest
-            elif oldest > unneeded:
+            elif oldest > trimmable:
                 break
             self._size -= self._sizes.popleft()
 
     def _trim_etcd(self) -> None:
-        """Remove the entries that no server needs, and those that exceed :data:`BUDGET_BYTES`."""
-        beginning = self._presence.beginning
-        if beginning is None:
+        """Trim the entries that no server needs, and those that exceed :data:`BUDGET_BYTES`."""
+        log_start = self._registry.log_start
+        if log_start is None:
             return
-        index = max(self.holds.limit(self._trimmed, self._line.now), self._over_budget)
-        index = min(index, beginning.index + TRIM_ENTRIES_MAX)
-        if index > beginning.index and self._line.now - self._removed_at >= TRIM_RETRY_SECONDS:
-            self._removed_at = self._line.now
-            self._line.ask(TXN, self._line.keys.trim(beginning, index))
+        index = max(self.holds.limit(self._trimmed, self._scheduler.now), self._over_budget)
+        index = min(index, log_start.index + TRIM_ENTRIES_MAX)
+        if index > log_start.index and self._scheduler.now - self._trim_sent_at >= TRIM_RETRY_SECONDS:
+            self._trim_sent_at = self._scheduler.now
+            self._scheduler.request(TXN, self._scheduler.keys.trim(log_start, index))

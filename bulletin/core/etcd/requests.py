@@ -1,12 +1,12 @@
-"""The requests to etcd, which go to one of its members at a time.
+"""Scheduling of requests to etcd, which go to one etcd member at a time.
 
 Each task that uses etcd is a coroutine::
 
-    async def _look(self):
-        answer = await line.ask(TXN, …)     raises Unanswered
-        await line.pause(0.5)
+    async def _poll(self):
+        response = await scheduler.request(TXN, …)    # may raise RequestFailed
+        await scheduler.sleep(0.5)
 
-If a member does not answer, all requests to it fail, and later ones go to the next member.
+If a member does not respond, all requests to it fail, and later ones go to the next member.
 """
 
 from collections.abc import Coroutine, Generator
@@ -17,147 +17,153 @@ import attrs
 
 from bulletin.core.etcd.keys import WATCH, Json, Keys
 
-PATIENCE: Final = 1.0
-"""Seconds without an answer after which a member is given up, …"""
+TIMEOUT_SECONDS_MIN: Final = 1.0
+"""Minimum time to wait for a response before failing over to the next etcd member."""
 
-PATIENCE_MAX: Final = 4.0
-"""… or up to this if all members are slow: otherwise a busy etcd would get nothing done."""
+TIMEOUT_SECONDS_MAX: Final = 4.0
+"""The timeout grows up to this if all members are slow. Otherwise a busy etcd would get nothing done."""
 
-PATIENCE_SHARE: Final = 3.0
-"""Patience, as a multiple of the time that the last answer took."""
+TIMEOUT_FACTOR: Final = 3.0
+"""The timeout, as a multiple of the time that the last response took."""
 
-PAUSE_SHARE: Final = 0.1
-"""Pause before the next member is asked, as a part of the patience."""
+BACKOFF_FRACTION: Final = 0.1
+"""The delay before the next member is tried, as a fraction of the timeout."""
 
-UNAVAILABLE: Final = frozenset({1, 4, 14})
-"""gRPC's codes for cancelled, deadline exceeded and unavailable: another member may do better.  Other codes mean a wrong request."""
+UNAVAILABLE_CODES: Final = frozenset({1, 4, 14})
+"""The gRPC codes for cancelled, deadline exceeded and unavailable, after which another member is tried.
+
+Any other code means that the request itself was rejected.
+"""
 
 
-class Unanswered(Exception):
-    """Etcd does not answer."""
+class RequestFailed(Exception):
+    """A request to etcd failed, usually because etcd did not respond."""
 
 
-class Refused(Unanswered):
-    """Etcd answers with an error."""
+class RequestRejected(RequestFailed):
+    """A request failed because etcd responded with an error."""
 
 
 @attrs.define(eq=False)
 class Ask:
-    """A request to etcd.  Await it for the answer.  A watch can be awaited again and again, for one answer each time.
+    """A request to etcd. Await it for the response. A watch can be awaited repeatedly, for one response each.
 
-    :param place: the member's number, modulo their count.  It grows with each change of member; requests with a lower one are over.
-    :param path: of the gateway.
-    :param body: to be sent as JSON.
-    :param steps: the coroutine that waits.
+    :param place: selects the etcd member, modulo the number of members. It increases with each failover,
+        which ends all requests with a lower number.
+    :param path: the URL path on etcd's JSON gateway.
+    :param body: the request, to be sent as JSON.
+    :param task: the coroutine that awaits the response.
     """
 
     place: int
     path: str
     body: Json
-    steps: "Steps | None" = None
+    task: "Task | None" = None
 
     def __await__(self) -> Generator["Ask", Json, Json]:
-        """Wait for the answer."""
+        """Suspend the calling task until the response arrives."""
         return (yield self)
 
 
-Steps = Coroutine[Ask, Any, None]
+Task = Coroutine[Ask, Any, None]
 
 
-class Line:
-    """The requests under way.
+class RequestScheduler:
+    """Runs the tasks that use etcd, times their requests out, and fails over between etcd's members.
 
-    :param keys: the board's keys.
-    :param place: the member to begin with.
+    :param keys: builds the requests for this board.
+    :param member_number: the etcd member to try first.
     """
 
-    def __init__(self, keys: Keys, place: int) -> None:
+    def __init__(self, keys: Keys, member_number: int) -> None:
         self.keys: Final = keys
         self.now = 0.0
-        """Monotonic seconds at the latest event."""
-        self._place = place
-        self._due: list[Ask] = []
-        self._out: dict[Ask, float] = {}
-        self._pauses: dict[Ask, float] = {}
-        self._open_at = 0.0
-        self._patience = PATIENCE
+        """The time of the latest event, in monotonic seconds."""
+        self._member_number = member_number
+        self._outbox: list[Ask] = []
+        self._in_flight: dict[Ask, float] = {}
+        self._sleeps: dict[Ask, float] = {}
+        self._backoff_until = 0.0
+        self._timeout = TIMEOUT_SECONDS_MIN
         self.heard_at = 0.0
-        """When etcd answered last, or was asked first."""
-        self.trouble = ""
-        """The last error message, from etcd or the system, …"""
-        self.troubled = place
-        """… and the place of the member that it was about."""
+        """When etcd last responded or, before its first response, when the scheduler started."""
+        self.last_error = ""
+        """The last error message, from etcd or the system."""
+        self.last_error_member = member_number
+        """The number of the etcd member that :attr:`last_error` is about."""
 
-    def run(self, steps: Steps | None, answer: Json | Unanswered | None = None) -> None:
-        """Run a coroutine until it waits again.  If etcd does not answer, it ends, unless it handles :class:`Unanswered`."""
-        if steps is None:
+    def run(self, task: Task | None, response: Json | RequestFailed | None = None) -> None:
+        """Resume a task until it awaits again. A task that does not handle :class:`RequestFailed` ends silently."""
+        if task is None:
             return
-        with suppress(StopIteration, Unanswered):
-            ask = steps.throw(answer) if isinstance(answer, Unanswered) else steps.send(answer)
-            ask.steps = steps
+        with suppress(StopIteration, RequestFailed):
+            request = task.throw(response) if isinstance(response, RequestFailed) else task.send(response)
+            request.task = task
 
-    def ask(self, path: str, body: Json) -> Ask:
-        """Make a request, which is sent at the end of the turn."""
-        ask = Ask(self._place, path, body)
-        self._out[ask] = float("inf") if path == WATCH else self.now
-        self._due.append(ask)
-        return ask
+    def request(self, path: str, body: Json) -> Ask:
+        """Queue a request, which is sent at the end of the turn."""
+        request = Ask(self._member_number, path, body)
+        self._in_flight[request] = float("inf") if path == WATCH else self.now
+        self._outbox.append(request)
+        return request
 
-    def pause(self, seconds: float = 0.0) -> Ask:
-        """Await this to go on after this many seconds, or later if a member was just given up."""
-        pause = Ask(self._place, "", {})
-        self._pauses[pause] = self.now + seconds
-        return pause
+    def sleep(self, seconds: float = 0.0) -> Ask:
+        """Return an awaitable that completes after ``seconds``, or later if there has just been a failover."""
+        sleep = Ask(self._member_number, "", {})
+        self._sleeps[sleep] = self.now + seconds
+        return sleep
 
     def tick(self, now: float) -> None:
-        """Handle a timer tick."""
+        """Fail over if a request has timed out, and resume the tasks whose sleep has ended."""
         self.heard_at, self.now = self.heard_at or now, now
-        if any(now - asked_at >= self._patience for asked_at in self._out.values()):
-            self.lose("no answer")
-            self._patience = min(PATIENCE_MAX, 2 * self._patience)
-        over = [pause for pause, until in self._pauses.items() if now >= max(until, self._open_at)]
-        for pause in over:
-            del self._pauses[pause]
-            self.run(pause.steps, {})
+        if any(now - sent_at >= self._timeout for sent_at in self._in_flight.values()):
+            self.fail_over("no answer")
+            self._timeout = min(TIMEOUT_SECONDS_MAX, 2 * self._timeout)
+        expired = [sleep for sleep, until in self._sleeps.items() if now >= max(until, self._backoff_until)]
+        for sleep in expired:
+            del self._sleeps[sleep]
+            self.run(sleep.task, {})
 
-    def answered(self, ask: Ask, answer: Json | str, now: float) -> None:
-        """Handle the answer to a request.
+    def handle_response(self, request: Ask, response: Json | str, now: float) -> None:
+        """Resume the task that awaits a response.
 
-        :param answer: a string says why etcd did not answer.
+        :param response: etcd's response, or a string that says why there is none.
         """
         self.now = now
-        if ask not in self._out:
+        if request not in self._in_flight:
             return
-        if isinstance(answer, str):
-            self.lose(answer)
+        if isinstance(response, str):
+            self.fail_over(response)
             return
-        error, result = answer.get("error"), answer.get("result", {})
-        fields = error if isinstance(error, dict) else answer  # a watch has it one level deeper
-        why = None if error is None else str(fields.get("message"))
+        error, result = response.get("error"), response.get("result", {})
+        fields = error if isinstance(error, dict) else response  # a watch nests the error
+        reason = None if error is None else str(fields.get("message"))
         if result.get("canceled"):
-            why = result.get("cancel_reason", "its history is compacted")
-        if why and (ask.path == WATCH or fields.get("code", fields.get("grpc_code")) in UNAVAILABLE):
-            self.lose(why)
+            reason = result.get("cancel_reason", "its history is compacted")
+        if reason and (
+            request.path == WATCH or fields.get("code", fields.get("grpc_code")) in UNAVAILABLE_CODES
+        ):
+            self.fail_over(reason)
             return
-        if why is None:
+        if reason is None:
             self.heard_at = now
         else:
-            self.trouble, self.troubled = why, self._place
-        if ask.path != WATCH:
-            took = now - self._out.pop(ask)
-            self._patience = min(PATIENCE_MAX, max(PATIENCE, PATIENCE_SHARE * took))
-        self.run(ask.steps, answer if why is None else Refused())
+            self.last_error, self.last_error_member = reason, self._member_number
+        if request.path != WATCH:
+            elapsed = now - self._in_flight.pop(request)
+            self._timeout = min(TIMEOUT_SECONDS_MAX, max(TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR * elapsed))
+        self.run(request.task, response if reason is None else RequestRejected())
 
-    def lose(self, why: str) -> None:
-        """Give up this member: all requests to it fail, and later ones go to the next member."""
-        self.trouble, self.troubled = why, self._place
-        self._place += 1
-        self._open_at = self.now + PAUSE_SHARE * self._patience
-        lost, self._out, self._due = self._out, {}, []
-        for ask in lost:
-            self.run(ask.steps, Unanswered())
+    def fail_over(self, reason: str) -> None:
+        """Abandon the current etcd member: all requests to it fail, and later ones go to the next member."""
+        self.last_error, self.last_error_member = reason, self._member_number
+        self._member_number += 1
+        self._backoff_until = self.now + BACKOFF_FRACTION * self._timeout
+        failed, self._in_flight, self._outbox = self._in_flight, {}, []
+        for request in failed:
+            self.run(request.task, RequestFailed())
 
-    def take(self) -> list[Ask]:
-        """The requests to send now."""
-        due, self._due = self._due, []
+    def drain_outbox(self) -> list[Ask]:
+        """Return the queued requests, and clear the queue."""
+        due, self._outbox = self._outbox, []
         return due

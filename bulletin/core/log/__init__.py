@@ -1,10 +1,10 @@
-"""The ordered log: the interface through which a server uses it, and the list of the servers that have it.
+"""The parts of the replicated log that the Raft and etcd implementations share.
 
 ::
 
-    port      the interface, and what entries consist of
-    holds     the entries that peers still need
-    roster    the founding document, which counts as entry 1, and the rosters that replace its list of servers
+    interface     the log's interface, and the encoding of entries
+    holds         which entries peers still need
+    membership    the bootstrap document, which counts as entry 1, and later memberships
 
-A position in the log is ``index * 2**16 + offset``, with offsets from 1, so positions have gaps.
+A command's position in the log is ``index * 2**16 + offset``, with offsets from 1, so positions have gaps.
 """

@@ -6,14 +6,14 @@ from bulletin.core.limits import RETAIN_SECONDS
 
 
 class Holds:
-    """Tracks which entries each peer needs.  A hold expires when its peer has been inactive for ``seconds``."""
+    """Tracks which entries each peer needs. A hold expires when its peer has been inactive for ``seconds``."""
 
     def __init__(self, seconds: float = RETAIN_SECONDS) -> None:
         self._seconds: Final = seconds
         self._holds: dict[bytes, tuple[int, float]] = {}
 
     def hold(self, peer: bytes, index: int, active_at: float) -> None:
-        """Keep the entries after ``index`` for a peer.  This replaces the peer's earlier hold."""
+        """Keep the entries after ``index`` for a peer, replacing that peer's earlier hold."""
         self._holds[peer] = index, active_at + self._seconds
 
     def release(self, peer: bytes) -> None:
@@ -23,6 +23,6 @@ class Holds:
         self._holds.clear()
 
     def limit(self, index: int, now: float) -> int:
-        """The highest index, up to ``index``, to which the log may be trimmed."""
+        """Return the highest index, at most ``index``, up to which the log may be trimmed."""
         self._holds = {peer: hold for peer, hold in self._holds.items() if now < hold[1]}
         return min([index, *(held for held, _ in self._holds.values())])

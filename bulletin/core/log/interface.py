@@ -1,7 +1,8 @@
-"""The interface of a server's log, for :class:`bulletin.core.raft.node.Node` and :class:`bulletin.core.etcd.node.EtcdNode`.
+"""The interface of the replicated log, and the encoding of its entries.
 
-It promises little, so that any ordered log can implement it: the same command may be committed twice, and a proposal may get lost
-silently.  The board drops repeated commands by their ids, and brokers repeat requests.
+:class:`bulletin.core.raft.node.Node` and :class:`bulletin.core.etcd.node.EtcdNode` implement the interface.
+It guarantees little, so that any ordered log can implement it: a command may be committed twice, and a
+proposal may be lost silently. The state machine deduplicates commands by id, and brokers retry requests.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Sequence
@@ -17,25 +18,26 @@ from bulletin.core.value import value
 
 
 class EntryKind(IntEnum):
-    """What an entry's body is."""
+    """The type of a log entry's body."""
 
     NOOP = 0
-    """Nothing: a new leader begins with it."""
+    """An empty entry, which a new leader appends first."""
     OPERATIONS = 1
-    """Commands: see :func:`encode_batch`."""
+    """A batch of commands; see :func:`encode_batch`."""
     FOUNDING = 2
-    """Only entry 1 of the logs of earlier versions."""
+    """The bootstrap document. Only logs of earlier versions contain it, as entry 1."""
     ROSTER = 3
-    """See :mod:`bulletin.core.log.membership`."""
+    """A new membership; see :mod:`bulletin.core.log.membership`."""
 
 
 @value
 class Entry:
-    """A committed entry.
+    """A committed log entry.
 
-    :param index: 1, 2, 3, … without gaps.
-    :param term: of the leader that appended it.
-    :param ticket: on the server that proposed the entry, what :meth:`Log.propose` returned; on the others, any value.
+    :param index: counts from 1, without gaps.
+    :param term: the term of the leader that appended the entry.
+    :param ticket: on the server that proposed the entry, the value that :meth:`Log.propose` returned. On
+        other servers it is arbitrary.
     """
 
     index: int
@@ -49,24 +51,25 @@ OFFSET_BITS: Final = 16
 
 
 def position_of(index: int, offset: int) -> int:
-    """The position of the ``offset``-th command, from 1, of an entry."""
+    """Return the log position of a command, given its entry's index and its offset (from 1) in that entry."""
     return (index << OFFSET_BITS) | offset
 
 
 def index_of(position: int) -> int:
-    """The entry of a position: a receipt's ``indice``."""
+    """Return the index of the entry that contains a position. Receipts report it as ``indice``."""
     return position >> OFFSET_BITS
 
 
 class LogLost(Exception):
-    """The log is not the one that this server's data is from, so the server has to stop.  The message tells the operator why."""
+    """The log does not match this server's data, so the server must stop. The message tells the operator why."""
 
 
 @value
-class Follower:
-    """Another server, as the leader sees it.
+class FollowerStatus:
+    """The status of a peer, as the leader sees it.
 
-    :param heard: when it answered last, in monotonic seconds.
+    :param behind: the number of entries that the peer has not acknowledged.
+    :param heard: when it last replied, in monotonic seconds.
     :param has_data: whether it has acknowledged anything to this leader.
     """
 
@@ -77,15 +80,15 @@ class Follower:
 
 
 @value
-class Status:
-    """The state of the log, for metrics.
+class LogStatus:
+    """The status of the log, for metrics.
 
-    :param first: the first entry that is still there.
-    :param synced: the last entry on this server's disk.
-    :param size: bytes of the log.
-    :param stalled: whether the disk does not answer.
-    :param syncs: how often the log was synced since the start, and
-    :param sync_seconds: how long that took.
+    :param first: the index of the first entry that is not trimmed.
+    :param synced: the index of the last entry on this server's disk.
+    :param size: the size of the log, in bytes.
+    :param stalled: whether the disk has stopped responding.
+    :param syncs: the number of fsyncs since the server started.
+    :param sync_seconds: the total duration of these fsyncs.
     """
 
     first: int
@@ -99,30 +102,30 @@ class Status:
 
 
 class Log(Protocol):
-    """A server's part in the log.  Handlers of events only note the work to do; :meth:`turn_ended` does it."""
+    """The replicated log as one server uses it. Event handlers only record work; :meth:`turn_ended` does it."""
 
     commit: int
-    """The last entry that is known to be committed, and on this server's disk."""
+    """Index of the last entry that is known to be committed and is on this server's disk."""
     source: bytes | None
-    """The server to copy the tables from, if the log no longer has the entries that this server needs next."""
+    """The peer to fetch a snapshot from, if the entries that this server needs next have been trimmed."""
     snapshot_index: int
-    """While there is a :attr:`source`: the entry that a snapshot must contain, so that the log can continue from it."""
+    """While :attr:`source` is set, the index that a snapshot must reach for the log to continue from it."""
 
     @property
     def holds(self) -> Holds:
-        """The entries that peers still need."""
+        """The holds on entries that peers still need."""
 
     @property
     def has_lost(self) -> bool:
-        """Whether this server's disk lacks entries that this server had acknowledged."""
+        """Whether this server's disk lacks entries that it has acknowledged."""
 
     @property
     def term(self) -> int:
-        """The present term."""
+        """The current term."""
 
     @property
     def leader(self) -> bytes | None:
-        """The server that takes writes, as far as is known."""
+        """The id of the leader, or None if no leader is known."""
 
     @property
     def leads(self) -> bool:
@@ -130,64 +133,70 @@ class Log(Protocol):
 
     @property
     def proven(self) -> bool:
-        """Whether the leader has committed something in its term."""
+        """Whether the leader has committed an entry in the current term."""
 
     @property
     def roster(self) -> Roster:
-        """The servers of the board."""
+        """The latest membership of the cluster."""
 
     @property
     def settled(self) -> bool:
-        """Whether the roster is committed."""
+        """Whether the latest membership is committed."""
 
     def tick(self) -> None:
         """Handle a timer tick."""
 
     def received(self, sender: bytes, kind: str, *fields: Any) -> None:
-        """Handle a server's message about the log."""
+        """Handle a replication message from a peer."""
 
     def link_changed(self, peer: bytes, is_up: bool) -> None:
         """Handle the opening or closing of the connection to a peer."""
 
     def turn_ended(self) -> None:
-        """Do the work that the events of this turn have left, such as sending messages."""
+        """Do the work that this turn's events have left pending, such as sending messages."""
 
     def propose(self, kind: EntryKind, body: bytes) -> Hashable | None:
-        """Append an entry.
+        """Propose a new entry.
 
-        :returns: what the entry's :attr:`~bulletin.core.log.interface.Entry.ticket` will be; None: not now.
+        :returns: the entry's future :attr:`~bulletin.core.log.interface.Entry.ticket`, or None if the log
+            accepts no proposals at the moment.
         """
 
     def take(self) -> Iterable[Entry]:
-        """Committed entries, each once."""
+        """Return the committed entries that no earlier call has returned."""
 
     def barrier(self, done: Callable[[int], object]) -> None:
-        """Call ``done`` with an index: a server that has applied that entry has everything that was acknowledged before this call."""
+        """Call ``done`` with a read index, for a linearizable read.
 
-    def seat(self, roster: Roster) -> bool:
-        """Replace the roster.  False: that change is not allowed, or not possible now."""
-
-    def hand_over(self, unfit: frozenset[bytes] = frozenset()) -> bool:
-        """Give the lead to a server that is not among ``unfit``.  False: no server can take it."""
-
-    def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
-        """Forget entries up to this one that no other server needs.  The synced tables have them.
-
-        :param erased: the last entry that removed a text.  It is to go soon, with those before it.
-        :param budget: the most bytes of entries to keep for other servers.
+        A server that has applied the log up to that index has every write that was acknowledged before this
+        call.
         """
 
-    def followers(self) -> Iterable[Follower]:
-        """All other servers, if this one leads."""
+    def seat(self, roster: Roster) -> bool:
+        """Propose a new membership. Return False if the change is unsafe, or not possible at the moment."""
 
-    def status(self) -> Status:
-        """The state of the log, for metrics."""
+    def hand_over(self, unfit: frozenset[bytes] = frozenset()) -> bool:
+        """Transfer leadership to a server that is not in ``unfit``. Return False if there is no such server."""
+
+    def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
+        """Drop the entries up to ``index``, which the synced tables contain, unless a peer still needs them.
+
+        :param erased: the last entry that removed a post's text. It must leave the disk soon, together with
+            all earlier entries.
+        :param budget: the maximum bytes of entries to keep for peers.
+        """
+
+    def followers(self) -> Iterable[FollowerStatus]:
+        """Return the status of every peer if this server is the leader, and nothing otherwise."""
+
+    def status(self) -> LogStatus:
+        """Return the status of the log, for metrics."""
 
 
-ENTRY_COMMANDS: Final = 64
-"""Commands in one entry at most.  The log in etcd relies on this number: see :data:`bulletin.core.etcd.keys.LATE`."""
+ENTRY_COMMANDS_MAX: Final = 64
+"""Maximum number of commands in an entry. :data:`bulletin.core.etcd.keys.LATE_AFTER_ENTRIES` depends on it."""
 
-_FULL: Final = msgpack.Packer().pack_array_header(ENTRY_COMMANDS)
+_FULL_BATCH_HEADER: Final = msgpack.Packer().pack_array_header(ENTRY_COMMANDS_MAX)
 
 
 def encode_batch(commands: Iterable[bytes]) -> bytes:
@@ -196,23 +205,23 @@ def encode_batch(commands: Iterable[bytes]) -> bytes:
 
 
 def decode_batch(body: bytes) -> list[bytes]:
-    """The commands of an entry.  Earlier versions put a key before each."""
+    """Return the commands in an entry's body. Earlier versions stored a key before each command."""
     return [item if type(item) is bytes else item[1] for item in msgpack.unpackb(body)]
 
 
 def is_full(body: bytes) -> bool:
-    """Whether an entry has as many commands as it may."""
-    return body.startswith(_FULL)
+    """Return whether an entry's body has the maximum number of commands."""
+    return body.startswith(_FULL_BATCH_HEADER)
 
 
 def split_batch(commands: Sequence[bytes], bytes_max: int) -> list[Sequence[bytes]]:
-    """Divide commands among entries of at most this many bytes.  A larger command has an entry of its own."""
+    """Split commands into batches of at most ``bytes_max`` bytes. A larger command gets a batch of its own."""
     parts: list[Sequence[bytes]] = []
-    begin = size = 0
-    for place, command in enumerate(commands):
-        if place > begin and (size + len(command) > bytes_max or place - begin == ENTRY_COMMANDS):
-            parts.append(commands[begin:place])
-            begin, size = place, 0
+    start = size = 0
+    for index, command in enumerate(commands):
+        if index > start and (size + len(command) > bytes_max or index - start == ENTRY_COMMANDS_MAX):
+            parts.append(commands[start:index])
+            start, size = index, 0
         size += len(command)
-    parts.append(commands[begin:])
+    parts.append(commands[start:])
     return parts

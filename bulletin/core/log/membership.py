@@ -1,9 +1,9 @@
-"""Which servers take part in the log, and which of them vote.
+"""Cluster membership: which servers replicate the log, and which of them are voters.
 
-The founding document names the first ones: it has the same bytes on every server, and counts as entry 1 of the log.  Each later roster is
-the body of an entry: the whole roster, not a change.
+The bootstrap document lists the initial members. It is byte for byte the same on every server, and counts as
+entry 1 of the log. Each later membership is stored whole in a log entry, not as a difference.
 
-A roster without voters means that the log is in etcd, not on the servers (:mod:`bulletin.core.etcd`).
+A membership without voters means that the log is in etcd, not on the servers; see :mod:`bulletin.core.etcd`.
 """
 
 from collections.abc import Iterable
@@ -27,18 +27,18 @@ FOUNDING_INDEX: Final = 1
 FOUNDING_TERM: Final = 1
 ID_BYTES: Final = 16
 NUMBER_MAX: Final = 2**53
-"""The largest number in a document."""
+"""The largest number allowed in a bootstrap document."""
 
 
 @value
 class Seat:
-    """One server of the cluster.
+    """One server in the cluster's membership.
 
-    :param member: the random id on its disk, 16 bytes: its identity.
-    :param name: its label, unique among the members.
-    :param endpoint: what its peers connect to, a ZeroMQ endpoint.
-    :param rank: 1, 2, 3, …: a server with a larger rank stands for election sooner.  Half of
-        :data:`~bulletin.core.limits.RANK_MAX` at most, so that later names get larger ones.
+    :param member: the server's identity: 16 random bytes that are stored in its data directory.
+    :param name: the server's label, unique among the members.
+    :param endpoint: the ZeroMQ endpoint that its peers connect to.
+    :param rank: counts from 1; a server with a higher rank stands for election sooner. It is at most half of
+        :data:`~bulletin.core.limits.RANK_MAX`, which leaves higher ranks for servers that register later.
     """
 
     member: bytes
@@ -47,7 +47,7 @@ class Seat:
     rank: int
 
     def plausible(self) -> bool:
-        """Whether each field is of its kind and within its bounds."""
+        """Return whether every field has the right type and is within its limits."""
         return (
             _is_id(self.member)
             and _is_name(self.name)
@@ -58,12 +58,12 @@ class Seat:
 
 @value
 class FoundingDocument:
-    """The first servers, and the limits that are part of the replicated state.
+    """The initial members of a cluster, and the limits that are part of the replicated state.
 
-    :param cluster: the cluster's random id, 16 bytes.
-    :param members: sorted by rank.
-    :param users_max: users that the board registers at most.
-    :param channels_max: channels that the board creates at most.
+    :param cluster: the cluster's id, 16 random bytes.
+    :param members: the initial members, sorted by rank.
+    :param users_max: the maximum number of users on the board.
+    :param channels_max: the maximum number of channels on the board.
     """
 
     cluster: bytes
@@ -82,9 +82,9 @@ class FoundingDocument:
 
     @classmethod
     def decode(cls, data: bytes) -> Self:
-        """A document from its bytes.
+        """Decode and validate a bootstrap document.
 
-        :raises ValueError: for anything that :meth:`encode` would not have written.
+        :raises ValueError: :meth:`encode` would not have produced these bytes.
         """
         try:
             format_, cluster, epoch, group, members, users_max, channels_max = msgpack.unpackb(
@@ -98,26 +98,28 @@ class FoundingDocument:
                 epoch=epoch,
                 group=group,
             )
-            if format_ != FORMAT or not document._plausible() or document.encode() != data:
+            if format_ != FORMAT or not document._is_valid() or document.encode() != data:
                 raise ValueError("the founding document is not one of this version")
         except (TypeError, ValueError, msgpack.UnpackException) as error:
             raise ValueError(f"the founding document is damaged: {error}") from error
         return document
 
-    def _plausible(self) -> bool:
+    def _is_valid(self) -> bool:
         members = self.members
         return (
             _is_id(self.cluster)
             and 0 < len(members) <= MEMBERS_MAX
             and all(member.plausible() for member in members)
-            and all(len(set(column)) == len(members) for column in zip(*map(_unique, members), strict=True))
+            and all(
+                len(set(column)) == len(members) for column in zip(*map(_unique_fields, members), strict=True)
+            )
             and all(_is_number(value, 1) for value in (self.users_max, self.channels_max, self.epoch))
             and _is_number(self.group, 0)
         )
 
 
-def _unique(member: Seat) -> tuple[bytes, str, int]:
-    """The fields that differ between any two members."""
+def _unique_fields(member: Seat) -> tuple[bytes, str, int]:
+    """Return the fields that must be unique among the members."""
     return member.member, member.name, member.rank
 
 
@@ -133,16 +135,16 @@ def _is_name(value: object) -> bool:
     return _is_text(value, NAME_BYTES_MAX) and value != ""
 
 
-def _is_number(value: object, least: int, largest: int = NUMBER_MAX) -> bool:
-    return type(value) is int and least <= value <= largest
+def _is_number(value: object, minimum: int, maximum: int = NUMBER_MAX) -> bool:
+    return type(value) is int and minimum <= value <= maximum
 
 
 @value
 class Roster:
-    """The servers of a cluster.
+    """The members of a cluster.
 
-    :param voters: elect the leader, and commit by a majority.  If etcd has the log, there are none.
-    :param others: have the whole log as well, and serve requests, but have no vote.
+    :param voters: the members that elect the leader and form quorums. There are none if the log is in etcd.
+    :param others: the learners, which replicate the whole log and serve requests, but don't vote.
     """
 
     voters: tuple[Seat, ...]
@@ -150,14 +152,14 @@ class Roster:
 
     @classmethod
     def of(cls, document: FoundingDocument) -> Self:
-        """The first roster of a cluster: all founders vote."""
+        """Return a cluster's initial membership, in which every member is a voter."""
         return cls(document.members)
 
     @classmethod
     def at(cls, document: FoundingDocument, encoded: bytes) -> Self:
-        """The roster that was stored as these bytes.  Empty bytes stand for the first one.
+        """Decode a stored membership. Empty bytes stand for the initial membership.
 
-        :raises ValueError: as :meth:`decode`.
+        :raises ValueError: the bytes are not a valid membership.
         """
         return cls.decode(encoded) if encoded else cls.of(document)
 
@@ -165,46 +167,48 @@ class Roster:
     def members(self) -> tuple[Seat, ...]:
         return self.voters + self.others
 
-    def find(self, member: bytes) -> Seat | None:
-        return next((one for one in self.members if one.member == member), None)
+    def find(self, member_id: bytes) -> Seat | None:
+        return next((member for member in self.members if member.member == member_id), None)
 
-    def votes(self, member: bytes) -> bool:
-        return any(one.member == member for one in self.voters)
+    def votes(self, member_id: bytes) -> bool:
+        return any(member.member == member_id for member in self.voters)
 
     def with_server(self, member: Seat, *, votes: bool = False) -> Self:
-        """The roster with this server added, or replaced if it was there before."""
+        """Return a copy with this member added, replacing any member with the same id."""
         rest = self.without(member.member)
         if votes:
             return attrs.evolve(rest, voters=(*rest.voters, member))
         return attrs.evolve(rest, others=(*rest.others, member))
 
-    def without(self, member: bytes) -> Self:
-        return attrs.evolve(self, voters=_without(self.voters, member), others=_without(self.others, member))
+    def without(self, member_id: bytes) -> Self:
+        return attrs.evolve(
+            self, voters=_without(self.voters, member_id), others=_without(self.others, member_id)
+        )
 
     def encode(self) -> bytes:
         packed: bytes = msgpack.packb(
-            [FORMAT, *([_row(one) for one in part] for part in (self.voters, self.others))]
+            [FORMAT, *([_row(member) for member in part] for part in (self.voters, self.others))]
         )
         return packed
 
     @classmethod
     def decode(cls, data: bytes) -> Self:
-        """A roster from its bytes.
+        """Decode and validate a membership.
 
-        :raises ValueError: for anything that :meth:`encode` would not have written.
+        :raises ValueError: :meth:`encode` would not have produced these bytes.
         """
         try:
             format_, voters, others = msgpack.unpackb(
                 data, max_array_len=MEMBERS_MAX, max_map_len=0, max_ext_len=0
             )
-            roster = cls(tuple(Seat(*row) for row in voters), tuple(Seat(*row) for row in others))
-            if format_ != FORMAT or not roster._plausible() or roster.encode() != data:
+            membership = cls(tuple(Seat(*row) for row in voters), tuple(Seat(*row) for row in others))
+            if format_ != FORMAT or not membership._is_valid() or membership.encode() != data:
                 raise ValueError("it is not one of this version")
         except (TypeError, ValueError, msgpack.UnpackException) as error:
             raise ValueError(f"The list of servers is damaged: {error}") from error
-        return roster
+        return membership
 
-    def _plausible(self) -> bool:
+    def _is_valid(self) -> bool:
         members = self.members
         return (
             len(members) <= MEMBERS_MAX
@@ -214,16 +218,16 @@ class Roster:
 
 
 def may_follow(old: Roster, new: Roster) -> bool:
-    """Whether a roster may replace another one in a single change.
+    """Return whether ``new`` may replace ``old`` in a single membership change.
 
-    At most one voter is added or removed, so each majority before the change shares a server with each majority after it.
+    At most one voter may be added or removed, so that every old quorum overlaps every new quorum.
     """
-    before, after = ({voter.member for voter in roster.voters} for roster in (old, new))
+    before, after = ({voter.member for voter in membership.voters} for membership in (old, new))
     return len(before ^ after) <= 1 and bool(after)
 
 
-def _without(members: Iterable[Seat], member: bytes) -> tuple[Seat, ...]:
-    return tuple(one for one in members if one.member != member)
+def _without(members: Iterable[Seat], member_id: bytes) -> tuple[Seat, ...]:
+    return tuple(member for member in members if member.member != member_id)
 
 
 def _row(member: Seat) -> tuple[bytes, str, str, int]:

@@ -1,10 +1,12 @@
-"""The replicated log, by Raft.
+"""The replicated log by Raft, as described in "Consensus: Bridging Theory and Practice" (Ongaro, 2014).
 
 ::
 
-    node       one server's part: elections, the follower's side, and the interface for the server
-    leader     the leader's side
-    journal    the log on this server's disk
+    node               the log interface for the server, the follower's side of replication, and reads
+    election           pre-votes, votes, and the changes between follower, candidate and leader
+    leader             the leader's side of replication, membership changes and reads
+    state              the state that all of these share
+    write_ahead_log    the entries, term and vote on this server's disk
 
-A server gives no vote or acknowledgement before its disk has what that promises: they wait for :meth:`Journal.when_synced`.
+A server sends no vote or acknowledgement until the data behind it is on disk; see :meth:`Journal.when_synced`.
 """

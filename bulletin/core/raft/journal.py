@@ -1,4 +1,4 @@
-"""One server's log on its disk, in append-only files.
+"""The write-ahead log (*journal*): one server's Raft entries, term and vote, in append-only files.
 
 ::
 
@@ -6,15 +6,18 @@
 
     file      watermark | state | entries and later states
 
-A record with an index is an entry, which replaces all entries from its index on.  A record with index 0 is the server's state: its term and
-its vote.  The first one in a file also names the entry after which the file goes on.  So the oldest files can be removed.
+A record with a nonzero index is a log entry, and replaces all entries from that index on. A record with
+index 0 is a *state* record: the server's term and vote. The first state record in a file also names the entry
+that the file continues from, so that older files can be deleted.
 
-A torn write and a lost sector both leave zeros.  The *watermark*, a record with index 0 and term 0, tells them apart: it says how far the
-log is synced, so a log that ends before it is corrupt.  It is overwritten after each sync and reaches the disk with the next one, at no
-cost of a sync of its own.  The watermark of a full file points into a later file, so a file that lost its first sector is noticed, too.
+A torn write and a lost sector both leave zeros. The *watermark*, a record with index 0 and term 0, tells them
+apart: it says how far the log is synced, so a log that ends before it is corrupt. It is overwritten after each
+fsync and reaches the disk with the next one, so it needs no fsync of its own. The watermark of a full file
+points into a later file, so a file that has lost its first sector is detected, too.
 Files of format 8 have no watermark.
 
-Entries travel between servers as records.  So the checksum covers the whole way from the leader's memory to each disk.
+Servers replicate entries as whole records, so the checksum protects an entry all the way from the leader's
+memory to each disk.
 """
 
 import zlib
@@ -32,69 +35,69 @@ import attrs
 _HEAD: Final = Struct(">IIIQQ")
 HEAD_BYTES: Final = _HEAD.size
 _STATE: Final = Struct(">QQB")
-"""After which entry the file goes on, the term of that entry, and flags.  The vote follows."""
-_RESET: Final = 1
-"""Flag of a state: the log restarts with this file, and earlier files are obsolete."""
-_LOST: Final = 2
-"""Flag of a state: see :attr:`Journal.has_lost`."""
+"""Layout of a state record: the index and term that the file continues from, and flags. The vote follows."""
+_RESET_FLAG: Final = 1
+"""State flag: the log restarts with this file, and earlier files are obsolete."""
+_LOST_FLAG: Final = 2
+"""State flag: the log lacks acknowledged entries; see :attr:`Journal.has_lost`."""
 _WATERMARK: Final = Struct(">QQQ")
-_SECTOR: Final = 512
+_SECTOR_BYTES: Final = 512
 
 
 class JournalDamaged(Exception):
-    """A record differs from what was written, and no power failure during the write explains that."""
+    """A record differs from what was written, in a way that a torn write can't explain."""
 
 
 class LogFiles(Protocol):
-    """The files of a journal, by number."""
+    """The numbered files in which a journal is stored."""
 
     file_bytes: int
-    """Bytes that are reserved for a file."""
+    """The size to which each file is preallocated."""
     syncs: int
-    """How many syncs there were, …"""
+    """The number of fsyncs so far."""
     seconds: float
-    """… and how long they took."""
+    """The total duration of all fsyncs so far."""
 
     def numbers(self) -> list[int]:
-        """Numbers of all files, ascending."""
+        """Return the numbers of all files, in ascending order."""
 
     def content(self, number: int) -> bytes:
-        """The whole file, as the disk has it.  May wait for the disk."""
+        """Return a file's whole content as it is on disk. This may block."""
 
     def create(self, number: int, size: int) -> None:
         """Create a file of ``size`` zero bytes."""
 
-    def read(self, number: int, place: int, size: int) -> bytes:
-        """Read a part of a file."""
+    def read(self, number: int, offset: int, size: int) -> bytes:
+        """Read ``size`` bytes of a file, starting at ``offset``."""
 
-    def write(self, number: int, place: int, data: bytes) -> None:
-        """Write a part of a file."""
+    def write(self, number: int, offset: int, data: bytes) -> None:
+        """Write ``data`` into a file, starting at ``offset``."""
 
     def remove(self, number: int) -> None:
-        """Remove a file."""
+        """Delete a file."""
 
     def sync(self, done: Callable[[], object]) -> None:
-        """Call ``done`` when everything that was written before is on the disk."""
+        """Start an fsync, and call ``done`` once everything written so far is on disk."""
 
     def sync_now(self) -> None:
-        """Wait until everything that was written before is on the disk."""
+        """Block until everything written so far is on disk."""
 
 
 @attrs.frozen
-class _File:
-    """A file of the journal.
+class _Segment:
+    """One file of the journal.
 
-    :param begin: bytes of the records in all files before it.
-    :param after: the entry after which it goes on.
+    :param start: the total bytes of the records in all earlier files.
+    :param after: the index of the entry that the file continues from.
     """
 
     number: int
-    begin: int
+    start: int
     after: int
 
 
 class _Watermark(NamedTuple):
-    """A position in the log: a file's number, an offset in that file, and the last entry before it."""
+    """A position in the log: a file number, an offset in that file, and the last index before that offset."""
 
     number: int = 0
     offset: int = 0
@@ -105,15 +108,15 @@ class _Watermark(NamedTuple):
 
 
 def pack(index: int, term: int, data: bytes) -> bytes:
-    """Make a record."""
+    """Encode a record, including its checksum."""
     rest = _HEAD.pack(0, len(data), len(data), index, term)[4:] + data
     return zlib.crc32(rest).to_bytes(4, "big") + rest
 
 
 def check(record: bytes) -> tuple[int, int]:
-    """Index and term of a record.
+    """Verify a record's checksum, and return its index and term.
 
-    :raises JournalDamaged: its checksum is wrong.
+    :raises JournalDamaged: the checksum is wrong.
     """
     if len(record) >= HEAD_BYTES:
         checksum, size, _, index, term = _HEAD.unpack_from(record)
@@ -123,42 +126,42 @@ def check(record: bytes) -> tuple[int, int]:
 
 
 def data_in(record: bytes) -> bytes:
-    """The data of a record."""
+    """Return a record's payload, without the header."""
     return record[HEAD_BYTES:]
 
 
 class Journal:
-    """The log of one server, its term and its vote.  A new journal is empty until :meth:`begin`.
+    """One server's write-ahead log, term and vote. A new journal is empty until :meth:`begin` is called.
 
-    :param read_only: change no file, and load a damaged log up to the damage; see :attr:`unreadable`.
-    :raises JournalDamaged: a file is not what was written.  The files are unchanged then.
+    :param read_only: modify no file, and load a damaged log up to the damage; see :attr:`unreadable`.
+    :raises JournalDamaged: a file is corrupt. The files are left unchanged.
     """
 
     def __init__(self, files: LogFiles, *, read_only: bool = False) -> None:
         self.term = 0
         self.vote = b""
-        """The server that has this one's vote in this term; empty: none."""
+        """The id of the server that this one voted for in the current term; empty if it has not voted."""
         self.has_lost = False
         """Whether this log is known to lack entries that the server had acknowledged."""
         self.unreadable = 0
         """The minimum number of entries that a read-only journal lacks because of damage."""
         self.first = 1
         self.syncs = False
-        """Whether a sync is running."""
+        """Whether an fsync is running."""
         self.synced = 0
-        """How often a sync has ended."""
+        """The number of completed syncs."""
         self.files: Final = files
-        self._used: list[_File] = []
+        self._segments: list[_Segment] = []
         self._end = 0
-        """Bytes of the records in all files."""
-        self._terms, self._places, self._sizes = array("Q"), array("Q"), array("I")
-        """Of each entry's record.  The first element stands for the entry before the log's first one."""
-        self._changed = False
-        self._waiting: list[Callable[[], object]] = []
+        """The total bytes of the records in all files."""
+        self._terms, self._offsets, self._sizes = array("Q"), array("Q"), array("I")
+        """Term, offset and size of each entry's record. Element 0 stands for the entry before :attr:`first`."""
+        self._is_dirty = False
+        self._sync_callbacks: list[Callable[[], object]] = []
         self.come: Callable[..., object] = lambda function, *arguments: function(*arguments)
-        """Calls a function as an event of this server when a sync has ended."""
+        """Runs the completion callback of an fsync. The server replaces this to treat the callback as an event."""
         self._watermark_files: list[int] = []
-        """Numbers of the files that get the next watermark: those whose own does not point into a later file yet."""
+        """Numbers of the files that get the next watermark: those whose watermark does not point to a later file."""
         self._is_closed = False
         try:
             is_appendable = self._load()
@@ -167,13 +170,13 @@ class Journal:
                 raise
             self.unreadable = max(1, self._read_watermark().last - self.last)
         else:
-            if self._used and not read_only:
+            if self._segments and not read_only:
                 self._recover(is_appendable=is_appendable)
 
-    # At a start
+    # Loading and recovery
 
     def _load(self) -> bool:
-        """Read all files, and return whether new records may go into the last one."""
+        """Read all files, and return whether new records may be appended to the last one."""
         is_appendable, synced = False, _Watermark()
         without_header: list[int] = []
         for number in self.files.numbers():
@@ -184,9 +187,9 @@ class Journal:
             state = _record_at(content, start)
             if state is None:
                 without_header.append(number)
-            elif self._follows(state):
+            elif self._continues_log(state):
                 end = self._load_file(number, content, start)
-                # The remains of a torn record must not follow a new one.
+                # A new record must not be followed by the remains of a torn one.
                 is_appendable = watermark is not None and content.count(0, end) == len(content) - end
                 if watermark is not None and watermark.number <= number:
                     self._watermark_files.append(number)
@@ -196,30 +199,30 @@ class Journal:
         return is_appendable
 
     def _load_file(self, number: int, content: bytes, offset: int) -> int:
-        """Load a file's records from its first state on, and return the offset after the last readable one."""
+        """Load a file's records, starting at ``offset``, and return the offset after the last readable one."""
         after, _, _ = _STATE.unpack_from(content, offset + HEAD_BYTES)
-        self._used.append(_File(number, self._end, after))
+        self._segments.append(_Segment(number, self._end, after))
         self._end += offset
-        self._cut(
-            after
-        )  # the power may have failed before the entry that replaces the later ones was written
+        # The power may have failed before the entry that replaces the later ones was written.
+        self._truncate_after(after)
         while record := _record_at(content, offset):
-            self._note(record)
+            self._index_record(record)
             offset += len(record)
         return offset
 
-    def _follows(self, state: bytes) -> bool:
-        """Whether a file that begins with this state goes on from the entries before it."""
+    def _continues_log(self, state: bytes) -> bool:
+        """Return whether a file that starts with this state record continues the entries loaded so far."""
         after, term, flags = _STATE.unpack_from(state, HEAD_BYTES)
-        # If it goes on from an entry that is gone, the power failed while the files before it were removed.
-        if flags & _RESET or not self._used or after + 1 < self.first:
-            self._used, self._watermark_files = [], []
-            self._forget(after, term)
+        # If it continues from an entry that is gone, the power failed while the earlier files were being
+        # deleted.
+        if flags & _RESET_FLAG or not self._segments or after + 1 < self.first:
+            self._segments, self._watermark_files = [], []
+            self._reset_entries(after, term)
             return True
         return bool(self.first <= after + 1 <= self.last + 1 and self.term_of(after) == term)
 
     def _read_watermark(self) -> _Watermark:
-        """The highest watermark that is readable in a damaged log."""
+        """Return the highest readable watermark of a damaged log."""
         highest = _Watermark()
         for number in self.files.numbers():
             with suppress(JournalDamaged):  # another file may have a readable one
@@ -228,200 +231,202 @@ class Journal:
         return highest
 
     def _recover(self, *, is_appendable: bool) -> None:
-        """Remove torn and obsolete files, and sync the rest: the server is about to acknowledge it."""
+        """Delete torn and obsolete files, and sync the rest, which the server is about to acknowledge."""
         self._remove_unused()
         if not is_appendable:
-            self._next_file(self.last)
+            self._start_file(self.last)
         self.sync_now()
 
-    def _forget(self, index: int, term: int) -> None:
-        """Forget all entries.  The log goes on after this one."""
+    def _reset_entries(self, index: int, term: int) -> None:
+        """Drop all entries from memory. The log continues after ``index``."""
         self.first = index + 1
-        self._terms, self._places, self._sizes = array("Q", [term]), array("Q", [0]), array("I", [0])
+        self._terms, self._offsets, self._sizes = array("Q", [term]), array("Q", [0]), array("I", [0])
 
-    def _cut(self, index: int) -> None:
-        """Forget the entries after this one."""
-        place = index + 2 - self.first
-        del self._terms[place:], self._places[place:], self._sizes[place:]
+    def _truncate_after(self, index: int) -> None:
+        """Drop the entries after ``index`` from memory."""
+        slot = index + 2 - self.first
+        del self._terms[slot:], self._offsets[slot:], self._sizes[slot:]
 
     # Reading
 
     @property
     def last(self) -> int:
-        """The last entry.  In an empty log, this is the one before :attr:`first`."""
+        """Index of the last entry. In an empty log, this is ``first - 1``."""
         return self.first + len(self._terms) - 2
 
     def term_of(self, index: int) -> int:
-        """The term of an entry in the log, or of the one before the first."""
+        """Return the term of an entry in the log, or of the entry just before the first."""
         return self._terms[index + 1 - self.first]
 
     def first_of(self, term: int) -> int:
-        """The first entry of this term, or of a later one."""
+        """Return the index of the first entry whose term is at least ``term``."""
         return self.first - 1 + bisect_left(self._terms, term, 1)
 
     def bytes_after(self, index: int) -> int:
-        """About how many bytes the entries after this one have."""
-        place = max(index + 2 - self.first, 1)
-        return self._end - self._places[place] if place < len(self._places) else 0
+        """Return the approximate size of the entries after ``index``."""
+        slot = max(index + 2 - self.first, 1)
+        return self._end - self._offsets[slot] if slot < len(self._offsets) else 0
 
     def oldest_within(self, size: int) -> int:
-        """The lowest index after which the entries have at most ``size`` bytes."""
-        return self.first - 2 + bisect_left(self._places, self._end - size, 1)
+        """Return the lowest index after which the entries take at most ``size`` bytes."""
+        return self.first - 2 + bisect_left(self._offsets, self._end - size, 1)
 
     def record(self, index: int) -> bytes:
-        """The record of an entry.
+        """Read an entry's record from its file.
 
-        :raises JournalDamaged: it is not what was written.
+        :raises JournalDamaged: the record is corrupt.
         """
-        place, size = self._places[index + 1 - self.first], self._sizes[index + 1 - self.first]
-        file = self._used[bisect_right(self._used, place, key=attrgetter("begin")) - 1]
-        record = self.files.read(file.number, place - file.begin, size)
+        offset, size = self._offsets[index + 1 - self.first], self._sizes[index + 1 - self.first]
+        file = self._segments[bisect_right(self._segments, offset, key=attrgetter("start")) - 1]
+        record = self.files.read(file.number, offset - file.start, size)
         check(record)
         return record
 
     def data(self, index: int) -> bytes:
-        """The data of an entry."""
+        """Read an entry's payload from its file."""
         return data_in(self.record(index))
 
     # Writing
 
     def append(self, record: bytes) -> None:
-        """Add an entry, in place of all entries from its index on."""
+        """Append an entry, replacing all entries from its index on."""
         _, _, _, index, _ = _HEAD.unpack_from(record)
         assert self.first <= index <= self.last + 1, "an entry is missing"
         self._write(record, index - 1)
 
     def save_vote(self, term: int, vote: bytes) -> None:
-        """Store a term, and this server's vote in it."""
-        self._write(pack(0, term, _STATE.pack(0, 0, _LOST * self.has_lost) + vote), self.last)
+        """Write a term and this server's vote in that term."""
+        self._write(pack(0, term, _STATE.pack(0, 0, _LOST_FLAG * self.has_lost) + vote), self.last)
 
     def mark_lost(self) -> None:
-        """Store that this log lacks entries that the server had acknowledged.  The mark is permanent."""
+        """Record permanently that this log lacks entries that the server had acknowledged."""
         self.has_lost = True
         self.save_vote(self.term, self.vote)
-        self.when_synced(lambda: None)  # requests a sync
+        self.when_synced(lambda: None)  # requests an fsync
 
     def begin(self, index: int, term: int) -> None:
-        """Begin anew with an empty log, which goes on after this entry.  Waits for the disk."""
+        """Replace the log with an empty one that continues after ``index``. This blocks until it is synced."""
         self.term = max(self.term, term)
         self._remove_unused()
-        self._forget(index, term)
-        self._next_file(index, _RESET)
+        self._reset_entries(index, term)
+        self._start_file(index, _RESET_FLAG)
         self.sync_now()
-        *old, file = self._used
-        self._used = [file]
+        *old, file = self._segments
+        self._segments = [file]
         self._remove(old)
 
     def trim(self, index: int, erased: int = 0) -> None:
-        """Remove files that have no entry after this one, as soon as those that stay are on the disk.
+        """Delete the files that have no entry after ``index``, once the remaining files are synced.
 
-        :param erased: an entry that is to be removed soon, so later ones go into another file.
+        :param erased: an entry that must leave the disk soon. Later entries go into a new file.
         """
-        # Each file takes its full size on the disk, so a log that can't be trimmed must not get a new one for each deletion.
-        is_held = len(self._used) > 1 and self._used[-2].after > index
-        if self._used[-1].after < erased <= self.last and not is_held:
-            self._next_file(self.last)
-        # A file may replace entries of earlier files.  So the log can begin with a file only if no later one goes on after a lower entry.
+        # Each file is preallocated, so a log that can't be trimmed must not get a new file for every deleted
+        # post.
+        is_held = len(self._segments) > 1 and self._segments[-2].after > index
+        if self._segments[-1].after < erased <= self.last and not is_held:
+            self._start_file(self.last)
+        # A file may replace entries of earlier files. So the log can start with a file only if no later file
+        # continues from a lower index.
         lowest = self.last
-        for place in reversed(range(1, len(self._used))):
-            file = self._used[place]
+        for slot in reversed(range(1, len(self._segments))):
+            file = self._segments[slot]
             lowest = min(lowest, file.after)
             if file.after == lowest <= index:
-                gone, self._used = self._used[:place], self._used[place:]
-                self.when_synced(partial(self._remove, gone))
-                entries = file.after + 1 - self.first
-                del self._terms[:entries], self._places[:entries], self._sizes[:entries]
-                self.first += entries
+                obsolete, self._segments = self._segments[:slot], self._segments[slot:]
+                self.when_synced(partial(self._remove, obsolete))
+                count = file.after + 1 - self.first
+                del self._terms[:count], self._offsets[:count], self._sizes[:count]
+                self.first += count
                 return
 
-    def _remove(self, files: list[_File]) -> None:
+    def _remove(self, files: list[_Segment]) -> None:
         for file in files:
             self.files.remove(file.number)
 
     def _remove_unused(self) -> None:
-        used = {file.number for file in self._used}
+        used = {file.number for file in self._segments}
         for number in self.files.numbers():
             if number not in used:
                 self.files.remove(number)
 
     def _write(self, record: bytes, after: int) -> None:
-        file = self._used[-1]
-        if after < file.after or self._end + len(record) > file.begin + self.files.file_bytes:
-            self._next_file(after, size=len(record))
-            file = self._used[-1]
-        self.files.write(file.number, self._end - file.begin, record)
-        self._changed = True
-        self._note(record)
+        file = self._segments[-1]
+        if after < file.after or self._end + len(record) > file.start + self.files.file_bytes:
+            self._start_file(after, size=len(record))
+            file = self._segments[-1]
+        self.files.write(file.number, self._end - file.start, record)
+        self._is_dirty = True
+        self._index_record(record)
 
-    def _next_file(self, after: int, flags: int = 0, size: int = 0) -> None:
-        flags |= _LOST * self.has_lost
+    def _start_file(self, after: int, flags: int = 0, size: int = 0) -> None:
+        flags |= _LOST_FLAG * self.has_lost
         state = pack(0, self.term, _STATE.pack(after, self.term_of(after), flags) + self.vote)
         watermark = _Watermark().record()
-        number = self._used[-1].number + 1 if self._used else 1
+        number = self._segments[-1].number + 1 if self._segments else 1
         self.files.create(number, max(self.files.file_bytes, len(watermark) + len(state) + size))
-        self._used.append(_File(number, self._end, after))
+        self._segments.append(_Segment(number, self._end, after))
         self._watermark_files.append(number)
         self.files.write(number, 0, watermark + state)
-        self._changed = True
+        self._is_dirty = True
         self._end += len(watermark)
-        self._note(state)
+        self._index_record(state)
 
-    def _note(self, record: bytes) -> None:
+    def _index_record(self, record: bytes) -> None:
         _, _, _, index, term = _HEAD.unpack_from(record)
         if index:
-            self._cut(index - 1)
+            self._truncate_after(index - 1)
             self._terms.append(term)
-            self._places.append(self._end)
+            self._offsets.append(self._end)
             self._sizes.append(len(record))
         else:
-            self.has_lost = bool(_STATE.unpack_from(record, HEAD_BYTES)[2] & _LOST)
+            self.has_lost = bool(_STATE.unpack_from(record, HEAD_BYTES)[2] & _LOST_FLAG)
             self.vote = record[HEAD_BYTES + _STATE.size :]
         self.term = max(self.term, term)
         self._end += len(record)
 
     # Syncs
 
-    def when_synced(self, call: Callable[[], object]) -> None:
-        """Make this call when everything that was written before is on the disk."""
-        self._waiting.append(call)
+    def when_synced(self, callback: Callable[[], object]) -> None:
+        """Run ``callback`` once everything written so far is on disk."""
+        self._sync_callbacks.append(callback)
 
     def sync(self) -> None:
-        """Sync if any calls wait for that.  Calls that come while a sync runs wait for the next one."""
-        while self._waiting and not self.syncs:
-            calls, self._waiting = self._waiting, []
-            if self._changed:
-                self._changed, self.syncs = False, True
-                self.files.sync(partial(self.come, self._end_sync, calls, self._position()))
+        """Start an fsync if any callbacks wait for one. Callbacks added during an fsync wait for the next one."""
+        while self._sync_callbacks and not self.syncs:
+            callbacks, self._sync_callbacks = self._sync_callbacks, []
+            if self._is_dirty:
+                self._is_dirty, self.syncs = False, True
+                self.files.sync(partial(self.come, self._end_sync, callbacks, self._position()))
             else:
-                self._end_sync(calls, None)
+                self._end_sync(callbacks, None)
 
     def sync_now(self) -> None:
-        """Sync everything, the watermark included.  Blocks until that is done."""
+        """Sync everything, including the watermark, and block until that is done."""
         self.files.sync_now()
         self._raise_watermark(self._position())
         self.files.sync_now()
-        self._changed = False
+        self._is_dirty = False
 
     def close(self) -> None:
-        """Drop the calls that wait for a sync, so that nothing uses the files any more."""
+        """Drop the callbacks that wait for an fsync, so that nothing uses the files any more."""
         self._is_closed = True
 
-    def _end_sync(self, calls: list[Callable[[], object]], synced: _Watermark | None) -> None:
+    def _end_sync(self, callbacks: list[Callable[[], object]], synced: _Watermark | None) -> None:
         if self._is_closed:
             return
         self.syncs = False
         self.synced += 1
         if synced is not None:
             self._raise_watermark(synced)
-        for call in calls:
-            call()
+        for callback in callbacks:
+            callback()
 
     def _position(self) -> _Watermark:
-        """The end of the log."""
-        if not self._used:
+        """Return the position of the end of the log."""
+        if not self._segments:
             return _Watermark()
-        file = self._used[-1]
-        return _Watermark(file.number, self._end - file.begin, self.last)
+        file = self._segments[-1]
+        return _Watermark(file.number, self._end - file.start, self.last)
 
     def _raise_watermark(self, synced: _Watermark) -> None:
         record = synced.record()
@@ -432,35 +437,35 @@ class Journal:
 
 
 def _watermark_in(content: bytes) -> _Watermark | None:
-    """The watermark of a file; None if its first sector is missing, or if it is of format 8."""
+    """Return a file's watermark, or None if its first sector is missing or the file is of format 8."""
     record = _record_at(content, 0)
     if record is None or check(record) != (0, 0):
         return None
     return _Watermark(*_WATERMARK.unpack(data_in(record)))
 
 
-def _record_at(content: bytes, place: int) -> bytes | None:
-    """The record at a place, or None if a sector of it is missing.
+def _record_at(content: bytes, offset: int) -> bytes | None:
+    """Return the record at ``offset``, or None if one of its sectors is missing.
 
-    :raises JournalDamaged: the whole record was written, and has changed since.
+    :raises JournalDamaged: the record was written completely, and has changed since.
     """
-    if len(content) < place + HEAD_BYTES:
+    if len(content) < offset + HEAD_BYTES:
         return None
-    _, size, again, _, _ = _HEAD.unpack_from(content, place)
-    # With a garbled size, the record would end in the file's unused zeros, and pass for a torn one.
-    length = HEAD_BYTES + (size if size == again else 0)
-    record = content[place : place + length]
+    _, size, size_copy, _, _ = _HEAD.unpack_from(content, offset)
+    # With a garbled size, the record would end in the file's unused zeros, and look like a torn write.
+    length = HEAD_BYTES + (size if size == size_copy else 0)
+    record = content[offset : offset + length]
     if len(record) < length:  # the power failed before the size of a new file was synced
         return None
     try:
         check(record)
     except JournalDamaged:
-        # If the power fails, a disk lacks whole sectors, and those are still zero.
-        ends = (*range(_SECTOR - place % _SECTOR, len(record), _SECTOR), len(record))
-        begin = 0
+        # A power failure loses whole sectors, and those still contain zeros.
+        ends = (*range(_SECTOR_BYTES - offset % _SECTOR_BYTES, len(record), _SECTOR_BYTES), len(record))
+        start = 0
         for end in ends:
-            if not any(record[begin:end]):
+            if not any(record[start:end]):
                 return None
-            begin = end
+            start = end
         raise
     return record

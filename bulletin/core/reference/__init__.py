@@ -1,12 +1,14 @@
-"""The reference without its socket and disk: ranks, which servers are alive, the founding of the cluster, and the clocks.
+"""The logic of the reference, without I/O: ranks, liveness, cluster bootstrap and clock synchronization.
 
-The servers need it to found a cluster, to find each other, and for the board's time.  A board goes on while its reference is down.
+Servers need the reference to bootstrap a cluster, to discover each other, and for the board's time. A running
+cluster keeps working while the reference is down.
 
-**There is never a second cluster.**  An empty server does nothing until it has the founding document, and the document is on the
-reference's disk before the first server gets it.  A reference that has lost its disk founds nothing once it has heard a single
-server with data, and learns the document from it.  That document's ranks replace the ones that were given meanwhile; a server
-whose rank has changed is told ``unknown`` at its next heartbeat, and asks again.
+**A second cluster is never bootstrapped.** An empty server does nothing until it has the bootstrap document, and
+the reference syncs that document to disk before any server gets it. A reference that has lost its disk
+bootstraps nothing once it has heard from one server with data, and learns the document from that server. The
+document's ranks replace any that were assigned in the meantime. A server whose rank has changed is told
+``unknown`` at its next heartbeat, and registers again.
 
-A rank belongs to a name, a membership to the random id of a directory.  A server with an empty directory and a member's name
-gets the name's rank, but is not a member.
+A rank belongs to a name, but membership belongs to the random id of a data directory. So a server with a
+member's name and an empty directory gets that name's rank, but is not a member.
 """

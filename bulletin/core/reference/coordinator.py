@@ -1,4 +1,4 @@
-"""The reference as a state machine without I/O: requests come in; replies, and a record to store, go out."""
+"""The logic of the reference, without I/O: it takes requests, and returns replies and a record to store."""
 
 from typing import TYPE_CHECKING, Final, NoReturn
 
@@ -8,8 +8,8 @@ from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.log.membership import FoundingDocument, Roster, Seat
-from bulletin.core.reference.registration import NAMES_MAX, Record, Registration, obstacle_of
-from bulletin.core.reference.rounds import Candidate, Rounds, Route
+from bulletin.core.reference.registration import NAMES_MAX, Record, Registration, bootstrap_blocker
+from bulletin.core.reference.rounds import Participant, Rounds, Route
 from bulletin.core.wire.reference import (
     Addressed,
     ClockReply,
@@ -39,19 +39,19 @@ if TYPE_CHECKING:
 
     from bulletin.core.wire.reference import ReferenceReply, ReferenceRequest
 
-SAY_AGAIN: Final = 60.0
-"""Seconds until the log may repeat a sentence."""
+LOG_REPEAT_SECONDS: Final = 60.0
+"""Minimum interval between two log messages with the same key."""
 
-SAID_MAX: Final = 256
-"""Sentences that are remembered for :data:`SAY_AGAIN`."""
+LOG_KEYS_MAX: Final = 256
+"""Maximum number of log message keys that are remembered for rate limiting."""
 
 
 @attrs.frozen
 class Ready:
-    """What the shell has to do, in this order.
+    """The I/O that the caller has to perform, in the order of the fields.
 
-    :param record: to be stored and synced before the replies are sent; None if nothing has changed.
-    :param sentences: for the log.
+    :param record: must be stored and synced before the replies are sent. It is None if nothing has changed.
+    :param sentences: messages for the operator's log.
     """
 
     record: Record | None = None
@@ -60,15 +60,15 @@ class Ready:
 
 
 @attrs.frozen
-class Status:
-    """The reference, for metrics and health checks.
+class CoordinatorStatus:
+    """The status of the reference, for metrics and health checks.
 
     :param names: the number of names that have a rank.
-    :param alive: the number of servers that are alive.
-    :param cluster: the cluster's id, or None if there is none yet.
-    :param waiting: what a new cluster waits for.
-    :param malformed: the number of requests that could not be read.
-    :param refused: the number of valid requests that were refused.
+    :param alive: the number of live servers.
+    :param cluster: the cluster's id, or None if there is no cluster yet.
+    :param waiting: why the cluster can't be bootstrapped yet, if that is the case.
+    :param malformed: the number of requests that could not be decoded.
+    :param refused: the number of well-formed requests that were refused.
     """
 
     names: int
@@ -81,34 +81,33 @@ class Status:
 
 
 class Coordinator:
-    """The reference.
+    """Assigns ranks, tracks live servers, bootstraps the cluster, and runs the clock synchronization.
 
-    :param rng: gives the id of a new cluster.
+    :param rng: generates the id of a new cluster.
     """
 
     def __init__(self, record: Record, clock: LamportClock, rng: "Random", now: Instant) -> None:
         self._ranks = dict(record.ranks)
         self._document = None if record.document is None else FoundingDocument.decode(record.document)
         self._cluster = record.cluster
-        self._roster = Roster(()) if self._document is None else Roster.of(self._document)
-        """All servers of the board, as the leader last listed them."""
-        self._roster_at = (0, 0)
-        """The leader's term and commit index at that time."""
+        self._membership = Roster(()) if self._document is None else Roster.of(self._document)
+        """The cluster's membership, as the leader last reported it."""
+        self._membership_version = (0, 0)
+        """The leader's term and commit index in that report."""
         self._changed = False
         self._clock = clock
         self._rng = rng
         self._now = now
         self._servers: dict[str, Registration] = {}
-        self.rounds = Rounds(rng, self._say, now)
-        """The clocks."""
-        self._waiting: str | None = None
+        self.rounds = Rounds(rng, self._log, now)
+        self._bootstrap_blocker: str | None = None
         self._replies: list[tuple[Route, Addressed]] = []
-        self._sentences: list[str] = []
-        self._said: dict[str, float] = {}
+        self._log_messages: list[str] = []
+        self._logged_at: dict[str, float] = {}
         self._answered = self._malformed = self._refused = 0
 
     def receive(self, route: Route, parts: list[bytes], now: Instant) -> None:
-        """Take a message; ``parts`` are the frames after the route."""
+        """Handle a message. ``parts`` are the frames that follow the route."""
         self._now = now
         if len(parts) == 1:
             incoming = read_request(parts[0])
@@ -116,20 +115,20 @@ class Coordinator:
             incoming = Addressed(Refusal(Code.MALFORMED, reason=Reason.FRAMES))
         request = incoming.body
         if isinstance(request, HeartbeatRequest) and request.cluster and request.cluster == self._cluster:
-            self._clock.join(incoming.clock)  # the board may have gone on for long without the reference
+            self._clock.join(incoming.clock)  # the cluster may have run for a long time without the reference
         else:
             self._clock.receive(incoming.clock)
         if isinstance(request, ProbeAnswer):
-            self.rounds.answer(request, route, now)
+            self.rounds.handle_answer(request, route, now)
             return
         body: ReferenceReply | Refusal
         if isinstance(request, Refusal):
             self._malformed += 1
-            self._say("malformed", "A request could not be read. Check which programs connect to this port.")
+            self._log("malformed", "A request could not be read. Check which programs connect to this port.")
             body = request
         else:
             try:
-                body = self._answer(request, route)  # type: ignore[arg-type]  # read_request returns no replies
+                body = self._handle_request(request, route)  # type: ignore[arg-type]  # read_request returns no replies
             except Refusal as refusal:
                 self._refused += 1
                 body = refusal
@@ -138,86 +137,89 @@ class Coordinator:
             self.tick(now)
 
     def tick(self, now: Instant) -> None:
-        """Note which servers fell silent, found a cluster if possible, and hold clock rounds.  Call this once a second."""
+        """Detect silent servers, bootstrap the cluster if possible, and run clock rounds. Call this once a second."""
         self._now = now
         for name, server in self._servers.items():
             alive = server.is_alive(now)
-            if alive != server.listed:
-                server.listed = alive
+            if alive != server.reported_alive:
+                server.reported_alive = alive
                 silent = f"No answer from {name} for 3 s. Check it, unless you stopped it."
-                self._sentences.append(f"The server {name} is back." if alive else silent)
-        self._found()
-        founding = self._document is None
+                self._log_messages.append(f"The server {name} is back." if alive else silent)
+        self._try_bootstrap()
+        is_bootstrapping = self._document is None
         clocks = [
-            Candidate(name, self._ranks[name], founding or self._is_member(name, server.member))
-            for name, server in self._alive().items()
-            if server.member is not None and server.beats
+            Participant(name, self._ranks[name], is_bootstrapping or self._is_member(name, server.member))
+            for name, server in self._live_servers().items()
+            if server.member is not None and server.heartbeats
         ]
-        expected = [server.request.expect or 1 for server in self._alive().values()]
-        self.rounds.tick(clocks, max(expected, default=1) if founding else len(self._roster.members), now)
+        expected = [server.request.expect or 1 for server in self._live_servers().values()]
+        self.rounds.tick(
+            clocks, max(expected, default=1) if is_bootstrapping else len(self._membership.members), now
+        )
 
     def ready(self, now: Instant) -> Ready:
+        """Return the output that has accumulated since the last call."""
         self._now = now
         record = None
         if self._changed:
             document = None if self._document is None else self._document.encode()
             ranks = sorted(self._ranks.items(), key=lambda pair: pair[1])
             record = Record(tuple(ranks), document, self._cluster)
-        out = [*self._replies, *((route, Addressed(body)) for route, body in self.rounds.take(now))]
+        out = [*self._replies, *((route, Addressed(body)) for route, body in self.rounds.drain_outbox(now))]
         replies = []
         for route, reply in out:
             stamped = attrs.evolve(reply, clock=self._clock.tick(), timestamp=self.rounds.clock.read(now))
             replies.append((route, encode(stamped)))
         self._answered += len(replies)
-        done = Ready(record, tuple(replies), tuple(self._sentences))
-        self._changed, self._replies, self._sentences = False, [], []
-        return done
+        output = Ready(record, tuple(replies), tuple(self._log_messages))
+        self._changed, self._replies, self._log_messages = False, [], []
+        return output
 
-    def status(self) -> Status:
-        return Status(
+    def status(self) -> CoordinatorStatus:
+        return CoordinatorStatus(
             names=len(self._ranks),
-            alive=len(self._alive()),
+            alive=len(self._live_servers()),
             cluster=self._cluster,
-            waiting=self._waiting,
+            waiting=self._bootstrap_blocker,
             answered=self._answered,
             malformed=self._malformed,
             refused=self._refused,
         )
 
-    def _say(self, key: str, sentence: str) -> None:
-        """Log a sentence, the same ``key`` at most once a minute."""
+    def _log(self, key: str, message: str) -> None:
+        """Log a message, unless one with the same ``key`` was logged within the last minute."""
         now = self._now.monotonic
-        if now - self._said.get(key, -SAY_AGAIN) >= SAY_AGAIN:
-            self._said.pop(key, None)
-            if len(self._said) >= SAID_MAX:
-                del self._said[next(iter(self._said))]
-            self._said[key] = now
-            self._sentences.append(sentence)
+        if now - self._logged_at.get(key, -LOG_REPEAT_SECONDS) >= LOG_REPEAT_SECONDS:
+            self._logged_at.pop(key, None)
+            if len(self._logged_at) >= LOG_KEYS_MAX:
+                del self._logged_at[next(iter(self._logged_at))]
+            self._logged_at[key] = now
+            self._log_messages.append(message)
 
-    def _alive(self) -> dict[str, Registration]:
+    def _live_servers(self) -> dict[str, Registration]:
         return {name: server for name, server in self._servers.items() if server.is_alive(self._now)}
 
     def _is_member(self, name: str, member: bytes | None) -> bool:
-        """Whether the roster has this name with this id.  Ids are not secret, and another directory may have the same name."""
-        return any((each.name, each.member) == (name, member) for each in self._roster.members)
+        """Return whether a member has both this name and this id. Ids are not secret, and names can be reused."""
+        return any((each.name, each.member) == (name, member) for each in self._membership.members)
 
     # Requests
 
-    def _answer(self, request: "ReferenceRequest", route: Route) -> "ReferenceReply":
+    def _handle_request(self, request: "ReferenceRequest", route: Route) -> "ReferenceReply":
         match request:
             case RankRequest():
-                return self._rank(request)
+                return self._register(request)
             case HeartbeatRequest():
                 reply = self._heartbeat(request)
                 if reply.known and request.member is not None:
-                    self.rounds.heard(request.user, route)
+                    self.rounds.set_route(request.user, route)
                 return reply
             case ListRequest():
-                return ListReply(tuple(self._listed()))
+                return ListReply(tuple(self._list_live_servers()))
             case ClockRequest():
                 return ClockReply(self.rounds.clock.read(self._now))
             case RoundRequest():
-                return RoundReply(self.rounds.want(request.user, route))
+                return RoundReply(self.rounds.request_round(request.user, route))
             case ClocksRequest():
                 return self._clocks()
             case MembersRequest():
@@ -225,41 +227,41 @@ class Coordinator:
             case _:
                 raise AssertionError("answers to probes are no requests")
 
-    def _rank(self, request: RankRequest) -> RankReply:
+    def _register(self, request: RankRequest) -> RankReply:
         name = request.user
         if request.document is not None:
-            self._hear_document(name, request.document)
+            self._learn_document(name, request.document)
         if name not in self._ranks:
             if len(self._ranks) >= NAMES_MAX:
                 raise Refusal(Code.FULL)
-            self._ranks[name] = self._free_rank()
+            self._ranks[name] = self._next_rank()
             self._changed = True
-            self._sentences.append(f"The server {name} is new. Its rank is {self._ranks[name]}.")
+            self._log_messages.append(f"The server {name} is new. Its rank is {self._ranks[name]}.")
         holder = self._servers.get(name)
         if holder is not None and holder.member == request.member:
-            holder.request, holder.heard = request, self._now.monotonic
+            holder.request, holder.heard_at = request, self._now.monotonic
         elif holder is None or self._may_replace(holder, request):
             self._servers[name] = Registration(request, self._now.monotonic)
-        self._found()
+        self._try_bootstrap()
         return RankReply(self._ranks[name], None if request.document else self._document_for(request.member))
 
-    def _free_rank(self) -> int:
+    def _next_rank(self) -> int:
         return max(self._ranks.values(), default=0) + 1
 
     def _may_replace(self, holder: Registration, request: RankRequest) -> bool:
-        """Whether another directory may take over a name.  Its server gets the name's rank in any case."""
+        """Return whether a server with another data directory may take over a name. It gets the rank either way."""
         name = request.user
         if not holder.is_alive(self._now):
             return True
         if request.member is None:
             return False
         if self._is_member(name, holder.member):
-            self._say(
+            self._log(
                 f"stranger {name}",
                 f"Two servers are called {name}, and one of them has an empty data directory. Start that one with another --name.",
             )
             return False
-        self._say(
+        self._log(
             f"replaced {name}",
             f"The server {name} now has another data directory. If two servers use this --name, rename one of them.",
         )
@@ -267,58 +269,62 @@ class Coordinator:
 
     def _heartbeat(self, request: HeartbeatRequest) -> HeartbeatReply:
         if request.cluster is not None:
-            self._hear_cluster(request.user, request.cluster)
+            self._learn_cluster(request.user, request.cluster)
             if self._document is None:
-                return HeartbeatReply(known=False, document=None)  # it registers again, with the document
-        self._hear_roster(request)
+                return HeartbeatReply(known=False, document=None)  # it will register again, with the document
+        self._learn_membership(request)
         server = self._servers.get(request.user)
         if server is None or server.member != request.member:
             return HeartbeatReply(known=False, document=None)
-        server.heard, server.beat = self._now.monotonic, request
-        server.beats += 1
-        self._found()
+        server.heard_at, server.last_heartbeat = self._now.monotonic, request
+        server.heartbeats += 1
+        self._try_bootstrap()
         if request.cluster is not None:
             return HeartbeatReply(True, None, tuple(self._addresses()))
         return HeartbeatReply(True, self._document_for(request.member))
 
     def _document_for(self, member: bytes | None) -> bytes | None:
-        """The founding document for an empty server.  Servers of other teams don't get it."""
+        """Return the bootstrap document for an empty server, or None for a third-party server, which has no id."""
         return None if member is None or self._document is None else self._document.encode()
 
     def _addresses(self) -> list[ListedServer]:
-        """The last endpoint of each server of the board, alive or silent, and of those that are about to join."""
+        """Return the last known endpoint of every member, live or not, and of the servers that are about to join."""
         listed = []
         for name, server in self._servers.items():
             request, alive = server.request, server.is_alive(self._now)
-            joins = alive and server.member is not None and not server.empty
+            joins = alive and server.member is not None and not server.is_empty
             if request.endpoint and (joins or self._is_member(name, server.member)):
                 listed.append(ListedServer(name, self._ranks[name], request.endpoint, server.member, alive))
         return listed
 
-    def _listed(self) -> list[ListedServer]:
+    def _list_live_servers(self) -> list[ListedServer]:
         alive = [
             ListedServer(name, self._ranks[name], server.request.endpoint)
-            for name, server in self._alive().items()
+            for name, server in self._live_servers().items()
         ]
         return sorted(alive, key=lambda server: server.rank)
 
     def _members(self) -> MembersReply:
         if self._document is None:
             return MembersReply(
-                tuple(self._row(each.name, each.rank) for each in self._listed()[:MEMBERS_MAX])
+                tuple(
+                    self._row(member.name, member.rank) for member in self._list_live_servers()[:MEMBERS_MAX]
+                )
             )
-        members = sorted(self._roster.members, key=lambda each: each.rank)
-        return MembersReply(tuple(self._row(each.name, each.rank, each.member) for each in members))
+        members = sorted(self._membership.members, key=lambda member: member.rank)
+        return MembersReply(tuple(self._row(member.name, member.rank, member.member) for member in members))
 
     def _row(self, name: str, rank: int, member: bytes | None = None) -> MemberRow:
         server = self._servers.get(name)
         if server is None or member not in {None, server.member}:
             return MemberRow(name, rank, alive=False)
         row = MemberRow(
-            name, rank, server.is_alive(self._now), self._now.monotonic - server.heard, server.beats
+            name, rank, server.is_alive(self._now), self._now.monotonic - server.heard_at, server.heartbeats
         )
-        beat = server.beat
-        return row if beat is None else attrs.evolve(row, log=beat.log, condition=beat.condition)
+        heartbeat = server.last_heartbeat
+        return (
+            row if heartbeat is None else attrs.evolve(row, log=heartbeat.log, condition=heartbeat.condition)
+        )
 
     def _clocks(self) -> ClocksReply:
         rounds, now = self.rounds, self._now
@@ -326,14 +332,14 @@ class Coordinator:
         own = ClockRow("reference", 0, -status.left, 0.0, abs(status.left), status.left, state=status.state)
         return ClocksReply(rounds.clock.read(now), status.rounds, (own, *rounds.rows(now)))
 
-    # The cluster
+    # Bootstrap and membership
 
-    def _hear_cluster(self, name: str, cluster: bytes) -> None:
-        """Note the cluster of a server with data.  No other one is founded from now on."""
+    def _learn_cluster(self, name: str, cluster: bytes) -> None:
+        """Learn the cluster id from a server that has data. From then on, no other cluster is bootstrapped."""
         if self._cluster is None:
             self._cluster = cluster
             self._changed = True
-            self._sentences.append(
+            self._log_messages.append(
                 f"The server {name} belongs to cluster {cluster.hex()}. From now on this reference serves only that cluster."
             )
         elif cluster != self._cluster:
@@ -344,86 +350,92 @@ class Coordinator:
                 "cluster",
             )
 
-    def _hear_roster(self, request: HeartbeatRequest) -> None:
-        """Take over the leader's roster, unless it is older than the known one: a former leader may still send its own."""
+    def _learn_membership(self, request: HeartbeatRequest) -> None:
+        """Adopt the membership in a heartbeat, unless it is stale: a former leader may still report its own."""
         if request.roster is None or request.log is None or request.cluster != self._cluster:
             return
-        at = request.log.term, request.log.commit
-        if at < self._roster_at:
+        version = request.log.term, request.log.commit
+        if version < self._membership_version:
             return
         try:
-            self._roster, self._roster_at = Roster.decode(request.roster), at
+            self._membership, self._membership_version = Roster.decode(request.roster), version
         except ValueError:
-            self._say(
+            self._log(
                 "roster", "The list of servers cannot be read. Use one version of the software for all roles."
             )
 
-    def _hear_document(self, name: str, data: bytes) -> None:
-        """Take over a server's founding document if there is none here.  Refuse any other."""
+    def _learn_document(self, name: str, data: bytes) -> None:
+        """Adopt a server's bootstrap document if none is known yet. Refuse one that differs from the known one."""
         if self._document is not None and data == self._document.encode():
             return
         try:
             document = FoundingDocument.decode(data)
         except ValueError:
-            why = "its list of members cannot be read. Use one version of the software for all roles."
-            self._refuse(name, why, "documento", Reason.NOT_DECODABLE)
-        self._hear_cluster(name, document.cluster)
+            explanation = "its list of members cannot be read. Use one version of the software for all roles."
+            self._refuse(name, explanation, "documento", Reason.NOT_DECODABLE)
+        self._learn_cluster(name, document.cluster)
         if self._document is not None:
             self._refuse(
                 name, "it names other members of this cluster. Start it with its own --data.", "documento"
             )
         before, self._ranks = self._ranks, {member.name: member.rank for member in document.members}
         taken = {*self._ranks.values()}
-        # First the names that keep their rank.
+        # Names that can keep their rank go first.
         for other, rank in sorted(before.items(), key=lambda pair: pair[1] in taken):
             if other not in self._ranks:
-                self._ranks[other] = self._free_rank() if rank in taken else rank
+                self._ranks[other] = self._next_rank() if rank in taken else rank
             if self._ranks[other] != rank:
-                self._servers.pop(other, None)  # its next heartbeat is answered "unknown", and it asks again
+                self._servers.pop(other, None)  # its next heartbeat gets "unknown", so it registers again
         self._adopt(document)
-        self._sentences.append(
+        self._log_messages.append(
             f"The server {name} named the members of cluster {document.cluster.hex()}: {_names_of(document)}."
         )
 
-    def _refuse(self, name: str, why: str, field: str, reason: Reason = Reason.UNKNOWN_VALUE) -> NoReturn:
-        self._say(f"refused {name}", f"The server {name} was refused: {why}")
+    def _refuse(
+        self, name: str, explanation: str, field: str, reason: Reason = Reason.UNKNOWN_VALUE
+    ) -> NoReturn:
+        self._log(f"refused {name}", f"The server {name} was refused: {explanation}")
         raise Refusal(Code.INVALID_FIELD, field=field, reason=reason) from None
 
     def _adopt(self, document: FoundingDocument) -> None:
-        self._document, self._cluster, self._roster = document, document.cluster, Roster.of(document)
+        self._document, self._cluster, self._membership = document, document.cluster, Roster.of(document)
         self._changed = True
 
-    def _found(self) -> None:
-        """Found a cluster if there was never one, and if as many empty servers are here as they expect."""
+    def _try_bootstrap(self) -> None:
+        """Bootstrap a cluster if there has never been one and the expected number of empty servers is live."""
         if self._cluster is not None:
-            self._waiting = None
+            self._bootstrap_blocker = None
             if self._document is None:
-                self._waiting = (
+                self._bootstrap_blocker = (
                     f"A server of cluster {self._cluster.hex()} was here, but left before it named the other members. Start the"
                     " servers of that cluster. If they no longer exist, stop the reference, delete its data directory, and start"
                     " it again."
                 )
             return
-        candidates = [server.request for server in self._alive().values() if server.empty and server.beats]
+        candidates = [
+            server.request
+            for server in self._live_servers().values()
+            if server.is_empty and server.heartbeats
+        ]
         candidates.sort(key=lambda request: self._ranks[request.user])
-        self._waiting = obstacle_of(candidates)
-        if self._waiting is not None:
+        self._bootstrap_blocker = bootstrap_blocker(candidates)
+        if self._bootstrap_blocker is not None:
             if candidates:
-                self._say(f"waiting {self._waiting}", self._waiting)
+                self._log(f"waiting {self._bootstrap_blocker}", self._bootstrap_blocker)
             return
         expect = candidates[0].expect
         members = (
-            Seat(each.member or b"", each.user, each.endpoint, self._ranks[each.user])
-            for each in candidates[:expect]
+            Seat(request.member or b"", request.user, request.endpoint, self._ranks[request.user])
+            for request in candidates[:expect]
         )
         document = FoundingDocument(cluster=self._rng.randbytes(16), members=tuple(members))
         self._adopt(document)
-        self._sentences.append(
+        self._log_messages.append(
             f"New cluster {document.cluster.hex()}. Its members are {_names_of(document)}."
         )
-        for each in candidates[expect:]:
-            self._sentences.append(
-                f"The server {each.user} joins without a vote, since --expect is {expect}."
+        for request in candidates[expect:]:
+            self._log_messages.append(
+                f"The server {request.user} joins without a vote, since --expect is {expect}."
             )
 
 

@@ -1,4 +1,4 @@
-"""The reference's data: the registered servers, why no cluster is founded yet, and the record on its disk."""
+"""The reference's data: server registrations, the conditions for bootstrap, and the record that it stores."""
 
 from collections.abc import Sequence
 from typing import Final, Self
@@ -13,54 +13,56 @@ from bulletin.core.wire.reference import SILENCE, HeartbeatRequest, RankRequest
 
 @attrs.define
 class Registration:
-    """A server that has asked for its rank since the reference started.
+    """A server that has requested its rank since the reference started.
 
-    :param heard: when it last sent anything, in monotonic seconds.
-    :param beat: its latest heartbeat, the last of ``beats``.
-    :param listed: whether the operator was last told that it is alive.
+    :param heard_at: when it last sent anything, in monotonic seconds.
+    :param heartbeats: the number of heartbeats that it has sent.
+    :param reported_alive: whether the operator's log last reported it as alive.
     """
 
     request: RankRequest
-    heard: float
-    beat: HeartbeatRequest | None = None
-    beats: int = 0
-    listed: bool = True
+    heard_at: float
+    last_heartbeat: HeartbeatRequest | None = None
+    heartbeats: int = 0
+    reported_alive: bool = True
 
     @property
     def member(self) -> bytes | None:
-        """The random id of its directory; None for a server of another team."""
+        """The random id of the server's data directory, or None for a third-party server."""
         return self.request.member
 
     @property
-    def empty(self) -> bool:
-        """Whether it waits for a founding document."""
-        has_data = self.request.document or (self.beat and self.beat.cluster)
+    def is_empty(self) -> bool:
+        """Whether the server is waiting for a bootstrap document."""
+        has_data = self.request.document or (self.last_heartbeat and self.last_heartbeat.cluster)
         return self.member is not None and not has_data
 
     def is_alive(self, now: Instant) -> bool:
-        """Whether it was heard lately."""
-        return now.monotonic - self.heard < SILENCE
+        """Return whether the server has been heard from recently."""
+        return now.monotonic - self.heard_at < SILENCE
 
 
-def obstacle_of(candidates: Sequence[RankRequest]) -> str | None:
-    """Why these empty servers, sorted by rank, can't found a cluster yet; None if they can."""
+def bootstrap_blocker(candidates: Sequence[RankRequest]) -> str | None:
+    """Return why these empty servers, sorted by rank, can't bootstrap a cluster yet, or None if they can."""
     if not candidates:
         return "No server has registered yet. Start the servers."
     expect = candidates[0].expect
-    if expect is None or any(each.expect != expect for each in candidates):
-        said = ", ".join(f"{each.user} {each.expect or 'none'}" for each in candidates)
-        return f"The servers were started with different values of --expect: {said}. Start them again with the same one."
-    founders = candidates[:expect]
-    names = ", ".join(each.user for each in founders)
-    if len(founders) < expect:
-        return f"A new cluster needs {expect} servers, and {len(founders)} registered: {names}. Start the others."
-    if not all(each.endpoint for each in founders):
+    if expect is None or any(request.expect != expect for request in candidates):
+        values = ", ".join(f"{request.user} {request.expect or 'none'}" for request in candidates)
+        return f"The servers were started with different values of --expect: {values}. Start them again with the same one."
+    initial = candidates[:expect]
+    names = ", ".join(request.user for request in initial)
+    if len(initial) < expect:
+        return (
+            f"A new cluster needs {expect} servers, and {len(initial)} registered: {names}. Start the others."
+        )
+    if not all(request.endpoint for request in initial):
         return f"One of {names} gave no address. It is not a server of this version: stop it."
-    if len({each.member for each in founders}) != expect:
+    if len({request.member for request in initial}) != expect:
         return (
             f"Two of {names} use copies of one data directory. Start each with an empty directory of its own."
         )
-    if len({each.endpoint for each in founders}) != expect:
+    if len({request.endpoint for request in initial}) != expect:
         return f"Two of {names} gave the same address. Start each with an --advertise of its own."
     return None
 
@@ -68,18 +70,18 @@ def obstacle_of(candidates: Sequence[RankRequest]) -> str | None:
 FORMAT: Final = 1
 
 NAMES_MAX: Final = 1024
-"""Names that have a rank.  A rank is never freed."""
+"""Maximum number of names that have a rank. A rank is never released."""
 
 RECORD_BYTES_MAX: Final = 512 * 1024
 
 
 @attrs.frozen
 class Record:
-    """The data that the reference must not lose.
+    """The reference's durable state.
 
-    :param ranks: (name, rank), by rank.
-    :param document: the founding document, or None if it isn't known.
-    :param cluster: the cluster's id.  It may be known before the document.
+    :param ranks: pairs of name and rank, sorted by rank.
+    :param document: the bootstrap document, or None if it is not known.
+    :param cluster: the cluster's id, which may be known before the document is.
     """
 
     ranks: tuple[tuple[str, int], ...] = ()
@@ -91,9 +93,9 @@ class Record:
 
     @classmethod
     def decode(cls, data: bytes) -> Self:
-        """A record from its bytes, whose checksum was right.
+        """Decode a record whose checksum has already been verified.
 
-        :raises ValueError: :meth:`encode` would not have written them.
+        :raises ValueError: :meth:`encode` would not have produced these bytes.
         """
         try:
             value = unpack(data, bytes_max=RECORD_BYTES_MAX, nesting_max=3, items_max=4 * NAMES_MAX)

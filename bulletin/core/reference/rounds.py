@@ -1,7 +1,8 @@
-"""The rounds in which the reference synchronizes all clocks: Berkeley's algorithm, with the reference as the master.
+"""Clock synchronization by the Berkeley algorithm, with the reference as the master.
 
-In each round, the reference asks every server what its clock and its machine's own clock show.  The board's time follows the
-machines' clocks if those of most servers agree.  Then each server is told how far its clock is from the board's time.
+In each round, the reference asks every server for the time on its corrected clock and on its machine's wall
+clock. The board's time follows the wall clocks if those of a majority agree. Each server is then told its
+offset from the board's time.
 """
 
 from collections.abc import Callable, Iterable
@@ -11,16 +12,16 @@ from typing import TYPE_CHECKING, Final
 import attrs
 
 from bulletin.core.clocks import (
+    AGREEMENT_SECONDS,
     FAR_OFF,
     FREE_AFTER,
-    GAMMA,
     ROUND_SECONDS,
-    STEER,
+    STEER_RATE_MAX,
     CorrectedClock,
     Instant,
     Standing,
     State,
-    agreeing,
+    largest_agreeing_group,
 )
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.wire.reference import Adjustment, ClockRow, Probe, ProbeAnswer
@@ -29,26 +30,28 @@ if TYPE_CHECKING:
     from random import Random
 
 ROUND_PATIENCE: Final = 0.8
-"""Seconds after which a round ends without the missing answers."""
+"""A round ends after this long, even if answers are missing."""
 
-SOONEST: Final = 1.0
-"""Seconds between two rounds at least."""
+ROUND_INTERVAL_SECONDS_MIN: Final = 1.0
+"""Minimum interval between two rounds."""
 
 GATHERING: Final = 3.0
-"""Seconds for which the first round waits for all servers.  If the board is running, the reference takes over its time, and only
-some servers may know it."""
+"""How long the first round waits for all servers.
 
-READING_ERROR: Final = 2e-6
-"""The rounding error of a time in seconds since the epoch."""
+A restarted reference adopts the time of the running cluster, which only some of the servers may know.
+"""
+
+ROUNDING_ERROR_SECONDS: Final = 2e-6
+"""The rounding error of a float that holds seconds since the epoch."""
 
 Route = tuple[bytes, ...]
 
 
 @attrs.frozen
-class Candidate:
-    """A server that is alive.
+class Participant:
+    """A live server that takes part in the rounds.
 
-    :param votes: whether its machine's clock counts for the board's time.
+    :param votes: whether its machine's wall clock counts towards the board's time.
     """
 
     name: str
@@ -58,13 +61,13 @@ class Candidate:
 
 @attrs.frozen
 class _Trip:
-    """A probe and its answer (Cristian 1989): the server's clock was read at some moment between ``sent`` and ``received``."""
+    """A probe's round trip (Cristian 1989): the server read its clock between ``sent`` and ``received``."""
 
     answer: ProbeAnswer
     sent: float
     received: float
     at: float
-    """When it was received, in monotonic seconds."""
+    """When the answer was received, in monotonic seconds."""
 
     @property
     def offset(self) -> float:
@@ -73,19 +76,19 @@ class _Trip:
 
     @property
     def error(self) -> float:
-        """The largest error of that."""
-        return (self.received - self.sent) / 2 + READING_ERROR
+        """The maximum error of :attr:`offset`."""
+        return (self.received - self.sent) / 2 + ROUNDING_ERROR_SECONDS
 
     @property
-    def machine(self) -> float:
-        """How far the machine's own clock is ahead.  Servers of other teams have only one clock."""
+    def machine_offset(self) -> float:
+        """How far the machine's wall clock is ahead of the board's time. Third-party servers report one clock only."""
         machine = self.answer.machine
         return self.offset if machine is None else self.offset + machine - self.answer.time
 
 
 @attrs.define
-class _Known:
-    """A server, and the latest answer from it."""
+class _ServerClock:
+    """A server's latest round trip and result."""
 
     rank: int
     votes: bool
@@ -95,14 +98,14 @@ class _Known:
 
 @attrs.frozen
 class RoundsStatus:
-    """The rounds, for metrics.
+    """The status of clock synchronization, for metrics.
 
-    :param early: rounds that a server asked for.
-    :param refused: answers that came too late, or to no question.
-    :param standings: the number of servers by their result in the latest round.
+    :param early: the number of rounds that were held early because a server requested one.
+    :param refused: the number of answers that were late or unsolicited.
+    :param standings: the number of servers with each result in the latest round.
     :param spread: the largest difference between clocks that agree with the board's time.
-    :param correction: how far the board's time is ahead of this machine's clock.
-    :param left: what is left to correct in this process's clock.
+    :param correction: how far the board's time is ahead of this machine's wall clock.
+    :param left: the correction that this process's clock has yet to apply.
     """
 
     rounds: int
@@ -116,174 +119,188 @@ class RoundsStatus:
 
 
 class Rounds:
-    """The rounds.
+    """Runs the rounds of clock synchronization, and maintains the board's time.
 
-    :param rng: the first round's number is random, so answers to an earlier start are recognized.
-    :param say: called with a kind and a sentence for the log.
+    :param rng: randomizes the first round's number, so that answers from before a restart are not accepted.
+    :param log: logs a message. It is called with a key for rate limiting, and the message.
     """
 
-    def __init__(self, rng: "Random", say: Callable[[str, str], object], now: Instant) -> None:
+    def __init__(self, rng: "Random", log: Callable[[str, str], object], now: Instant) -> None:
         self.clock = CorrectedClock(now)
-        """This process's clock.  Its goal is the board's time."""
-        self._say = say
+        """This process's clock, whose target is the board's time."""
+        self._log = log
         self._source = rng.getrandbits(48)
         self._round = rng.getrandbits(48)
         self._routes: dict[str, Route] = {}
-        self._known: dict[str, _Known] = {}
-        self._due: list[str] = []
-        """Servers to be asked in this round."""
-        self._asked: dict[str, tuple[Route, float]] = {}
-        """Servers whose answer is missing, and when they were asked."""
+        self._servers: dict[str, _ServerClock] = {}
+        self._to_probe: list[str] = []
+        """The servers that have yet to be probed in this round."""
+        self._probes_in_flight: dict[str, tuple[Route, float]] = {}
+        """The route and send time of each probe that has not been answered yet."""
         self._trips: dict[str, _Trip] = {}
-        """This round's answers."""
-        self._out: list[tuple[Route, Adjustment]] = []
-        self._wanted = False
-        self._began_at = self._steered_at = now.monotonic
-        self._heard_first: float | None = None
+        """The completed round trips of this round."""
+        self._outbox: list[tuple[Route, Adjustment]] = []
+        self._is_requested = False
+        self._started_at = self._steered_at = now.monotonic
+        self._first_heard_at: float | None = None
         self._expected = 1
         self._rounds = self._early = self._refused = 0
 
-    def heard(self, name: str, route: Route) -> None:
+    def set_route(self, name: str, route: Route) -> None:
         self._routes[name] = route
 
-    def want(self, name: str, route: Route) -> bool:
-        """Note that a server asks for a round.  False: it isn't known by this connection."""
+    def request_round(self, name: str, route: Route) -> bool:
+        """Schedule an early round at a server's request. Return False if it is not registered on this route."""
         if self._routes.get(name) != route:
             return False
-        self._wanted = True
+        self._is_requested = True
         return True
 
-    def tick(self, candidates: Iterable[Candidate], expected: int, now: Instant) -> None:
-        """Begin or end a round if it is time."""
+    def tick(self, participants: Iterable[Participant], expected: int, now: Instant) -> None:
+        """Start or end a round if it is due."""
         self._expected = expected
-        if self._due or self._asked:
-            if now.monotonic - self._began_at >= ROUND_PATIENCE:
-                self._end(now)
+        if self._to_probe or self._probes_in_flight:
+            if now.monotonic - self._started_at >= ROUND_PATIENCE:
+                self._end_round(now)
             return
-        alive = {each.name: each for each in candidates if each.name in self._routes}
+        alive = {
+            participant.name: participant for participant in participants if participant.name in self._routes
+        }
         self._routes = {name: route for name, route in self._routes.items() if name in alive}
-        for name in [name for name in self._known if name not in alive]:
-            if self._known[name].votes and len(self._known) <= MEMBERS_MAX:
-                self._judge(name, Standing.SILENT)
+        for name in [name for name in self._servers if name not in alive]:
+            if self._servers[name].votes and len(self._servers) <= MEMBERS_MAX:
+                self._record_result(name, Standing.SILENT)
             else:
-                del self._known[name]
-        if self._is_time(sum(each.votes for each in alive.values()), now):
-            self._begin(alive.values(), now)
+                del self._servers[name]
+        if self._is_due(sum(participant.votes for participant in alive.values()), now):
+            self._start_round(alive.values(), now)
 
-    def answer(self, answer: ProbeAnswer, route: Route, now: Instant) -> None:
-        asked_by, sent = self._asked.get(answer.user, ((), 0.0))
-        if asked_by != route or answer.round != self._round or answer.number != 1:
+    def handle_answer(self, answer: ProbeAnswer, route: Route, now: Instant) -> None:
+        probed_route, sent = self._probes_in_flight.get(answer.user, ((), 0.0))
+        if probed_route != route or answer.round != self._round or answer.number != 1:
             self._refused += 1
             return
-        del self._asked[answer.user]
+        del self._probes_in_flight[answer.user]
         self._trips[answer.user] = _Trip(answer, sent, self.clock.goal(now), now.monotonic)
-        if not self._asked:
-            self._end(now)
+        if not self._probes_in_flight:
+            self._end_round(now)
 
-    def take(self, now: Instant) -> list[tuple[Route, Probe | Adjustment]]:
-        """Messages to be sent at once: a probe's round trip begins now."""
-        out: list[tuple[Route, Probe | Adjustment]] = [*self._out]
-        self._out.clear()
-        for name in self._due:
-            self._asked[name] = self._routes[name], self.clock.goal(now)
-            out.append((self._routes[name], Probe(self._round, 1)))
-        self._due.clear()
-        return out
+    def drain_outbox(self, now: Instant) -> list[tuple[Route, Probe | Adjustment]]:
+        """Return the messages to send. Send them at once, because each probe's round trip is timed from now."""
+        messages: list[tuple[Route, Probe | Adjustment]] = [*self._outbox]
+        self._outbox.clear()
+        for name in self._to_probe:
+            self._probes_in_flight[name] = self._routes[name], self.clock.goal(now)
+            messages.append((self._routes[name], Probe(self._round, 1)))
+        self._to_probe.clear()
+        return messages
 
-    def _is_time(self, voters: int, now: Instant) -> bool:
+    def _is_due(self, voters: int, now: Instant) -> bool:
         if self._rounds:
-            since = now.monotonic - self._began_at
-            return since >= ROUND_SECONDS or (self._wanted and since >= SOONEST)
+            since = now.monotonic - self._started_at
+            return since >= ROUND_SECONDS or (self._is_requested and since >= ROUND_INTERVAL_SECONDS_MIN)
         if not voters:
             return False
-        if self._heard_first is None:
-            self._heard_first = now.monotonic
-        return voters >= self._expected or now.monotonic - self._heard_first >= GATHERING
+        if self._first_heard_at is None:
+            self._first_heard_at = now.monotonic
+        return voters >= self._expected or now.monotonic - self._first_heard_at >= GATHERING
 
-    def _begin(self, alive: Iterable[Candidate], now: Instant) -> None:
-        self._early += self._rounds > 0 and now.monotonic - self._began_at < ROUND_SECONDS
-        self._wanted = False
-        self._began_at = now.monotonic
+    def _start_round(self, alive: Iterable[Participant], now: Instant) -> None:
+        self._early += self._rounds > 0 and now.monotonic - self._started_at < ROUND_SECONDS
+        self._is_requested = False
+        self._started_at = now.monotonic
         self._round += 1
-        for each in sorted(alive, key=lambda each: (not each.votes, each.rank))[:MEMBERS_MAX]:
-            known = self._known.setdefault(each.name, _Known(each.rank, each.votes))
-            known.rank, known.votes = each.rank, each.votes
-            self._due.append(each.name)
+        for participant in sorted(alive, key=lambda participant: (not participant.votes, participant.rank))[
+            :MEMBERS_MAX
+        ]:
+            server = self._servers.setdefault(
+                participant.name, _ServerClock(participant.rank, participant.votes)
+            )
+            server.rank, server.votes = participant.rank, participant.votes
+            self._to_probe.append(participant.name)
 
-    def _end(self, now: Instant) -> None:
+    def _end_round(self, now: Instant) -> None:
         trips, self._trips = self._trips, {}
-        for name in (*self._due, *self._asked):
-            self._judge(name, Standing.SLOW)  # it is alive: its heartbeats come
-        self._due, self._asked = [], {}
+        for name in (*self._to_probe, *self._probes_in_flight):
+            self._record_result(name, Standing.SLOW)  # it is alive, since its heartbeats arrive
+        self._to_probe, self._probes_in_flight = [], {}
         self._rounds += 1
         if trips:
             self._correct(trips, now)
 
     def _correct(self, trips: dict[str, _Trip], now: Instant) -> None:
-        """Change the board's time, and tell each server how far its clock is from it."""
-        starts = self.clock.state(now) is State.NEVER
-        change = self._change(
-            [trip for name, trip in trips.items() if self._known[name].votes], starts=starts
+        """Adjust the board's time, and tell each server its offset from it."""
+        is_first = self.clock.state(now) is State.NEVER
+        change = self._board_time_change(
+            [trip for name, trip in trips.items() if self._servers[name].votes], is_first=is_first
         )
-        if abs(change) > FAR_OFF and not starts:
-            self._say(
+        if abs(change) > FAR_OFF and not is_first:
+            self._log(
                 "board time",
                 f"The board's time is {abs(change):.0f} s {'behind' if change > 0 else 'ahead of'} the clocks of most machines. "
                 + ("It is set forward." if change > 0 else "All clocks run slower until it is right."),
             )
-        elif not starts:
-            most = STEER * (now.monotonic - self._steered_at)
-            change = min(max(change, -most), most)
+        elif not is_first:
+            limit = STEER_RATE_MAX * (now.monotonic - self._steered_at)
+            change = min(max(change, -limit), limit)
         self.clock.steer(change, now)
         self._steered_at = now.monotonic
-        self._source += starts or abs(change) > FAR_OFF
+        self._source += is_first or abs(change) > FAR_OFF
         for name, trip in trips.items():
-            self._known[name].trip = trip
+            self._servers[name].trip = trip
             ahead = trip.offset - change
             adjustment = Adjustment(trip.answer.time, -ahead, trip.error, self._source)
-            self._out.append((self._routes[name], adjustment))
-            # The small steps of the board's time say nothing about a clock.
-            off = ahead if starts else trip.offset
-            self._judge(name, Standing.COUNTED if abs(off) <= GAMMA else Standing.OUTLIER, off)
+            self._outbox.append((self._routes[name], adjustment))
+            # Small adjustments of the board's time must not count against a server's clock.
+            offset = ahead if is_first else trip.offset
+            self._record_result(
+                name, Standing.COUNTED if abs(offset) <= AGREEMENT_SECONDS else Standing.OUTLIER, offset
+            )
 
-    def _change(self, trips: list[_Trip], *, starts: bool) -> float:
-        """The seconds to add to the board's time."""
-        if starts:
-            running = agreeing([trip.offset for trip in trips if trip.answer.state is not State.NEVER])
-            if len(running) > 1:  # one server alone may be wrong
+    def _board_time_change(self, trips: list[_Trip], *, is_first: bool) -> float:
+        """Return the seconds to add to the board's time."""
+        if is_first:
+            running = largest_agreeing_group(
+                [trip.offset for trip in trips if trip.answer.state is not State.NEVER]
+            )
+            if len(running) > 1:  # a single server may be wrong
                 return median(running)
-        machines = [trip.machine for trip in trips]
-        agreed = agreeing(machines)
+        machines = [trip.machine_offset for trip in trips]
+        agreed = largest_agreeing_group(machines)
         if 2 * len(agreed) > self._expected:
             return median(agreed)
-        return median(agreeing([0.0, *machines])) if starts else 0.0
+        return median(largest_agreeing_group([0.0, *machines])) if is_first else 0.0
 
-    def _judge(self, name: str, standing: Standing, off: float = 0.0) -> None:
-        """Note the result for a clock.  The log says what has changed."""
-        known = self._known[name]
-        before, known.standing = known.standing, standing
-        if before is standing or (before is None and standing is Standing.COUNTED):
+    def _record_result(self, name: str, standing: Standing, offset: float = 0.0) -> None:
+        """Record a round's result for one clock, and log it if it has changed."""
+        server = self._servers[name]
+        previous, server.standing = server.standing, standing
+        if previous is standing or (previous is None and standing is Standing.COUNTED):
             return
-        sentences = {
+        messages = {
             Standing.COUNTED: "is right again.",
-            Standing.OUTLIER: f"is {abs(off):.3f} s {'ahead of' if off > 0 else 'behind'} the others. It is being corrected. Run an NTP client on its machine.",
+            Standing.OUTLIER: f"is {abs(offset):.3f} s {'ahead of' if offset > 0 else 'behind'} the others. It is being corrected. Run an NTP client on its machine.",
             Standing.SLOW: "cannot be checked: the server answers too slowly. Check its CPU load and the network to it.",
             Standing.SILENT: "cannot be checked: the server does not answer.",
         }
-        self._say(f"clock {standing.name} {name}", f"The clock of {name} {sentences[standing]}")
+        self._log(f"clock {standing.name} {name}", f"The clock of {name} {messages[standing]}")
 
     def rows(self, now: Instant) -> tuple[ClockRow, ...]:
-        by_rank = sorted(self._known.items(), key=lambda item: (item[1].rank, item[0]))
-        return tuple(_row(name, known, now) for name, known in by_rank)
+        by_rank = sorted(self._servers.items(), key=lambda item: (item[1].rank, item[0]))
+        return tuple(_row(name, server, now) for name, server in by_rank)
 
     def status(self, now: Instant) -> RoundsStatus:
-        known = self._known.values()
-        counted = [each.trip.offset for each in known if each.trip and each.standing is Standing.COUNTED]
+        servers = self._servers.values()
+        counted = [
+            server.trip.offset for server in servers if server.trip and server.standing is Standing.COUNTED
+        ]
         return RoundsStatus(
             rounds=self._rounds,
             early=self._early,
             refused=self._refused,
-            standings={standing: sum(each.standing is standing for each in known) for standing in Standing},
+            standings={
+                standing: sum(server.standing is standing for server in servers) for standing in Standing
+            },
             spread=max(counted) - min(counted) if counted else None,
             correction=self.clock.goal(now) - now.wall,
             left=self.clock.left(now),
@@ -291,14 +308,14 @@ class Rounds:
         )
 
 
-def _row(name: str, known: _Known, now: Instant) -> ClockRow:
-    trip = known.trip
+def _row(name: str, server: _ServerClock, now: Instant) -> ClockRow:
+    trip = server.trip
     if trip is None:
-        return ClockRow(name, known.rank, standing=known.standing)
+        return ClockRow(name, server.rank, standing=server.standing)
     answer, age = trip.answer, now.monotonic - trip.at
     return ClockRow(
         name,
-        known.rank,
+        server.rank,
         offset=trip.offset,
         error=trip.error,
         bound=answer.bound,
@@ -307,5 +324,5 @@ def _row(name: str, known: _Known, now: Instant) -> ClockRow:
         trip=trip.received - trip.sent,
         age=age,
         state=State.FREE if answer.state is State.IN_STEP and age >= FREE_AFTER else answer.state,
-        standing=known.standing,
+        standing=server.standing,
     )

@@ -1,10 +1,11 @@
-"""The data of a server as values and bytes, without input and output.
+"""The interface and data formats of a server's store, without I/O.
 
 ::
 
-    port      the store's interface
-    records   the bytes of each table's rows, with a checksum over table, key and body
-    copies    a copy of the tables on its way to another server
+    interface    the store's interface
+    errors       its exceptions
+    records      the encoding of table rows, with a checksum over table, key and body
+    snapshots    the chunks in which a snapshot is sent to a peer
 
-:mod:`bulletin.storage` has the real store.  :mod:`bulletin.simulation.store` has one in memory.
+:mod:`bulletin.storage` implements the store on disk, and :mod:`bulletin.simulation.store` in memory.
 """

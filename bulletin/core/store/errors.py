@@ -1,16 +1,16 @@
-"""The errors of a store, in their own module, so that roles can report them without importing the store."""
+"""The store's exceptions, in a module of their own so that roles can catch them without importing the store."""
 
 
 class StoreError(Exception):
-    """The store cannot be used; the message is one sentence (or two) that says what to do."""
+    """The store can't be used. The message tells the operator what to do, in one or two sentences."""
 
 
 class StoreFull(StoreError):
-    """The disk has too little room for a start."""
+    """The disk has too little free space for the server to start."""
 
 
 class StoreBusy(StoreError):
-    """Another process uses the directory."""
+    """Another process is using the data directory."""
 
 
 class StoreDamaged(StoreError):

@@ -1,7 +1,7 @@
 """The interface of a server's store.
 
-Every method but :meth:`Store.open` returns at once.  Every ``done`` is called later, in the reactor's thread, and in the order of the
-calls of its method.
+Every method except :meth:`Store.open` returns at once. Each ``done`` callback is called later, in the
+reactor's thread. The callbacks of one method are called in the order of the calls.
 """
 
 from collections.abc import Callable
@@ -21,14 +21,16 @@ __all__: Final = ["Opened", "Store", "StoreBusy", "StoreDamaged", "StoreError", 
 
 @attrs.frozen
 class Opened:
-    """The data of a store that was opened.
+    """The data that a store contained when it was opened.
 
-    :param member: this server's id, 16 random bytes that are made with the directory.
-    :param document: the founding document; None, as are the next two, while the server is in no board.
-    :param board: the tables.
-    :param journal: the log, which goes on from the tables; None also if etcd has the log.
-    :param term: of the last entry in the tables.
-    :param notes: for the operator, about this start; one sentence each.
+    :param member: this server's id, 16 random bytes that are generated with the data directory.
+    :param document: the bootstrap document. It is None until the server has joined a cluster, and so are
+        ``board`` and ``journal``.
+    :param board: the state restored from the tables.
+    :param journal: the write-ahead log, which continues from the tables. It is also None if the log is in
+        etcd.
+    :param term: the term of the last entry in the tables.
+    :param notes: messages for the operator about this start.
     """
 
     member: bytes
@@ -40,64 +42,65 @@ class Opened:
 
 
 class Store(Protocol):
-    """The data of one server on its disk.
+    """One server's data on disk.
 
-    If the disk fails, or if data is found to be damaged, the store calls the function that it was made with for that.  Then the process
-    has to end, since it is unknown what is on the disk.
+    If the disk fails or data turns out to be damaged, the store calls the failure callback that it was
+    created with. The process must then exit, since the state of the disk is unknown.
     """
 
     @property
     def backlog(self) -> int:
-        """Rough number of bytes that wait to be written to the tables."""
+        """The approximate number of bytes waiting to be written to the tables."""
 
     def open(self) -> Opened:
-        """Lock the directory, and check and read its data.  Blocks until that is done.
+        """Lock the data directory, then verify and read its data. This blocks.
 
-        Damaged data is moved into the folder ``damaged``, and the server begins without data.
+        Damaged data is moved into the folder ``damaged``, and the server starts empty.
 
-        :raises StoreFull: the disk has too little room; opening it may be tried again.
-        :raises StoreError: the directory is in use, or of a newer version, or has damaged data already.
+        :raises StoreFull: the disk has too little free space. The call may be retried.
+        :raises StoreError: the directory is in use, is from a newer version, or already has a ``damaged``
+            folder.
         """
 
     def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
-        """Store the founding document, synced.  From then on, the server has data."""
+        """Store and sync the bootstrap document. From then on, the server is no longer empty."""
 
     def write(self, applied: Applied, term: int, done: Callable[[], object]) -> None:
-        """Put rows into the tables, all or nothing.  When ``done`` is called, readers see them; they are not synced.
+        """Write rows to the tables atomically. When ``done`` is called, they are readable but not synced.
 
-        :param term: of the last entry that the rows are from.
+        :param term: the term of the last entry that the rows come from.
         """
 
     def sync(self, done: Callable[[int], object]) -> None:
-        """Sync the tables.  ``done`` gets the last entry in them: the log may be trimmed up to it."""
+        """Sync the tables. ``done`` receives their last applied index, up to which the log may be trimmed."""
 
     def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
-        """Read a page of history.  A stream that does not exist has no posts."""
+        """Read a page of history. A stream that does not exist yields an empty page."""
 
     def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
-        """Find posts by their words, newest first.  Posts that are not indexed yet are missing."""
+        """Find posts by their words, newest first. Posts that are not indexed yet are not found."""
 
     def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
-        """Read a piece of a snapshot of the tables, for another server; None if there is no room for a snapshot.
+        """Read a snapshot chunk for a peer. ``done`` receives None if there is no disk space for a snapshot.
 
-        :param offset: beyond the end of the snapshot, it stands for 0.
-        :param min_index: a snapshot without this entry is replaced by a new one.
+        :param offset: where the chunk starts. An offset beyond the end of the snapshot is treated as 0.
+        :param min_index: an existing snapshot that does not reach this index is replaced by a new one.
         """
 
-    def take(self, piece: Piece | None, done: Callable[[int | None], object]) -> None:
-        """Take a piece of another server's tables; None: discard the pieces so far.
+    def take(self, chunk: Piece | None, done: Callable[[int | None], object]) -> None:
+        """Store a chunk of a peer's snapshot. Passing None discards the chunks received so far.
 
-        ``done`` gets the offset of the piece that is needed next, or None: the copy is complete.
+        ``done`` receives the offset of the next chunk to fetch, or None once the snapshot is complete.
         """
 
     def install(self, done: Callable[[Opened], object]) -> None:
-        """Put the complete copy in place of the tables, synced.  The log goes on from it.
+        """Replace the tables with the received snapshot and sync them. The log continues from the snapshot.
 
-        The present journal is closed.  Until ``done`` is called, only :meth:`close` may be used.
+        The current journal is closed. Until ``done`` is called, only :meth:`close` may be used.
         """
 
-    def distrust(self, why: str) -> None:
+    def distrust(self, reason: str) -> None:
         """Mark the data as damaged, so that the next start moves it into the folder ``damaged``."""
 
     def close(self, done: Callable[[], object]) -> None:
-        """Finish what was asked for, and release the directory."""
+        """Finish all pending operations, and unlock the data directory."""

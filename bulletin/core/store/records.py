@@ -1,10 +1,11 @@
-"""Encodes and decodes the rows of the tables, each with a checksum.
+"""Encoding and decoding of table rows, each protected by a checksum.
 
-A sealed row is ``CRC-32 (4 bytes) ‖ MessagePack array``.  The checksum covers the table's name and the row's key too, so a row in the
-wrong place is noticed like a flipped bit.  SQLite itself does not notice a bit that flips inside a row.
+An encoded row is ``CRC-32 (4 bytes) ‖ MessagePack array``. The checksum also covers the table's name and the
+row's key, so a misplaced row is detected like a flipped bit. SQLite itself does not detect a flipped bit
+inside a row.
 
-A row is one blob, not a column per field, because SQLite would change some values: a client's whole float becomes an integer, and NaN
-becomes NULL.
+A row is one blob rather than a column per field, because SQLite would alter some values: a float without a
+fraction becomes an integer, and NaN becomes NULL.
 """
 
 import struct
@@ -35,22 +36,23 @@ from bulletin.core.board.outcome import (
 from bulletin.core.log.membership import FoundingDocument
 
 SEQ_BITS: Final = 40
-"""A post's key is its stream's number, followed by this many bits of ``seq``."""
+"""A post's key is its stream's number, followed by ``seq`` in this many bits."""
 
 SEQ_MAX: Final = (1 << SEQ_BITS) - 1
 
-_ELSEWHERE: Final = frozenset(("kind", "stream", "seq", "files", "reactions"))
-"""Fields that are not in a post's row: the first three follow from its key, the others from settings."""
+_UNSTORED_FIELDS: Final = frozenset(("kind", "stream", "seq", "files", "reactions"))
+"""Fields that a post's row omits: the first three follow from its key, and the others from settings."""
 
-POST_FIELDS: Final = tuple(field.name for field in attrs.fields(Post) if field.name not in _ELSEWHERE)
-"""The values of a post's row, in this order.
+POST_FIELDS: Final = tuple(field.name for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)
+"""The fields stored in a post's row, in order.
 
-A new field goes after ``deleted``, just before ``files``, with a default.  Rows without it are read as if they had the default.
+Add a new field after ``deleted``, just before ``files``, and give it a default. Older rows are read as if
+they had the default.
 """
 
 _CRC: Final = struct.Struct(">I")
-_SPREAD: Final = 0x9E3779B97F4A7C15
-"""An odd multiplier.  With it, each bit of a key changes about half of the bits that go into the checksum."""
+_KEY_MULTIPLIER: Final = 0x9E3779B97F4A7C15
+"""An odd multiplier that makes each bit of a key change about half of the bits of the checksum's seed."""
 
 _SEEDS: Final = {
     table: zlib.crc32(table.encode())
@@ -68,42 +70,42 @@ _SEEDS: Final = {
 }
 
 _VALUES_MAX: Final = 32
-"""Maximum number of values in a row, with room to spare.  A longer row is refused before it is unpacked."""
+"""Maximum number of values in a row, with room to spare. A longer row is rejected before it is unpacked."""
 
 _pack: Final = msgpack.Packer().pack
 _stored_fields: Final = attrgetter(*POST_FIELDS)
-_PROOF: Final = POST_FIELDS.index("proof")
-_REPLY: Final = POST_FIELDS.index("reply")
-_DEFAULTS: Final = tuple(field.default for field in attrs.fields(Post) if field.name not in _ELSEWHERE)
-_PROOFS: Final = {int(proof): proof for proof in Proof}
+_AUTH_METHOD_INDEX: Final = POST_FIELDS.index("proof")
+_REPLY_INDEX: Final = POST_FIELDS.index("reply")
+_DEFAULTS: Final = tuple(field.default for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)
+_AUTH_METHODS: Final = {int(method): method for method in Proof}
 
-Made = TypeVar("Made")
+Decoded = TypeVar("Decoded")
 
 
 class Damaged(Exception):
-    """A stored row is damaged or missing; the message names the row."""
+    """A stored row is damaged or missing. The message names the row."""
 
 
 def _seed(table: str, key: int | str) -> int:
-    """The start value of a row's checksum.  It depends on the key, so that a row under a wrong key is noticed."""
+    """Return the seed of a row's checksum. It depends on the key, so a row under the wrong key is detected."""
     if isinstance(key, int):
-        return _SEEDS[table] ^ (key * _SPREAD >> 32 & 0xFFFFFFFF)
+        return _SEEDS[table] ^ (key * _KEY_MULTIPLIER >> 32 & 0xFFFFFFFF)
     return zlib.crc32(key.encode(), _SEEDS[table])
 
 
 def seal(table: str, key: int | str, values: tuple[Any, ...]) -> bytes:
-    """The bytes of a row."""
+    """Encode values as a row, with a checksum."""
     packed: bytes = _pack(values)
     return _CRC.pack(zlib.crc32(packed, _seed(table, key))) + packed
 
 
 def unseal(table: str, key: int | str, body: Any) -> list[Any]:
-    """The values of a row.
+    """Verify a row's checksum, and return its values.
 
-    :param body: bytes, if the row is not damaged.
-    :raises Damaged: the row is missing, its checksum is wrong, or it is not an array.
+    :param body: the stored row, which is bytes unless it is damaged.
+    :raises Damaged: the row is missing, has a wrong checksum, or is not an array.
     """
-    packed = check_seal(table, key, body)
+    packed = verify_checksum(table, key, body)
     try:
         values = msgpack.unpackb(packed, max_array_len=_VALUES_MAX, max_map_len=0, max_ext_len=0)
     except (ValueError, TypeError, msgpack.UnpackException) as error:
@@ -113,25 +115,25 @@ def unseal(table: str, key: int | str, body: Any) -> list[Any]:
     return values
 
 
-def _read(table: str, key: int | str, body: Any, make: Callable[..., Made]) -> Made:
-    """Make an object from the values of a row.
+def _read(table: str, key: int | str, body: Any, factory: Callable[..., Decoded]) -> Decoded:
+    """Decode a row, and return the result of calling ``factory`` with its values.
 
-    A right checksum does not mean that the values are valid: the row may be a copy from another server.
+    A correct checksum does not prove that the values are valid: the row may come from a peer's snapshot.
 
-    :raises Damaged: the checksum is wrong, or the values are not valid.
+    :raises Damaged: the checksum is wrong, or the values are invalid.
     """
     values = unseal(table, key, body)
     try:
-        return make(*values)
+        return factory(*values)
     except (TypeError, ValueError) as error:
         raise Damaged(f"row {key} of table {table}") from error
 
 
-def check_seal(table: str, key: int | str, body: Any) -> bytes:
-    """Check a row's checksum, and return the packed values after it.
+def verify_checksum(table: str, key: int | str, body: Any) -> bytes:
+    """Verify a row's checksum, and return the packed values that follow it.
 
-    :param body: bytes, if the row is not damaged.
-    :raises Damaged: the row is missing, or its checksum is wrong.
+    :param body: the stored row, which is bytes unless it is damaged.
+    :raises Damaged: the row is missing or has a wrong checksum.
     """
     if not isinstance(body, bytes) or len(body) < _CRC.size:
         raise Damaged(f"row {key} of table {table}")
@@ -142,32 +144,34 @@ def check_seal(table: str, key: int | str, body: Any) -> bytes:
 
 
 def post_key(number: int, seq: int) -> int:
-    """The key of a post: a stream's posts lie next to each other."""
+    """Return a post's key. The posts of one stream have adjacent keys."""
     return (number << SEQ_BITS) | seq
 
 
 def encode_post(number: int, post: Post) -> bytes:
-    """A row of ``posts``.  Defaults at its end are left out."""
+    """Encode a row of ``posts``, omitting trailing fields that have their default values."""
     values, size = _stored_fields(post), len(POST_FIELDS)
-    while size > _REPLY and values[size - 1] == _DEFAULTS[size - 1]:
+    while size > _REPLY_INDEX and values[size - 1] == _DEFAULTS[size - 1]:
         size -= 1
     return seal("posts", post_key(number, post.seq), values[:size])
 
 
 def decode_posts(kind: StreamKind, stream: str, rows: Iterable[tuple[int, Any]]) -> Iterator[Post]:
-    """Posts of a stream from their keys and rows.
+    """Decode posts of one stream from (key, row) pairs.
 
     :raises Damaged: a row is damaged.
     """
-    # The same as `unseal`, without its calls: a page has hundreds of posts.
-    seed, unpack, checksum, sum_of = _SEEDS["posts"], msgpack.unpackb, zlib.crc32, _CRC.unpack_from
+    # `unseal` is inlined here for speed: a page has hundreds of posts.
+    seed, unpack, checksum, stored_checksum = _SEEDS["posts"], msgpack.unpackb, zlib.crc32, _CRC.unpack_from
     for key, body in rows:
         try:
             packed = body[_CRC.size :]
-            if sum_of(body)[0] != checksum(packed, seed ^ (key * _SPREAD >> 32 & 0xFFFFFFFF)):
+            if stored_checksum(body)[0] != checksum(
+                packed, seed ^ (key * _KEY_MULTIPLIER >> 32 & 0xFFFFFFFF)
+            ):
                 raise ValueError("the checksum is wrong")
             values = unpack(packed, max_array_len=_VALUES_MAX, max_map_len=0, max_ext_len=0)
-            values[_PROOF] = _PROOFS[values[_PROOF]]
+            values[_AUTH_METHOD_INDEX] = _AUTH_METHODS[values[_AUTH_METHOD_INDEX]]
             post = Post(kind, stream, key & SEQ_MAX, *values)
         except (LookupError, TypeError, ValueError, struct.error, msgpack.UnpackException) as error:
             raise Damaged(f"row {key} of table posts") from error
@@ -175,7 +179,7 @@ def decode_posts(kind: StreamKind, stream: str, rows: Iterable[tuple[int, Any]])
 
 
 def decode_post(kind: StreamKind, stream: str, key: int, body: Any) -> Post:
-    """A post from its row.
+    """Decode a row of ``posts``.
 
     :raises Damaged: the row is damaged.
     """
@@ -183,15 +187,15 @@ def decode_post(kind: StreamKind, stream: str, key: int, body: Any) -> Post:
 
 
 def amend_post(key: int, body: Any, message: str, time: float) -> bytes:
-    """Change the text in a post's row; an empty text deletes the post for good.
+    """Return a post's row with its text replaced. An empty text deletes the post permanently.
 
-    The hash of the first text takes the place of the salt: the hash chain needs it.
+    The hash of the original text replaces the salt, because the hash chain needs it.
 
     :param time: when the post was edited.
     :raises Damaged: the row is damaged.
     """
 
-    def amend(*values: Any) -> bytes:
+    def replace_text(*values: Any) -> bytes:
         fields = dict(zip(POST_FIELDS, (*values, *_DEFAULTS[len(values) :]), strict=True))
         if fields["deleted"]:
             return bytes(body)
@@ -200,21 +204,21 @@ def amend_post(key: int, body: Any, message: str, time: float) -> bytes:
         fields |= {"message": message, "edited": time if message else None, "deleted": not message}
         return seal("posts", key, tuple(fields.values()))
 
-    return _read("posts", key, body, amend)
+    return _read("posts", key, body, replace_text)
 
 
 def setting_key(row: SettingRow) -> str:
-    """The key of a setting: no name has a line feed."""
+    """Return a setting's key. Line feeds can separate its parts because no name contains one."""
     return f"{row.what}\n{row.whose}\n{row.which}"
 
 
 def encode_setting(row: SettingRow) -> bytes:
-    """A row of ``settings``; empty if the setting was removed."""
+    """Encode a row of ``settings``, or return empty bytes if the setting was removed."""
     return b"" if row.value is None else seal("settings", setting_key(row), (row.value,))
 
 
 def decode_setting(key: str, body: Any) -> SettingRow:
-    """A setting from its row.
+    """Decode a row of ``settings``.
 
     :raises Damaged: the row is damaged.
     """
@@ -227,17 +231,17 @@ def decode_setting(key: str, body: Any) -> SettingRow:
 
 
 def encode_stream(row: StreamRow) -> bytes:
-    """A row of ``streams``."""
+    """Encode a row of ``streams``."""
     return seal("streams", row.number, (row.kind, row.name, row.position))
 
 
 def encode_head(number: int, post: Post) -> bytes:
-    """A row of ``heads``: a stream's last post."""
+    """Encode a row of ``heads``, which describes a stream's last post."""
     return seal("heads", number, (post.seq, post.chain, post.received))
 
 
 def decode_head(number: int, body: Any) -> tuple[int, bytes, float]:
-    """``seq``, ``chain`` and ``received`` of a stream's last post.
+    """Decode a row of ``heads`` into the ``seq``, ``chain`` and ``received`` of a stream's last post.
 
     :raises Damaged: the row is damaged.
     """
@@ -249,9 +253,9 @@ def decode_head(number: int, body: Any) -> tuple[int, bytes, float]:
 
 
 def decode_stream(number: int, body: Any, head: Any) -> StreamState:
-    """A stream from its two rows.
+    """Decode a stream's state from its rows in ``streams`` and ``heads``.
 
-    :param head: its row of ``heads``, or None while it has no posts.
+    :param head: the row of ``heads``, or None if the stream has no posts.
     :raises Damaged: a row is damaged.
     """
 
@@ -265,12 +269,12 @@ def decode_stream(number: int, body: Any, head: Any) -> StreamState:
 
 
 def encode_removed(number: int, seq: int, chain: bytes) -> bytes:
-    """A row of ``removed``: the last post that was removed from a stream."""
+    """Encode a row of ``removed``, which describes the last post that was removed from a stream."""
     return seal("removed", number, (seq, chain))
 
 
 def decode_removed(number: int, body: Any) -> tuple[int, bytes]:
-    """``seq`` and ``chain`` of the last post that was removed from a stream; ``body`` is None if there is none.
+    """Return the ``seq`` and ``chain`` of a stream's last removed post. ``body`` is None if none was removed.
 
     :raises Damaged: the row is damaged.
     """
@@ -278,55 +282,55 @@ def decode_removed(number: int, body: Any) -> tuple[int, bytes]:
 
 
 def encode_operations(block: OperationBlock) -> bytes:
-    """A row of ``operations``: a block of remembered ones."""
+    """Encode a row of ``operations``, which holds one block of the deduplication window."""
     return seal("operations", block.number, (block.keys, block.ends, block.records))
 
 
 def decode_operations(number: int, body: Any) -> OperationBlock:
-    """A block of remembered operations from its row.
+    """Decode a row of ``operations`` into a block of the deduplication window.
 
     :raises Damaged: the row is damaged.
     """
 
     def block(keys: bytes, ends: bytes, records: bytes) -> OperationBlock:
-        read = OperationBlock(number, keys, ends, records)
-        operations_in(read)
-        return read
+        decoded = OperationBlock(number, keys, ends, records)
+        operations_in(decoded)
+        return decoded
 
     return _read("operations", number, body, block)
 
 
 def sessions_key(user: str) -> str:
-    """The key of a user's sessions; not empty for the empty name, which stands for "no user"."""
+    """Return the key of a user's sessions. The prefix keeps it non-empty for the empty name, meaning no user."""
     return f"@{user}"
 
 
 def encode_sessions(row: SessionsRow) -> bytes:
-    """A row of ``sessions``: a user's."""
+    """Encode a row of ``sessions``, which holds all sessions of one user."""
     return seal("sessions", sessions_key(row.user), (row.packed,))
 
 
 def decode_sessions(key: str, body: Any) -> SessionsRow:
-    """A user's sessions from their row.
+    """Decode a row of ``sessions``.
 
     :raises Damaged: the row is damaged.
     """
     return _read("sessions", key, body, lambda packed: SessionsRow(key[1:], packed))
 
 
-def values_of(marks: Marks) -> tuple[int | bytes, ...]:
-    """The values of marks, in the order of their fields; the last two are left out while they have their defaults."""
-    values = marks.applied, marks.clock, marks.ordinal, marks.digest
-    return (*values, marks.roster, marks.erased) if marks.roster or marks.erased else values
+def values_of(state: Marks) -> tuple[int | bytes, ...]:
+    """Return the fields of the applied state in order, omitting the last two if both have their defaults."""
+    values = state.applied, state.clock, state.ordinal, state.digest
+    return (*values, state.roster, state.erased) if state.roster or state.erased else values
 
 
-def encode_marks(marks: Marks) -> bytes:
-    """The row of ``state`` with the board's marks."""
-    return seal("state", "board", values_of(marks))
+def encode_marks(state: Marks) -> bytes:
+    """Encode the row of ``state`` that holds the applied state."""
+    return seal("state", "board", values_of(state))
 
 
 def decode_marks(body: Any) -> Marks:
-    """The board's marks from their row.
+    """Decode the row of ``state`` that holds the applied state.
 
     :raises Damaged: the row is damaged.
     """
@@ -334,27 +338,26 @@ def decode_marks(body: Any) -> Marks:
 
 
 def encode_last(index: int, term: int) -> bytes:
-    """The row of ``state`` with the last entry that is in the tables."""
+    """Encode the row of ``state`` that holds the index and term of the last entry in the tables."""
     return seal("state", "anchor", (index, term))
 
 
 def decode_last(body: Any) -> tuple[int, int]:
-    """Index and term of the last entry that is in the tables.
+    """Decode the index and term of the last entry in the tables.
 
     :raises Damaged: the row is damaged.
     """
-    return _read(
-        "state", "anchor", body, lambda index, term, *_: (index, term)
-    )  # earlier versions had a hash, too
+    # Earlier versions also stored a hash.
+    return _read("state", "anchor", body, lambda index, term, *_: (index, term))
 
 
 def encode_founding(document: FoundingDocument) -> bytes:
-    """The row of ``state`` with the founding document, which stays when the log is trimmed."""
+    """Encode the row of ``state`` that holds the bootstrap document, which must survive trimming of the log."""
     return seal("state", "founding", (document.encode(),))
 
 
 def decode_founding(body: Any) -> FoundingDocument:
-    """The founding document from its row.
+    """Decode the row of ``state`` that holds the bootstrap document.
 
     :raises Damaged: the row is damaged.
     """

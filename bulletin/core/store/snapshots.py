@@ -1,6 +1,7 @@
-"""Copies of a server's tables, which other servers fetch in pieces.
+"""Snapshot chunks, and their reassembly on the receiving server.
 
-The receiver asks for one piece after the other, by its offset.  If the sender has another copy by now, the receiver begins anew.
+The receiver requests one chunk at a time, by offset. If the sender has replaced its snapshot in the meantime,
+the receiver starts over.
 """
 
 import hashlib
@@ -19,13 +20,13 @@ _HASH_BYTES: Final = 32
 
 @value
 class Piece:
-    """A piece of a copy.
+    """One chunk of a snapshot.
 
-    :param copy: the copy's id: 16 random bytes.
-    :param index: the last entry of the log that is in the copy.
-    :param size: bytes of the whole copy.
-    :param hash: its SHA-256.
-    :param offset: where the piece begins.
+    :param copy: the snapshot's id, 16 random bytes.
+    :param index: the index of the last log entry that the snapshot contains.
+    :param size: the size of the whole snapshot, in bytes.
+    :param hash: the SHA-256 of the whole snapshot.
+    :param offset: where the chunk starts in the snapshot.
     """
 
     copy: bytes
@@ -36,59 +37,58 @@ class Piece:
     data: bytes
 
     def encode(self) -> bytes:
-        """The piece as bytes."""
         values = self.copy, self.index, self.size, self.hash, self.offset, self.data
         packed: bytes = msgpack.packb(values)
         return packed
 
     @classmethod
     def of(cls, packed: bytes) -> Self | None:
-        """A piece from its bytes; None if they are not one."""
+        """Decode a chunk, or return None if the bytes are not a valid chunk."""
         try:
             values: Any = msgpack.unpackb(packed, max_array_len=6, max_map_len=0, max_ext_len=0)
         except (ValueError, TypeError, msgpack.UnpackException):
             return None
         match values:
-            case [bytes(copy), int(index), int(size), bytes(hash_), int(offset), bytes(data)] if (
-                len(copy) == ID_BYTES
+            case [bytes(snapshot_id), int(index), int(size), bytes(hash_), int(offset), bytes(data)] if (
+                len(snapshot_id) == ID_BYTES
                 and len(hash_) == _HASH_BYTES
                 and index > 0
                 and 0 <= offset < offset + len(data) <= size
             ):
-                return cls(copy, index, size, hash_, offset, data)
+                return cls(snapshot_id, index, size, hash_, offset, data)
         return None
 
 
 class Incoming:
-    """Puts a copy together.
+    """Reassembles a snapshot from its chunks, and verifies its hash.
 
-    :param write: writes bytes at an offset of the copy; offset 0 begins a new one.
+    :param write: writes bytes at an offset of the snapshot. Offset 0 starts a new snapshot.
     """
 
     def __init__(self, write: Callable[[bytes, int], object]) -> None:
         self._write: Final = write
-        self._copy = b""
+        self._snapshot_id = b""
         self._end = 0
         self._hash = hashlib.sha256()
 
-    def take(self, piece: Piece | None) -> int | None:
-        """Take the next piece.
+    def take(self, chunk: Piece | None) -> int | None:
+        """Write a chunk if it is the expected one.
 
-        :param piece: None: begin anew.
-        :returns: the offset of the piece that is needed next; None: the copy is complete.
+        :param chunk: the received chunk, or None to start over.
+        :returns: the offset of the next chunk to fetch, or None once the snapshot is complete.
         """
-        if piece is None:
+        if chunk is None:
             self._end = 0
-        elif piece.offset == 0:
-            self._copy, self._end, self._hash = piece.copy, 0, hashlib.sha256()
-        elif piece.copy != self._copy:
+        elif chunk.offset == 0:
+            self._snapshot_id, self._end, self._hash = chunk.copy, 0, hashlib.sha256()
+        elif chunk.copy != self._snapshot_id:
             self._end = 0
-        if piece is None or piece.offset != self._end:
+        if chunk is None or chunk.offset != self._end:
             return self._end
-        self._write(piece.data, piece.offset)
-        self._hash.update(piece.data)
-        self._end += len(piece.data)
-        if self._end < piece.size:
+        self._write(chunk.data, chunk.offset)
+        self._hash.update(chunk.data)
+        self._end += len(chunk.data)
+        if self._end < chunk.size:
             return self._end
         self._end = 0
-        return None if self._hash.digest() == piece.hash else 0
+        return None if self._hash.digest() == chunk.hash else 0

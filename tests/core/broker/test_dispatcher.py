@@ -1,425 +1,427 @@
-"""The dispatcher by scripted schedules: one rule a test.  `test_interleavings` has what must hold in all of them."""
+"""Scripted tests for the broker's dispatcher. `test_interleavings` checks its invariants at random."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import codec
-from bulletin.core.broker import DRAIN, GIVEN_BYTES, GIVEN_MAX, OVERDUE, PATIENCE, Bounds
+from bulletin.core.broker import (
+    DRAIN,
+    IN_FLIGHT_BYTES_PER_SERVER,
+    IN_FLIGHT_REQUESTS_MAX,
+    REQUEST_TIMEOUT_SECONDS,
+    RETRY_AFTER_SECONDS,
+    Bounds,
+)
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, KIB, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire, replies, requests
-from tests.support.fake_broker_peers import PREFIX, Bench, body, opened, refused
+from tests.support.fake_broker_peers import PREFIX, DispatcherHarness, body, opened, refused
 
 A, B, C = b"A", b"B", b"C"
 
 
-class Requests(SynchronousTestCase):
+class RequestTests(SynchronousTestCase):
     def setUp(self):
-        self.bench = Bench()
+        self.harness = DispatcherHarness()
 
-    def test_way_of_a_request(self):
-        """A request goes to a server as it came, and the reply goes back on the client's envelope."""
-        self.bench.heartbeat(A, 7)
-        self.bench.ask(b"c1", b"\xc1 neither MessagePack nor JSON")
-        (request,) = self.bench.take(A)
+    def test_request_is_forwarded_unchanged_and_the_reply_returns_to_the_client(self):
+        self.harness.heartbeat(A, 7)
+        self.harness.send_request(b"c1", b"\xc1 neither MessagePack nor JSON")
+        (request,) = self.harness.pop_requests(A)
         self.assertEqual(request.body, b"\xc1 neither MessagePack nor JSON")
         self.assertEqual((request.attempt, request.milliseconds_left), (1, 4500))
-        self.assertEqual(self.bench.answers, [])
-        self.bench.reply(A, request, content=b"the reply")
-        self.assertEqual(self.bench.answers, [((b"c1", b""), b"the reply")])
-        self.assertFalse(self.bench.dispatcher.pending)
+        self.assertEqual(self.harness.answers, [])
+        self.harness.reply(A, request, content=b"the reply")
+        self.assertEqual(self.harness.answers, [((b"c1", b""), b"the reply")])
+        self.assertFalse(self.harness.dispatcher.pending)
 
-    def test_ids(self):
-        """Ids are the start's 8 bytes and a counter, so no two starts give the same."""
-        self.bench.heartbeat(A)
+    def test_request_id_is_the_broker_prefix_plus_a_counter(self):
+        """The prefix keeps ids unique across restarts."""
+        self.harness.heartbeat(A)
         for _ in range(3):
-            self.bench.ask()
-        ids = [request.id for request in self.bench.take(A)]
+            self.harness.send_request()
+        ids = [request.id for request in self.harness.pop_requests(A)]
         self.assertEqual(ids, [PREFIX + number.to_bytes(8, "big") for number in (1, 2, 3)])
 
-    def test_refusal_of_a_server(self):
-        self.bench.heartbeat(A)
-        self.bench.ask()
-        self.bench.reply(A, *self.bench.take(A), result=wire.REFUSAL, content=b"no")
-        self.assertEqual(self.bench.answers, [((b"c1", b""), b"no")])
-        self.assertEqual(self.bench.counters.refused, {"servidor": 1})
+    def test_refusal_from_a_server_is_forwarded_and_counted(self):
+        self.harness.heartbeat(A)
+        self.harness.send_request()
+        self.harness.reply(A, *self.harness.pop_requests(A), result=wire.REFUSAL, content=b"no")
+        self.assertEqual(self.harness.answers, [((b"c1", b""), b"no")])
+        self.assertEqual(self.harness.counters.refused, {"servidor": 1})
 
-    def test_frames(self):
-        """No body, several bodies: a refusal in the envelope that the first one shows."""
-        self.bench.heartbeat(A)
+    def test_message_without_exactly_one_body_frame_is_refused(self):
+        """The refusal uses the dialect of the first frame."""
+        self.harness.heartbeat(A)
         for frames in ([], [body(), body()], [b'{"service":"users","data":{"id":"7"}}', b"", b""]):
-            self.bench.dispatcher.client((b"c1", b""), frames, self.bench.now)
-        answers = [refused(reply) for _, reply in self.bench.answers]
+            self.harness.dispatcher.client((b"c1", b""), frames, self.harness.now)
+        answers = [refused(reply) for _, reply in self.harness.answers]
         self.assertEqual(answers, [("formato_invalido", True)] * 3)
-        outer = opened(self.bench.answers[2][1])
+        outer = opened(self.harness.answers[2][1])
         self.assertEqual((outer["service"], outer["data"]["id"]), ("users", "7"))
-        self.assertEqual(self.bench.take(A), [])
+        self.assertEqual(self.harness.pop_requests(A), [])
 
-    def test_large(self):
-        """1 MiB passes, one byte more is refused, in JSON where it began like JSON."""
-        self.bench.heartbeat(A)
-        self.bench.ask(content=bytes(REQUEST_BYTES_MAX))
-        self.assertEqual(len(self.bench.take(A)[0].body), REQUEST_BYTES_MAX)
-        self.bench.ask(content=b"{" + bytes(REQUEST_BYTES_MAX))
-        self.assertEqual(self.bench.answers[0][1][:1], b"{")
-        self.assertEqual(refused(self.bench.answers[0][1]), ("grande_demais", True))
+    def test_request_over_the_size_limit_is_refused(self):
+        """The refusal is in JSON if the request starts like JSON."""
+        self.harness.heartbeat(A)
+        self.harness.send_request(content=bytes(REQUEST_BYTES_MAX))
+        self.assertEqual(len(self.harness.pop_requests(A)[0].body), REQUEST_BYTES_MAX)
+        self.harness.send_request(content=b"{" + bytes(REQUEST_BYTES_MAX))
+        self.assertEqual(self.harness.answers[0][1][:1], b"{")
+        self.assertEqual(refused(self.harness.answers[0][1]), ("grande_demais", True))
 
-    def test_clock(self):
-        """A refusal of the broker's own is stamped by its clock, after the request's."""
-        self.bench.dispatcher.client((b"c1",), [body(clock=41)] * 2, self.bench.now)
-        outer = opened(self.bench.answers[0][1])
+    def test_refusal_by_the_broker_has_a_later_lamport_clock_than_the_request(self):
+        self.harness.dispatcher.client((b"c1",), [body(clock=41)] * 2, self.harness.now)
+        outer = opened(self.harness.answers[0][1])
         self.assertEqual((outer["clock"], outer["dados"]["clock"]), (42, 42))
-        self.assertEqual(outer["timestamp"], self.bench.now.wall)
+        self.assertEqual(outer["timestamp"], self.harness.now.wall)
 
 
-class Turns(SynchronousTestCase):
+class LoadBalancingTests(SynchronousTestCase):
     def setUp(self):
-        self.bench = Bench()
+        self.harness = DispatcherHarness()
         for identity in (A, B, C):
-            self.bench.heartbeat(identity)
+            self.harness.heartbeat(identity)
 
-    def test_one_after_the_other(self):
+    def test_requests_are_distributed_round_robin(self):
         for _ in range(6):
-            self.bench.ask()
-        self.assertEqual([len(self.bench.take(identity)) for identity in (A, B, C)], [2, 2, 2])
+            self.harness.send_request()
+        self.assertEqual([len(self.harness.pop_requests(identity)) for identity in (A, B, C)], [2, 2, 2])
 
-    def test_one_message_a_turn(self):
-        self.bench.messages.clear()
+    def test_requests_of_one_turn_are_sent_in_one_message(self):
+        self.harness.messages.clear()
         for _ in range(100):
-            self.bench.ask(turn=False)
-        self.bench.dispatcher.turn_ended()
-        ((_, message),) = self.bench.messages
+            self.harness.send_request(turn=False)
+        self.harness.dispatcher.turn_ended()
+        ((_, message),) = self.harness.messages
         self.assertEqual(len(message.requests), 100)
 
-    def test_a_request_comes_to_every_server(self):
-        """Even if the servers live, and others ask meanwhile."""
+    def test_unanswered_request_is_retried_on_every_server(self):
+        """This holds even if all servers are alive and other requests arrive in between."""
         for others in range(7):
-            self.bench.ask(b"waits")
+            self.harness.send_request(b"waits")
             for _ in range(3):
-                self.bench.pass_time(OVERDUE, alive=(A, B, C))
+                self.harness.advance(RETRY_AFTER_SECONDS, alive=(A, B, C))
                 for _ in range(others):
-                    self.bench.ask()
-            had = [{row.id for row in self.bench.take(identity)} for identity in (A, B, C)]
-            pending = self.bench.dispatcher.pending.values()
-            (waits,) = (request.id for request in pending if request.envelope[0] == b"waits")
-            self.assertEqual([waits in ids for ids in had], [True] * 3)
-            self.bench.pass_time(PATIENCE, alive=(A, B, C))
+                    self.harness.send_request()
+            received_ids = [{row.id for row in self.harness.pop_requests(identity)} for identity in (A, B, C)]
+            pending = self.harness.dispatcher.pending.values()
+            (waiting_id,) = (request.id for request in pending if request.envelope[0] == b"waits")
+            self.assertEqual([waiting_id in ids for ids in received_ids], [True] * 3)
+            self.harness.advance(REQUEST_TIMEOUT_SECONDS, alive=(A, B, C))
 
-    def test_a_server_gets_no_more_bytes_than_its_connection_takes(self):
-        """It would count as lost."""
+    def test_server_gets_no_more_bytes_than_its_connection_can_buffer(self):
+        """A server whose connection is full would count as lost."""
         for number in range(40):
-            self.bench.ask(b"c%d" % number, bytes(MIB - 100), turn=False)
-        self.bench.dispatcher.turn_ended()
-        given = {identity: self.bench.take(identity) for identity in (A, B, C)}
-        for requests_ in given.values():
-            self.assertLess(sum(len(request.body) for request in requests_), GIVEN_BYTES + BATCH_BYTES_MAX)
-        for request in given[A]:
-            self.bench.reply(A, request)
-        self.bench.dispatcher.turn_ended()
-        self.assertTrue(self.bench.take(A))
-        self.assertFalse(self.bench.take(B))
+            self.harness.send_request(b"c%d" % number, bytes(MIB - 100), turn=False)
+        self.harness.dispatcher.turn_ended()
+        dispatched = {identity: self.harness.pop_requests(identity) for identity in (A, B, C)}
+        for requests_ in dispatched.values():
+            self.assertLess(
+                sum(len(request.body) for request in requests_), IN_FLIGHT_BYTES_PER_SERVER + BATCH_BYTES_MAX
+            )
+        for request in dispatched[A]:
+            self.harness.reply(A, request)
+        self.harness.dispatcher.turn_ended()
+        self.assertTrue(self.harness.pop_requests(A))
+        self.assertFalse(self.harness.pop_requests(B))
 
-    def test_who_asks_for_little_does_not_wait_for_others(self):
-        """The servers get only so many requests at once, and every connection has its turn."""
-        for _ in range(GIVEN_MAX + 100):
-            self.bench.ask(b"greedy")
-        given = {identity: self.bench.take(identity) for identity in (A, B, C)}
-        self.assertEqual(sum(map(len, given.values())), GIVEN_MAX)
+    def test_light_client_does_not_wait_behind_a_heavy_one(self):
+        """The requests in flight are limited, and client connections take turns for the free slots."""
+        for _ in range(IN_FLIGHT_REQUESTS_MAX + 100):
+            self.harness.send_request(b"greedy")
+        dispatched = {identity: self.harness.pop_requests(identity) for identity in (A, B, C)}
+        self.assertEqual(sum(map(len, dispatched.values())), IN_FLIGHT_REQUESTS_MAX)
         for _ in range(2):
-            self.bench.ask(b"modest")
+            self.harness.send_request(b"modest")
         clients = []
-        for request in given[A][:4]:
-            self.bench.reply(A, request)
-            (row,) = [row for identity in (A, B, C) for row in self.bench.take(identity)]
-            clients.append(self.bench.dispatcher.pending[row.id].envelope[0])
+        for request in dispatched[A][:4]:
+            self.harness.reply(A, request)
+            (row,) = [row for identity in (A, B, C) for row in self.harness.pop_requests(identity)]
+            clients.append(self.harness.dispatcher.pending[row.id].envelope[0])
         self.assertEqual(clients, [b"greedy", b"modest"] * 2)
 
-    def test_large_requests_are_divided(self):
-        self.bench.messages.clear()
+    def test_large_requests_are_split_over_several_messages(self):
+        self.harness.messages.clear()
         for number in range(9):
-            self.bench.ask(b"c%d" % number, bytes(REQUEST_BYTES_MAX), turn=False)
-        self.bench.dispatcher.turn_ended()
-        sizes = [sum(len(request.body) for request in message.requests) for _, message in self.bench.messages]
+            self.harness.send_request(b"c%d" % number, bytes(REQUEST_BYTES_MAX), turn=False)
+        self.harness.dispatcher.turn_ended()
+        sizes = [
+            sum(len(request.body) for request in message.requests) for _, message in self.harness.messages
+        ]
         self.assertEqual(sum(sizes), 9 * REQUEST_BYTES_MAX)
         self.assertLessEqual(max(sizes), BATCH_BYTES_MAX)
 
 
-class Bounded(SynchronousTestCase):
-    def codes(self, bench):
-        return [refused(reply) for _, reply in bench.answers]
+class QueueLimitTests(SynchronousTestCase):
+    def codes(self, harness):
+        return [refused(reply) for _, reply in harness.answers]
 
-    def test_number(self):
-        bench = Bench(bounds=Bounds(requests=3))
+    def test_request_beyond_the_count_limit_is_refused(self):
+        harness = DispatcherHarness(bounds=Bounds(requests=3))
         for number in range(4):
-            bench.ask(b"c%d" % number)
-        self.assertEqual(self.codes(bench), [("sobrecarregado", True)])
+            harness.send_request(b"c%d" % number)
+        self.assertEqual(self.codes(harness), [("sobrecarregado", True)])
 
-    def test_bytes(self):
-        bench = Bench(bounds=Bounds(size=2 * MIB))
+    def test_request_beyond_the_byte_limit_is_refused(self):
+        harness = DispatcherHarness(bounds=Bounds(size=2 * MIB))
         for number in range(3):
-            bench.ask(b"c%d" % number, bytes(800 * KIB))
-        self.assertEqual(self.codes(bench), [("sobrecarregado", True)])
+            harness.send_request(b"c%d" % number, bytes(800 * KIB))
+        self.assertEqual(self.codes(harness), [("sobrecarregado", True)])
 
-    def test_one_connection(self):
-        """It has a quarter; the others have room, and an answer makes room again."""
-        bench = Bench(bounds=Bounds(requests=12))
+    def test_one_connection_may_use_only_a_quarter_of_the_queue(self):
+        """Other connections still have room, and an answer frees a slot."""
+        harness = DispatcherHarness(bounds=Bounds(requests=12))
         for _ in range(4):
-            bench.ask(b"greedy")
-        bench.ask(b"modest")
-        self.assertEqual([envelope[0] for envelope, _ in bench.answers], [b"greedy"])
-        bench.heartbeat(A)
-        bench.reply(A, bench.take(A)[0])
-        bench.ask(b"greedy")
-        self.assertEqual(len(bench.answers), 2)
+            harness.send_request(b"greedy")
+        harness.send_request(b"modest")
+        self.assertEqual([envelope[0] for envelope, _ in harness.answers], [b"greedy"])
+        harness.heartbeat(A)
+        harness.reply(A, harness.pop_requests(A)[0])
+        harness.send_request(b"greedy")
+        self.assertEqual(len(harness.answers), 2)
 
-    def test_one_connection_in_bytes(self):
-        """One request always has room."""
-        bench = Bench(bounds=Bounds(size=3 * MIB))
+    def test_one_connection_may_use_only_its_share_of_the_bytes(self):
+        """A connection's first request is accepted even if it exceeds that share."""
+        harness = DispatcherHarness(bounds=Bounds(size=3 * MIB))
         for _ in range(2):
-            bench.ask(content=bytes(REQUEST_BYTES_MAX))
-        self.assertEqual(self.codes(bench), [("sobrecarregado", True)])
+            harness.send_request(content=bytes(REQUEST_BYTES_MAX))
+        self.assertEqual(self.codes(harness), [("sobrecarregado", True)])
 
 
-class HandedOn(SynchronousTestCase):
-    """A has a request; B is there."""
+class RetryTests(SynchronousTestCase):
+    """Each test starts with one request in flight to server A, while server B is idle."""
 
     def setUp(self):
-        self.bench = Bench()
-        self.bench.heartbeat(A)
-        self.bench.ask()
-        (self.first,) = self.bench.take(A)
-        self.bench.heartbeat(B)
+        self.harness = DispatcherHarness()
+        self.harness.heartbeat(A)
+        self.harness.send_request()
+        (self.first,) = self.harness.pop_requests(A)
+        self.harness.heartbeat(B)
 
-    def assert_handed_on(self):
-        (again,) = self.bench.take(B)
-        self.assertEqual((again.id, again.attempt, again.body), (self.first.id, 2, self.first.body))
-        return again
+    def assert_retried_on_b(self):
+        (retry,) = self.harness.pop_requests(B)
+        self.assertEqual((retry.id, retry.attempt, retry.body), (self.first.id, 2, self.first.body))
+        return retry
 
-    def test_silent(self):
-        self.bench.pass_time(wire.SILENCE - 0.05, alive=[B])
-        self.assertEqual(self.bench.take(B), [])
-        self.bench.pass_time(0.1, alive=[B])
-        self.assert_handed_on()
+    def test_request_is_retried_when_its_server_falls_silent(self):
+        self.harness.advance(wire.SILENCE - 0.05, alive=[B])
+        self.assertEqual(self.harness.pop_requests(B), [])
+        self.harness.advance(0.1, alive=[B])
+        self.assert_retried_on_b()
 
-    def test_gone(self):
-        """The next heartbeat to it finds no connection."""
-        self.bench.gone.add(A)
-        self.bench.pass_time(wire.BEAT + 0.05, alive=[B])
-        self.assert_handed_on()
+    def test_request_is_retried_when_its_server_disconnects(self):
+        """The broker notices the disconnection when it sends the next heartbeat."""
+        self.harness.disconnected.add(A)
+        self.harness.advance(wire.BEAT + 0.05, alive=[B])
+        self.assert_retried_on_b()
 
-    def test_gone_when_a_request_comes(self):
-        """That request was never sent, so it is the first attempt that another server gets."""
-        self.bench.gone.add(A)
+    def test_failed_send_does_not_count_as_an_attempt(self):
+        self.harness.disconnected.add(A)
         for _ in range(2):
-            self.bench.ask()
-        attempts = sorted(request.attempt for request in self.bench.take(B))
+            self.harness.send_request()
+        attempts = sorted(request.attempt for request in self.harness.pop_requests(B))
         self.assertEqual(attempts, [1, 1, 2])
 
-    def test_new_session(self):
-        """It stood still, and has forgotten what it had."""
-        self.bench.heartbeat(A, 2)
-        (again,) = self.bench.take(A) + self.bench.take(B)
-        self.assertEqual((again.id, again.attempt), (self.first.id, 2))
+    def test_request_is_retried_when_its_server_starts_a_new_session(self):
+        """A server starts a new session after a pause, and forgets the requests that it had."""
+        self.harness.heartbeat(A, 2)
+        (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(B)
+        self.assertEqual((retry.id, retry.attempt), (self.first.id, 2))
 
-    def test_one_that_stops(self):
-        """It gets nothing new, and still answers what it has."""
-        self.bench.heartbeat(A, accepts=False)
+    def test_stopping_server_gets_no_new_requests_but_may_still_reply(self):
+        self.harness.heartbeat(A, accepts=False)
         for _ in range(3):
-            self.bench.ask()
-        self.assertEqual((len(self.bench.take(A)), len(self.bench.take(B))), (0, 3))
-        self.bench.reply(A, self.first)
-        self.assertEqual(len(self.bench.answers), 1)
+            self.harness.send_request()
+        self.assertEqual((len(self.harness.pop_requests(A)), len(self.harness.pop_requests(B))), (0, 3))
+        self.harness.reply(A, self.first)
+        self.assertEqual(len(self.harness.answers), 1)
 
-    def test_another_leader(self):
-        """The one before may have had the request, whoever was asked."""
-        self.bench.heartbeat(B, term=2)
-        (again,) = self.bench.take(A) + self.bench.take(B)
-        self.assertEqual((again.id, again.attempt), (self.first.id, 2))
-        self.bench.heartbeat(B, term=2)
-        self.assertEqual(self.bench.take(A) + self.bench.take(B), [])
+    def test_request_is_retried_once_when_the_leader_changes(self):
+        """The old leader may have held the request, whichever server it was sent to."""
+        self.harness.heartbeat(B, term=2)
+        (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(B)
+        self.assertEqual((retry.id, retry.attempt), (self.first.id, 2))
+        self.harness.heartbeat(B, term=2)
+        self.assertEqual(self.harness.pop_requests(A) + self.harness.pop_requests(B), [])
 
-    def test_another_leader_that_takes_no_requests_yet(self):
-        self.bench.heartbeat(B, accepts=False, term=2)
-        self.assertEqual(self.bench.take(A) + self.bench.take(B), [])
-        self.bench.heartbeat(B, term=2)
-        (again,) = self.bench.take(B)
-        self.assertEqual((again.id, again.attempt), (self.first.id, 2))
+    def test_retry_waits_until_the_new_leader_accepts_requests(self):
+        self.harness.heartbeat(B, accepts=False, term=2)
+        self.assertEqual(self.harness.pop_requests(A) + self.harness.pop_requests(B), [])
+        self.harness.heartbeat(B, term=2)
+        (retry,) = self.harness.pop_requests(B)
+        self.assertEqual((retry.id, retry.attempt), (self.first.id, 2))
 
-    def test_something_was_lost(self):
-        """A server that lives may have passed the request on to one that does not."""
-        self.bench.pass_time(OVERDUE + 0.05, alive=[A, B])
-        (again,) = self.bench.take(A) + self.bench.take(B)
-        self.assertEqual((again.id, again.attempt), (self.first.id, 2))
+    def test_overdue_request_is_retried_even_if_its_server_is_alive(self):
+        """A live server may have forwarded the request to a dead one."""
+        self.harness.advance(RETRY_AFTER_SECONDS + 0.05, alive=[A, B])
+        (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(B)
+        self.assertEqual((retry.id, retry.attempt), (self.first.id, 2))
 
-    def test_late_success(self):
-        """The first server had done it: that is the answer, and the second one's reply is dropped."""
-        self.bench.pass_time(wire.SILENCE + 0.05, alive=[B])
-        again = self.assert_handed_on()
-        self.bench.reply(A, self.first, content=b"first")
-        self.bench.reply(B, again, content=b"second")
-        self.assertEqual([reply for _, reply in self.bench.answers], [b"first"])
-        self.assertEqual(self.bench.counters.stray, 1)
+    def test_late_success_from_the_first_server_answers_the_request(self):
+        """The second server's reply is then dropped."""
+        self.harness.advance(wire.SILENCE + 0.05, alive=[B])
+        retry = self.assert_retried_on_b()
+        self.harness.reply(A, self.first, content=b"first")
+        self.harness.reply(B, retry, content=b"second")
+        self.assertEqual([reply for _, reply in self.harness.answers], [b"first"])
+        self.assertEqual(self.harness.counters.stray, 1)
 
-    def test_a_reply_by_another_server(self):
-        """The leader may answer what a follower was asked."""
-        self.bench.reply(B, self.first, content=b"done")
-        self.assertEqual([reply for _, reply in self.bench.answers], [b"done"])
-        self.bench.pass_time(PATIENCE, alive=[B])
-        self.assertEqual(self.bench.take(B), [])
+    def test_reply_from_a_different_server_is_accepted(self):
+        """The leader may answer a request that was sent to a follower."""
+        self.harness.reply(B, self.first, content=b"done")
+        self.assertEqual([reply for _, reply in self.harness.answers], [b"done"])
+        self.harness.advance(REQUEST_TIMEOUT_SECONDS, alive=[B])
+        self.assertEqual(self.harness.pop_requests(B), [])
 
-    def test_late_refusal(self):
-        """A refusal of an earlier attempt says nothing of the newer one, and LATER moves nothing."""
-        self.bench.pass_time(wire.SILENCE + 0.05, alive=[B])
-        again = self.assert_handed_on()
+    def test_refusal_of_an_earlier_attempt_is_ignored(self):
+        """The newer attempt may still succeed. A late LATER is ignored, too."""
+        self.harness.advance(wire.SILENCE + 0.05, alive=[B])
+        retry = self.assert_retried_on_b()
         for result in (wire.REFUSAL, wire.LATER):
-            self.bench.reply(A, self.first, result, b"no")
-        self.assertEqual(self.bench.answers, [])
-        self.bench.reply(B, again, content=b"second")
-        self.assertEqual([reply for _, reply in self.bench.answers], [b"second"])
+            self.harness.reply(A, self.first, result, b"no")
+        self.assertEqual(self.harness.answers, [])
+        self.harness.reply(B, retry, content=b"second")
+        self.assertEqual([reply for _, reply in self.harness.answers], [b"second"])
 
-    def test_attempt_of_the_future(self):
-        """A reply to an attempt that was never made is no reply."""
-        self.bench.reply(A, self.first, attempt=2)
-        self.assertEqual(self.bench.answers, [])
+    def test_reply_to_an_attempt_that_was_never_made_is_ignored(self):
+        self.harness.reply(A, self.first, attempt=2)
+        self.assertEqual(self.harness.answers, [])
 
 
-class Later(SynchronousTestCase):
+class LaterReplyTests(SynchronousTestCase):
     def setUp(self):
-        self.bench = Bench()
-        self.bench.heartbeat(A)
-        self.bench.heartbeat(B)
-        self.bench.ask()
+        self.harness = DispatcherHarness()
+        self.harness.heartbeat(A)
+        self.harness.heartbeat(B)
+        self.harness.send_request()
 
     def decline(self, seconds, refusal):
-        """Both servers give everything back for a while; returns how often they were asked."""
+        """Make both servers reply LATER to everything for a while, and return the number of attempts."""
         attempts = 0
-        end = self.bench.now.monotonic + seconds
-        while self.bench.now.monotonic < end:
+        end = self.harness.now.monotonic + seconds
+        while self.harness.now.monotonic < end:
             for identity in (A, B):
-                for request in self.bench.take(identity):
+                for request in self.harness.pop_requests(identity):
                     attempts += 1
-                    self.bench.reply(identity, request, wire.LATER, refusal)
-            self.bench.pass_time(0.1, alive=[A, B], step=0.1)
+                    self.harness.reply(identity, request, wire.LATER, refusal)
+            self.harness.advance(0.1, alive=[A, B], step=0.1)
         return attempts
 
-    def test_another_at_once(self):
-        (first,), other = (self.bench.take(A), B) if A in self.bench.handed else (self.bench.take(B), A)
-        self.bench.reply(A, first, wire.LATER, b"no leader")
-        (again,) = self.bench.take(other)
-        self.assertEqual((again.id, again.attempt), (first.id, 2))
+    def test_later_reply_causes_an_immediate_retry_on_another_server(self):
+        (first,), other = (
+            (self.harness.pop_requests(A), B)
+            if A in self.harness.dispatched
+            else (self.harness.pop_requests(B), A)
+        )
+        self.harness.reply(A, first, wire.LATER, b"no leader")
+        (retry,) = self.harness.pop_requests(other)
+        self.assertEqual((retry.id, retry.attempt), (first.id, 2))
 
-    def test_no_server_can(self):
-        """They are asked a bounded number of times, and the answer is what they said."""
+    def test_client_gets_the_servers_refusal_if_all_keep_replying_later(self):
+        """The number of attempts is bounded."""
         refusal = replies.refuse(requests.read(b"{}").heading, Refusal(Code.NO_LEADER), 1, 1.0)
-        attempts = self.decline(PATIENCE + 0.2, refusal)
-        self.assertEqual([reply for _, reply in self.bench.answers], [refusal])
-        self.assertEqual(self.bench.counters.refused, {"sem_lider": 1})
-        self.assertLess(attempts, 2 * PATIENCE / 0.1 + 3)
+        attempts = self.decline(REQUEST_TIMEOUT_SECONDS + 0.2, refusal)
+        self.assertEqual([reply for _, reply in self.harness.answers], [refusal])
+        self.assertEqual(self.harness.counters.refused, {"sem_lider": 1})
+        self.assertLess(attempts, 2 * REQUEST_TIMEOUT_SECONDS / 0.1 + 3)
 
-    def test_words_are_of_the_last_attempt(self):
-        """After a further attempt that nobody answered, an earlier refusal could be wrong."""
+    def test_earlier_refusal_is_not_used_after_an_unanswered_attempt(self):
+        """The unanswered attempt may have taken effect."""
         self.decline(0.3, b"definite")
-        self.bench.pass_time(0.2, alive=[A, B])
-        self.bench.pass_time(PATIENCE + 0.1)
-        self.assertEqual(refused(self.bench.answers[0][1]), ("tempo_esgotado", False))
+        self.harness.advance(0.2, alive=[A, B])
+        self.harness.advance(REQUEST_TIMEOUT_SECONDS + 0.1)
+        self.assertEqual(refused(self.harness.answers[0][1]), ("tempo_esgotado", False))
 
 
-class Deadlines(SynchronousTestCase):
+class TimeoutTests(SynchronousTestCase):
     def setUp(self):
-        self.bench = Bench()
+        self.harness = DispatcherHarness()
 
     def answers(self):
-        return [refused(reply) for _, reply in self.bench.answers]
+        return [refused(reply) for _, reply in self.harness.answers]
 
-    def test_no_server(self):
-        """It never left the queue: definitely not done."""
-        self.bench.ask()
-        self.bench.pass_time(PATIENCE - 0.1)
-        self.assertEqual(self.bench.answers, [])
-        self.bench.pass_time(0.2)
+    def test_request_that_was_never_dispatched_times_out_as_definitely_failed(self):
+        self.harness.send_request()
+        self.harness.advance(REQUEST_TIMEOUT_SECONDS - 0.1)
+        self.assertEqual(self.harness.answers, [])
+        self.harness.advance(0.2)
         self.assertEqual(self.answers(), [("sem_servidores", True)])
 
-    def test_a_server_comes(self):
-        self.bench.ask()
-        self.bench.pass_time(3.0)
-        self.bench.heartbeat(A)
-        (request,) = self.bench.take(A)
+    def test_queued_request_is_dispatched_when_a_server_connects(self):
+        self.harness.send_request()
+        self.harness.advance(3.0)
+        self.harness.heartbeat(A)
+        (request,) = self.harness.pop_requests(A)
         self.assertEqual((request.attempt, round(request.milliseconds_left, -2)), (1, 1500))
 
-    def test_a_server_has_or_had_it(self):
-        """It may still take effect.  A reply that comes later is dropped."""
-        self.bench.heartbeat(A)
+    def test_dispatched_request_times_out_with_an_unknown_outcome(self):
+        """The request may still take effect. A reply after the timeout is dropped."""
+        self.harness.heartbeat(A)
         for alive in ([A], []):
-            self.bench.ask()
-            request = self.bench.take(A)[-1]
-            self.bench.pass_time(PATIENCE + 0.1, alive=alive)
-            self.bench.reply(A, request)
+            self.harness.send_request()
+            request = self.harness.pop_requests(A)[-1]
+            self.harness.advance(REQUEST_TIMEOUT_SECONDS + 0.1, alive=alive)
+            self.harness.reply(A, request)
         self.assertEqual(self.answers(), [("tempo_esgotado", False)] * 2)
 
-    def test_in_the_requests_envelope(self):
-        """JSON and the service envelope are answered in kind, with the request's id."""
-        self.bench.ask(content=b'{"service":"publish","data":{"user":"ana","id":"q:1"}}')
-        self.bench.pass_time(PATIENCE + 0.1)
-        outer = opened(self.bench.answers[0][1])
+    def test_timeout_reply_uses_the_dialect_and_id_of_the_request(self):
+        self.harness.send_request(content=b'{"service":"publish","data":{"user":"ana","id":"q:1"}}')
+        self.harness.advance(REQUEST_TIMEOUT_SECONDS + 0.1)
+        outer = opened(self.harness.answers[0][1])
         self.assertEqual((outer["service"], outer["data"]["id"]), ("publish", "q:1"))
 
-    def test_latency(self):
-        """Times from arrival to answer are summed."""
-        self.bench.heartbeat(A)
-        self.bench.ask()
-        self.bench.pass_time(0.25, alive=[A])
-        self.bench.reply(A, *self.bench.take(A))
-        self.assertEqual(self.bench.counters.answered, 1)
-        self.assertAlmostEqual(self.bench.counters.latency_seconds, 0.25)
+    def test_latency_from_arrival_to_answer_is_counted(self):
+        self.harness.heartbeat(A)
+        self.harness.send_request()
+        self.harness.advance(0.25, alive=[A])
+        self.harness.reply(A, *self.harness.pop_requests(A))
+        self.assertEqual(self.harness.counters.answered, 1)
+        self.assertAlmostEqual(self.harness.counters.latency_seconds, 0.25)
 
 
-class Heartbeats(SynchronousTestCase):
-    def test_servers_hear_that_the_broker_knows_them(self):
-        """At once, and then in turn."""
-        bench = Bench()
-        bench.heartbeat(A)
-        self.assertEqual(len(bench.messages), 1)
-        bench.pass_time(10 * wire.BEAT, alive=[A])
-        self.assertTrue(8 <= len(bench.messages) <= 12)
+class HeartbeatTests(SynchronousTestCase):
+    def test_server_gets_a_heartbeat_at_once_and_then_periodically(self):
+        harness = DispatcherHarness()
+        harness.heartbeat(A)
+        self.assertEqual(len(harness.messages), 1)
+        harness.advance(10 * wire.BEAT, alive=[A])
+        self.assertTrue(8 <= len(harness.messages) <= 12)
 
-    def test_junk(self):
-        """It is counted, and is no sign of life."""
-        bench = Bench()
-        bench.heartbeat(A)
+    def test_malformed_message_is_counted_and_does_not_keep_a_server_alive(self):
+        harness = DispatcherHarness()
+        harness.heartbeat(A)
         junk = [b"", b"\xc1", codec.pack([]), wire.TO_SERVER.encode(wire.Requests(1, (), 1, 1.0))]
         for _ in range(30):
-            bench.pass_time(0.05)
+            harness.advance(0.05)
             for frame in junk:
-                bench.dispatcher.server(A, frame, bench.now)
-        self.assertEqual(bench.counters.malformed, 30 * len(junk))
-        self.assertFalse(bench.dispatcher.servers)
+                harness.dispatcher.server(A, frame, harness.now)
+        self.assertEqual(harness.counters.malformed, 30 * len(junk))
+        self.assertFalse(harness.dispatcher.servers)
 
-    def test_clock(self):
-        """The broker follows the clock of a board that has run for long, and stamps its messages above it."""
-        bench = Bench()
-        bench.server(A, wire.ServerHeartbeat("A", 1, True, 0, 2**40, 1.0))
-        self.assertEqual(bench.messages[-1][1].clock, 2**40 + 1)
+    def test_broker_adopts_the_lamport_clock_of_a_long_running_cluster(self):
+        harness = DispatcherHarness()
+        harness.send_from_server(A, wire.ServerHeartbeat("A", 1, True, 0, 2**40, 1.0))
+        self.assertEqual(harness.messages[-1][1].clock, 2**40 + 1)
 
 
-class Drained(SynchronousTestCase):
-    def test_replies_are_waited_for(self):
-        """Nothing new is taken meanwhile."""
-        bench = Bench()
-        bench.heartbeat(A)
-        bench.ask(b"old")
-        bench.dispatcher.drain(bench.now)
-        bench.ask(b"new")
-        self.assertEqual([envelope[0] for envelope, _ in bench.answers], [b"new"])
-        self.assertEqual(refused(bench.answers[0][1]), ("sem_servidores", True))
-        bench.reply(A, *bench.take(A))
-        self.assertFalse(bench.dispatcher.pending)
+class DrainTests(SynchronousTestCase):
+    def test_draining_broker_refuses_new_requests_but_awaits_replies(self):
+        harness = DispatcherHarness()
+        harness.heartbeat(A)
+        harness.send_request(b"old")
+        harness.dispatcher.drain(harness.now)
+        harness.send_request(b"new")
+        self.assertEqual([envelope[0] for envelope, _ in harness.answers], [b"new"])
+        self.assertEqual(refused(harness.answers[0][1]), ("sem_servidores", True))
+        harness.reply(A, *harness.pop_requests(A))
+        self.assertFalse(harness.dispatcher.pending)
 
-    def test_the_rest_is_refused(self):
-        """After a while the rest hears that the outcome is unknown."""
-        bench = Bench()
-        bench.heartbeat(A)
-        bench.ask()
-        bench.dispatcher.drain(bench.now)
-        bench.pass_time(DRAIN - 0.1, alive=[A])
-        self.assertEqual(bench.answers, [])
-        bench.pass_time(0.2, alive=[A])
-        self.assertEqual([refused(reply) for _, reply in bench.answers], [("tempo_esgotado", False)])
+    def test_requests_left_after_the_drain_timeout_get_an_unknown_outcome(self):
+        harness = DispatcherHarness()
+        harness.heartbeat(A)
+        harness.send_request()
+        harness.dispatcher.drain(harness.now)
+        harness.advance(DRAIN - 0.1, alive=[A])
+        self.assertEqual(harness.answers, [])
+        harness.advance(0.2, alive=[A])
+        self.assertEqual([refused(reply) for _, reply in harness.answers], [("tempo_esgotado", False)])

@@ -1,7 +1,7 @@
-"""Random interleavings of clients, servers that die, return, repeat themselves and are late, and a transport that refuses.
+"""Random interleavings of client requests, server failures, duplicate and late replies, and failed sends.
 
-What must hold whatever happens: every request is answered exactly once and by its deadline; nothing is held past the
-bounds; attempts rise; and who is told *definitely not* is not lied to.
+The invariants: every request is answered exactly once and by its deadline, the queue stays within its limits,
+attempt numbers increase, and a request that is reported as definitely failed never takes effect.
 """
 
 from hypothesis import settings, strategies as st
@@ -15,7 +15,7 @@ from hypothesis.stateful import (
 )
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.broker import PATIENCE, Bounds, Dispatcher
+from bulletin.core.broker import REQUEST_TIMEOUT_SECONDS, Bounds, Dispatcher
 from bulletin.core.clocks import Instant
 from bulletin.core.wire import broker as wire
 from tests.support.fake_broker_peers import PREFIX, WALL, body, opened
@@ -27,85 +27,85 @@ SUCCESS, DEFINITE, INDEFINITE = b"success", b"definitely not", b"unknown"
 
 
 class FakeServer:
-    """One server: what it was given in this session, and what it can still say."""
+    """The state of one fake server, including the requests that it has received in its current session."""
 
     def __init__(self):
         self.session = 0
-        self.speaking = False
+        self.is_reachable = False
         self.accepts = True
         self.term = 0
-        self.given = []
+        self.requests = []
 
 
 class Interleavings(RuleBasedStateMachine):
-    @initialize(reach=st.sets(st.sampled_from(SERVERS)))
-    def start(self, reach):
+    @initialize(initial_servers=st.sets(st.sampled_from(SERVERS)))
+    def start(self, initial_servers):
         self.now = Instant(50.0, WALL)
         self.dispatcher = Dispatcher(PREFIX, self.now, self.send, self.answered, BOUNDS)
         self.servers = {identity: FakeServer() for identity in SERVERS}
         self.refusing = []  # servers whose connection refuses the next frame
-        self.asked = {}  # client -> when
+        self.sent_at = {}  # client -> time of its request
         self.answers = {}  # client -> body
         self.client_of = {}  # id -> client
-        self.attempts = {}  # id -> the newest that was sent
-        self.may_act = {}  # id -> attempts that some server has, or had, and has not let go of
+        self.attempts = {}  # id -> the latest attempt that was sent
+        self.may_act = {}  # id -> attempts that a server may still carry out
         self.effects = set()  # ids that took effect
-        self.replies = []  # (identity, session, reply): everything ever said
-        for identity in reach:
-            self.arrive(identity)
+        self.replies = []  # (identity, reply) of every reply so far
+        for identity in initial_servers:
+            self.start_server(identity)
 
-    # -- what happens ---------------------------------------------------------------------------------------------
+    # Rules
 
     @rule()
-    def ask(self):
-        client = b"c%d" % len(self.asked)
-        self.asked[client] = self.now.monotonic
+    def send_request(self):
+        client = b"c%d" % len(self.sent_at)
+        self.sent_at[client] = self.now.monotonic
         self.dispatcher.client((client, b""), [body(id=client.decode())], self.now)
         self.dispatcher.turn_ended()
 
     @rule(identity=st.sampled_from(SERVERS))
-    def arrive(self, identity):
-        """A server starts, or starts again, or begins a new session: it has nothing of what it had."""
+    def start_server(self, identity):
+        """Start a new session on a server, which forgets its requests, as after a restart."""
         server = self.servers[identity]
         server.session += 1
-        server.speaking = True
+        server.is_reachable = True
         server.accepts = True
-        server.given = []
-        self.beat(identity)
+        server.requests = []
+        self.heartbeat(identity)
 
     @rule(identity=st.sampled_from(SERVERS))
     def fall_silent(self, identity):
-        """Dead, paused or cut off: nobody knows; what it has it may still carry out."""
-        self.servers[identity].speaking = False
+        """Silence a server, as if it were dead, paused or partitioned. It may still carry out its requests."""
+        self.servers[identity].is_reachable = False
 
     @precondition(lambda self: any(server.session for server in self.servers.values()))
     @rule(identity=st.sampled_from(SERVERS))
-    def speak_again(self, identity):
+    def become_reachable(self, identity):
         if self.servers[identity].session:
-            self.servers[identity].speaking = True
+            self.servers[identity].is_reachable = True
 
     @rule(identity=st.sampled_from(SERVERS))
     def drain_server(self, identity):
         server = self.servers[identity]
-        if server.speaking:
+        if server.is_reachable:
             server.accepts = False
-            self.beat(identity)
+            self.heartbeat(identity)
 
     @rule(identity=st.sampled_from(SERVERS))
-    def lead(self, identity):
-        """Another server leads, so the broker asks for everything once more."""
+    def become_leader(self, identity):
+        """Make a server the leader, so that the broker resends all requests."""
         server = self.servers[identity]
-        if server.speaking:
+        if server.is_reachable:
             server.term = 1 + max(other.term for other in self.servers.values())
-            self.beat(identity)
+            self.heartbeat(identity)
 
     @rule(identity=st.sampled_from(SERVERS), choice=st.data())
     def reply(self, identity, choice):
-        """One attempt ends.  A server that has let go of a request never carries it out later."""
+        """Reply to one attempt. A server that has refused an attempt never carries it out later."""
         server = self.servers[identity]
-        if not server.given:
+        if not server.requests:
             return
-        request = server.given.pop(choice.draw(st.integers(0, len(server.given) - 1)))
+        request = server.requests.pop(choice.draw(st.integers(0, len(server.requests) - 1)))
         result = choice.draw(st.sampled_from([wire.SUCCESS, wire.REFUSAL, wire.LATER]))
         if result == wire.SUCCESS:
             self.effects.add(request.id)
@@ -117,59 +117,63 @@ class Interleavings(RuleBasedStateMachine):
         self.replies.append((identity, row))
         if choice.draw(st.booleans()):
             identity = b"another"  # such as the leader
-        self.say(identity, wire.Replies((row,), 1, WALL))
+        self.send_from_server(identity, wire.Replies((row,), 1, WALL))
 
     @precondition(lambda self: self.replies)
     @rule(choice=st.data())
-    def repeat(self, choice):
-        """A reply comes again, or late, perhaps from a session or a connection that is no more."""
+    def repeat_reply(self, choice):
+        """Deliver a reply again, possibly from a session or connection that no longer exists."""
         identity, row = choice.draw(st.sampled_from(self.replies))
         if choice.draw(st.booleans()):
             identity = b"another"
-        self.say(identity, wire.Replies((row,), 1, WALL))
+        self.send_from_server(identity, wire.Replies((row,), 1, WALL))
 
     @rule(choice=st.data())
     def late_success(self, choice):
-        """What a silent server had proposed took effect after all; its reply comes under whatever name."""
+        """Let an attempt that a silent server had proposed take effect, and reply from an arbitrary server."""
         live = [(id_, attempt) for id_, attempts in self.may_act.items() for attempt in attempts]
         if live:
             id_, attempt = choice.draw(st.sampled_from(sorted(live)))
             self.effects.add(id_)
             row = wire.Reply(id_, attempt, wire.SUCCESS, SUCCESS)
-            self.say(choice.draw(st.sampled_from([*SERVERS, b"another"])), wire.Replies((row,), 1, WALL))
+            self.send_from_server(
+                choice.draw(st.sampled_from([*SERVERS, b"another"])), wire.Replies((row,), 1, WALL)
+            )
 
     @rule(identity=st.sampled_from(SERVERS))
     def refuse_next_frame(self, identity):
         self.refusing.append(identity)
 
     @rule(others=st.booleans())
-    def lose(self, others):
-        """The server that was given most falls silent for longer than the broker's patience; perhaps the others, too."""
-        most = max(self.servers.values(), key=lambda server: len(server.given))
+    def lose_busiest_server(self, others):
+        """Silence the busiest server, and perhaps the others, until the broker drops it."""
+        busiest = max(self.servers.values(), key=lambda server: len(server.requests))
         for server in self.servers.values():
-            if others or server is most:
-                server.speaking = False
-        self.pass_time(7)
+            if others or server is busiest:
+                server.is_reachable = False
+        self.advance(7)
 
     @rule(steps=st.integers(1, 12))
-    def pass_time(self, steps):
+    def advance(self, steps):
         for _ in range(steps):
             self.now = Instant(self.now.monotonic + STEP, self.now.wall + STEP)
             for identity, server in self.servers.items():
-                if server.speaking:
-                    self.beat(identity)
+                if server.is_reachable:
+                    self.heartbeat(identity)
             self.dispatcher.tick(self.now)
             self.dispatcher.turn_ended()
 
-    # -- how it is carried out ------------------------------------------------------------------------------------
+    # Helpers
 
-    def say(self, identity, message):
+    def send_from_server(self, identity, message):
         self.dispatcher.server(identity, wire.TO_BROKER.encode(message), self.now)
         self.dispatcher.turn_ended()
 
-    def beat(self, identity):
+    def heartbeat(self, identity):
         server = self.servers[identity]
-        self.say(identity, wire.ServerHeartbeat("s", server.session, server.accepts, server.term, 1, WALL))
+        self.send_from_server(
+            identity, wire.ServerHeartbeat("s", server.session, server.accepts, server.term, 1, WALL)
+        )
 
     def send(self, identity, frame):
         if identity in self.refusing:
@@ -184,15 +188,15 @@ class Interleavings(RuleBasedStateMachine):
                 self.may_act.setdefault(request.id, set()).add(request.attempt)
                 self.client_of.setdefault(request.id, opened(request.body)["dados"]["id"].encode())
                 if message.session == server.session:
-                    server.given.append(request)
+                    server.requests.append(request)
         return True
 
     def answered(self, envelope, content):
         client = envelope[0]
-        assert client in self.asked
+        assert client in self.sent_at
         assert client not in self.answers, "one answer"
         self.answers[client] = content
-        request_id = next((id_ for id_, asker in self.client_of.items() if asker == client), None)
+        request_id = next((id_ for id_, sender in self.client_of.items() if sender == client), None)
         if content == SUCCESS:
             assert request_id in self.effects
             return
@@ -204,33 +208,35 @@ class Interleavings(RuleBasedStateMachine):
             assert request_id not in self.effects
             assert not self.may_act.get(request_id), "somebody may still carry it out"
 
-    # -- what must hold -------------------------------------------------------------------------------------------
+    # Invariants
 
     @invariant()
-    def in_time(self):
-        for client, asked in self.asked.items():
-            assert client in self.answers or self.now.monotonic - asked < PATIENCE + STEP, client
+    def requests_are_answered_by_their_deadline(self):
+        for client, sent_at in self.sent_at.items():
+            assert client in self.answers or self.now.monotonic - sent_at < REQUEST_TIMEOUT_SECONDS + STEP, (
+                client
+            )
 
     @invariant()
-    def bounded(self):
+    def queue_stays_within_its_limits(self):
         dispatcher = self.dispatcher
-        assert len(dispatcher.pending) == len(self.asked) - len(self.answers)
+        assert len(dispatcher.pending) == len(self.sent_at) - len(self.answers)
         assert len(dispatcher.pending) <= BOUNDS.requests
         assert dispatcher.size == sum(request.size for request in dispatcher.pending.values())
         assert len(dispatcher.clients) <= len(dispatcher.pending)
         assert len(dispatcher.servers) <= len(SERVERS)
 
     def teardown(self):
-        """Whatever state it was left in: everything is answered in the end."""
+        """Check that every request is eventually answered, whatever state the run ended in."""
         if hasattr(self, "dispatcher"):
-            self.pass_time(int(PATIENCE / STEP) + 2)
-            assert set(self.answers) == set(self.asked)
+            self.advance(int(REQUEST_TIMEOUT_SECONDS / STEP) + 2)
+            assert set(self.answers) == set(self.sent_at)
             assert not self.dispatcher.pending
 
 
-class Random(SynchronousTestCase):
-    def test_interleavings(self):
-        """Without a database and with fixed choices, every run tries the same interleavings."""
+class InterleavingTests(SynchronousTestCase):
+    def test_invariants_hold_under_random_interleavings(self):
+        """The run is derandomized and uses no database, so it always tries the same interleavings."""
         run_state_machine_as_test(
             Interleavings,
             settings=settings(

@@ -4,7 +4,7 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import (
-    DRIFT_BOUND,
+    DRIFT_RATE_MAX,
     FAR_OFF,
     FREE_AFTER,
     SECONDS_MAX,
@@ -23,23 +23,23 @@ def at(seconds, wall=None):
 
 
 def adjust(clock, seconds, difference, error=0.0001, source=0):
-    """The board's time is ahead of what the clock shows."""
+    """Adjust the clock with a measurement that puts the board's time ``difference`` seconds ahead of it."""
     now = at(seconds)
     return clock.adjust(Measured(seconds, clock.read(now) + difference, error, source), now)
 
 
-class MachineTests(SynchronousTestCase):
-    def test_only_the_monotonic_clock_moves_it(self):
+class ReadingTests(SynchronousTestCase):
+    def test_wall_clock_jumps_do_not_move_the_corrected_clock(self):
         clock = CorrectedClock(Instant(10.0, 1000.0))
         self.assertEqual(clock.read(Instant(13.0, 900.0)), 1003.0)
         self.assertEqual(clock.read(Instant(14.0, 9000.0)), 1004.0)
 
-    def test_made_wrong(self):
+    def test_artificial_offset_and_drift_are_applied(self):
         clock = CorrectedClock(Instant(10.0, 1000.0), offset=-2.5, drift_ppm=500.0)
         self.assertEqual(clock.read(Instant(10.0, 1000.0)), 997.5)
         self.assertAlmostEqual(clock.correction(Instant(1010.0, 2000.0)), -2.0)
 
-    def test_states(self):
+    def test_state_goes_from_unsynchronized_to_in_step_to_free_running(self):
         clock = CorrectedClock(at(0.0))
         self.assertIs(clock.state(at(1e6)), State.NEVER)
         self.assertIsNone(clock.bound(at(1e6)))
@@ -53,14 +53,14 @@ class AdjustmentTests(SynchronousTestCase):
         self.clock = CorrectedClock(at(0.0))
         adjust(self.clock, 0.0, 0.0)
 
-    def test_the_first_is_a_jump(self):
+    def test_first_adjustment_steps_the_clock(self):
         clock = CorrectedClock(at(0.0), offset=5.0)
         self.assertTrue(adjust(clock, 1.0, -5.0))
         self.assertAlmostEqual(clock.correction(at(1.0)), 0.0)
         self.assertEqual((clock.steps, clock.left(at(1.0)), clock.jumped_at), (1, 0.0, 1.0))
         self.assertAlmostEqual(clock.stepped, -5.0, 6)
 
-    def test_not_once_people_have_seen_its_times(self):
+    def test_clock_in_use_is_not_stepped_back(self):
         clock = CorrectedClock(at(0.0), offset=5.0)
         clock.fix()
         adjust(clock, 1.0, -5.0)
@@ -68,7 +68,7 @@ class AdjustmentTests(SynchronousTestCase):
         self.assertAlmostEqual(clock.read(at(1.0)), WALL + 6.0)
         self.assertAlmostEqual(clock.left(at(1.0)), -5.0, 5)
 
-    def test_the_next_makes_it_faster_or_slower(self):
+    def test_later_adjustments_slew_the_clock(self):
         for difference in (0.5, -0.5):
             clock = CorrectedClock(at(0.0))
             adjust(clock, 0.0, 0.0)
@@ -80,50 +80,50 @@ class AdjustmentTests(SynchronousTestCase):
             self.assertAlmostEqual(clock.correction(at(11.0)), difference, 6)
             self.assertEqual(clock.left(at(11.0)), 0.0)
 
-    def test_far_behind_it_jumps(self):
-        """The virtual machine was paused, or the board's time was set forward."""
+    def test_clock_far_behind_is_stepped_forward(self):
+        """This happens when a virtual machine was paused, or the board's time was set forward."""
         adjust(self.clock, 10.0, 3600.0)
         self.assertAlmostEqual(self.clock.correction(at(10.0)), 3600.0, 5)
         self.assertEqual(self.clock.steps, 2)
 
-    def test_one_that_comes_late_says_the_same(self):
+    def test_delayed_measurement_gives_the_same_correction(self):
         now = at(10.0)
         self.clock.adjust(Measured(10.0, self.clock.read(now) + 0.05, 0.0001), at(10.7))
         self.assertAlmostEqual(self.clock.left(at(10.7)), 0.05, 5)
 
-    def test_the_bound_is_error_and_age_and_what_is_left(self):
+    def test_error_bound_sums_measurement_error_drift_and_remaining_correction(self):
         adjust(self.clock, 10.0, 0.5, error=0.003)
         self.assertAlmostEqual(self.clock.bound(at(10.0)), 0.003 + 0.5, 5)
-        self.assertAlmostEqual(self.clock.bound(at(110.0)), 0.003 + 100 * DRIFT_BOUND, 5)
+        self.assertAlmostEqual(self.clock.bound(at(110.0)), 0.003 + 100 * DRIFT_RATE_MAX, 5)
 
-    def test_a_poor_measurement_does_not_spoil_a_good_one(self):
+    def test_imprecise_measurement_does_not_replace_a_precise_one(self):
         before = self.clock.bound(at(2.0))
         self.assertFalse(adjust(self.clock, 2.0, 0.015, error=0.02))
         self.assertEqual(self.clock.bound(at(2.0)), before)
         self.assertEqual(self.clock.left(at(2.0)), 0.0)
 
-    def test_unless_the_good_one_is_wrong_or_old_or_of_another_source(self):
-        old = 0.0199 / DRIFT_BOUND
+    def test_precise_measurement_is_replaced_if_contradicted_old_or_from_another_source(self):
+        old = 0.0199 / DRIFT_RATE_MAX
         for seconds, difference, source in ((2.0, 0.025, 0), (old + 1.0, 0.015, 0), (2.0, 0.015, 1)):
             self.setUp()
             self.assertTrue(adjust(self.clock, seconds, difference, error=0.02, source=source))
 
-    def test_a_time_out_of_all_range_is_refused(self):
+    def test_measurement_out_of_range_is_rejected(self):
         for time in (float("nan"), float("inf"), 1e12):
             self.assertRaises(ValueError, self.clock.adjust, Measured(1.0, time, 0.0), at(1.0))
         self.assertRaises(ValueError, self.clock.adjust, Measured(1.0, WALL, float("nan")), at(1.0))
         self.assertEqual(self.clock.read(at(2.0)), WALL + 2.0)
 
 
-class Properties(SynchronousTestCase):
+class PropertyTests(SynchronousTestCase):
     @settings(deadline=None, max_examples=200, derandomize=True)
     @given(
         st.floats(-200, 200),
         st.floats(-10, 10),
         st.lists(st.tuples(st.floats(0.5, 30), st.floats(1e-5, 0.1), st.floats(-1, 1)), max_size=40),
     )
-    def test_the_bound_is_true(self, drift, offset, rounds):
-        """The board's time is the wall clock; each round's error is anything that it may be."""
+    def test_actual_error_never_exceeds_the_error_bound(self, drift, offset, rounds):
+        """The wall clock stands for the board's time, and each measurement is off by up to its stated error."""
         clock = CorrectedClock(at(0.0), offset, drift)
         seconds = 0.0
         for wait, error, share in rounds:
@@ -155,8 +155,8 @@ class Properties(SynchronousTestCase):
             max_size=30,
         ),
     )
-    def test_whatever_a_reference_says_it_never_runs_backwards(self, drift, steps):
-        """Measurements that contradict each other, that are old, that are absurd."""
+    def test_clock_never_runs_backwards_whatever_the_measurements(self, drift, steps):
+        """The measurements may be contradictory, old or absurd."""
         clock = CorrectedClock(at(1000.0), offset=3.0, drift_ppm=drift)
         clock.fix()
         seconds, before = 1000.0, clock.read(at(1000.0))

@@ -1,4 +1,4 @@
-"""The logical clock."""
+"""Tests for the Lamport clock."""
 
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -7,12 +7,12 @@ from bulletin.core.clocks import LamportClock
 from bulletin.core.limits import CLOCK_JUMP_MAX, CLOCK_MAX
 
 
-class Lamport(SynchronousTestCase):
-    def test_begins_at_zero_or_where_it_is_told(self):
+class LamportClockTests(SynchronousTestCase):
+    def test_clock_starts_at_zero_or_the_given_value(self):
         self.assertEqual(LamportClock().value, 0)
         self.assertEqual(LamportClock(41).tick(), 42)
 
-    def test_each_send_is_one_more(self):
+    def test_each_tick_increments_the_clock(self):
         clock = LamportClock()
         self.assertEqual([clock.tick(), clock.tick(), clock.value], [1, 2, 2])
 
@@ -25,12 +25,12 @@ class Lamport(SynchronousTestCase):
         clock.receive(25)
         self.assertEqual((clock.value, clock.tick()), (25, 26))
 
-    def test_no_clock_changes_nothing(self):
+    def test_message_without_a_clock_is_ignored(self):
         clock = LamportClock(10)
         clock.receive(None)
         self.assertEqual(clock.value, 10)
 
-    def test_too_far_ahead_is_not_merged(self):
+    def test_received_clock_too_far_ahead_is_ignored(self):
         clock = LamportClock(10)
         clock.receive(10 + CLOCK_JUMP_MAX + 1)
         clock.receive(CLOCK_MAX)
@@ -38,34 +38,34 @@ class Lamport(SynchronousTestCase):
         clock.receive(10 + CLOCK_JUMP_MAX)
         self.assertEqual(clock.value, 10 + CLOCK_JUMP_MAX)
 
-    def test_what_leaves_no_room_is_not_merged_however_near_it_is(self):
+    def test_received_clock_above_half_the_maximum_is_ignored(self):
         clock = LamportClock(CLOCK_MAX // 2 - 1)
         clock.receive(CLOCK_MAX // 2 + 1)
         self.assertEqual(clock.value, CLOCK_MAX // 2 - 1)
         clock.receive(CLOCK_MAX // 2)
         self.assertEqual(clock.value, CLOCK_MAX // 2)
 
-    def test_restore_goes_forward_by_any_step_and_never_back(self):
+    def test_restore_jumps_forward_by_any_amount_but_never_back(self):
         clock = LamportClock(3)
         clock.restore(2**40)
         clock.restore(5)
         self.assertEqual(clock.value, 2**40)
 
-    def test_a_board_that_has_run_for_long_is_joined_at_its_clock(self):
+    def test_join_adopts_a_clock_that_is_far_ahead(self):
         clock = LamportClock(3)
         clock.join(2**40)
         clock.join(5)
         clock.join(None)
         self.assertEqual(clock.value, 2**40)
 
-    def test_a_clock_that_leaves_no_room_is_not_joined(self):
+    def test_join_ignores_a_clock_above_half_the_maximum(self):
         clock = LamportClock(3)
         clock.join(CLOCK_MAX)
         self.assertEqual(clock.value, 3)
 
     @given(st.lists(st.none() | st.integers(0, 200), max_size=30))
     @settings(deadline=None, max_examples=100, derandomize=True, database=None)
-    def test_an_effect_is_later_than_its_causes(self, clocks):
+    def test_sent_clock_exceeds_all_clocks_seen_before(self, clocks):
         clock = LamportClock()
         seen = [0]
         for received in clocks:

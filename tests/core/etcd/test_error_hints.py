@@ -1,13 +1,13 @@
-"""What the operator reads when etcd can't be used."""
+"""Tests for the hints that the operator gets when etcd can't be used."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.etcd.error_hints import advice_for
+from bulletin.core.etcd.error_hints import hint_for
 
 
-class AdviceTests(SynchronousTestCase):
-    def test_each_mistake_has_its_own_advice(self) -> None:
-        said = (
+class ErrorHintTests(SynchronousTestCase):
+    def test_each_kind_of_error_gets_a_different_hint(self) -> None:
+        errors = (
             "Connection was refused by other side: 111: Connection refused",
             "404 page not found",
             "Connection to the other side was lost in a non-clean fashion",
@@ -20,8 +20,7 @@ class AdviceTests(SynchronousTestCase):
             "etcdserver: mvcc: database space exceeded",
             "anything else",
         )
-        self.assertEqual(len({advice_for(each, "school") for each in said}), len(said))
+        self.assertEqual(len({hint_for(error, "school") for error in errors}), len(errors))
 
-    def test_a_user_without_rights(self) -> None:
-        """The operator reads which keys the user needs."""
-        self.assertIn("school/", advice_for("etcdserver: permission denied", "school"))
+    def test_permission_hint_names_the_key_prefix(self) -> None:
+        self.assertIn("school/", hint_for("etcdserver: permission denied", "school"))

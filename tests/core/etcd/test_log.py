@@ -1,4 +1,4 @@
-"""Boards whose log is in etcd: whatever fails, all servers come to the same posts, and one stops if etcd has another log."""
+"""Tests for clusters whose log is in etcd: servers converge despite faults, and stop if etcd has a wrong log."""
 
 import json
 from base64 import b64decode, b64encode
@@ -8,7 +8,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.etcd import backend, keys, node
-from bulletin.core.etcd.keys import LATE, TXN, Keys
+from bulletin.core.etcd.keys import LATE_AFTER_ENTRIES, TXN, Keys
 from bulletin.core.log.interface import EntryKind, encode_batch
 from bulletin.core.server import server as servers
 from tests.support.fake_etcd import Key
@@ -19,11 +19,13 @@ RECORDED = Path(__file__).with_name("log_2834dba.json")
 
 
 class LogCase(SynchronousTestCase):
-    def cluster(self, seed: int = 1, make: type[Cluster] = EtcdCluster, **arguments) -> Cluster:
-        """A board that is formed, with a user and a channel."""
-        cluster = make(seed, **arguments)
+    def cluster(self, seed: int = 1, cls: type[Cluster] = EtcdCluster, **arguments) -> Cluster:
+        """Return a bootstrapped cluster with one user and one channel."""
+        cluster = cls(seed, **arguments)
         cluster.form()
-        self.assertFalse([said for server in cluster.servers for said in server.events if "can't" in said])
+        self.assertFalse(
+            [message for server in cluster.servers for message in server.events if "can't" in message]
+        )
         self.assertEqual(cluster.ask("login", user="ana")["status"], "sucesso")
         self.assertEqual(cluster.ask("channel", channel="geral")["status"], "sucesso")
         return cluster
@@ -32,14 +34,14 @@ class LogCase(SynchronousTestCase):
         return cluster.send("publish", channel="geral", user="ana", message=id_, id=id_)
 
     def publish(self, cluster: Cluster, count: int, tag: str) -> None:
-        """So many posts, each acknowledged."""
+        """Publish ``count`` posts, and wait for each to be acknowledged."""
         for number in range(count):
-            asked = self.post(cluster, f"{tag}{number}")
-            cluster.until(lambda asked=asked: asked.answered_at is not None, 6.0)
-            self.assertTrue(asked.ok, asked.data)
+            call = self.post(cluster, f"{tag}{number}")
+            cluster.until(lambda call=call: call.answered_at is not None, 6.0)
+            self.assertTrue(call.ok, call.data)
 
-    def agree(self, cluster: Cluster, posts: int) -> None:
-        """All have the same, and all of it."""
+    def assert_converged(self, cluster: Cluster, posts: int) -> None:
+        """Assert that all servers have the same state, with exactly ``posts`` posts."""
         cluster.settle()
         self.assertEqual(len(cluster.digests()), 1)
         for server in cluster.alive:
@@ -48,54 +50,51 @@ class LogCase(SynchronousTestCase):
 
     def trim_often(self, late: int = 8) -> None:
         self.patch(servers, "TRIM_SECONDS", 0.5)
-        self.patch(keys, "LATE", late)
+        self.patch(keys, "LATE_AFTER_ENTRIES", late)
 
 
 class FailureTests(LogCase):
-    def test_a_member_of_etcd_dies(self) -> None:
-        """What was being written is written once."""
+    def test_posts_are_written_once_when_an_etcd_member_dies(self) -> None:
         cluster = self.cluster()
-        leader, before = cluster.leader, len(cluster.etcd.under(b"board/log/"))
-        for place in (0, 1, 2, 0):
-            cluster.silent = {place}
-            self.publish(cluster, 5, f"{place}{cluster.time}-")
+        leader, before = cluster.leader, len(cluster.etcd.keys_with_prefix(b"board/log/"))
+        for member in (0, 1, 2, 0):
+            cluster.silent = {member}
+            self.publish(cluster, 5, f"{member}{cluster.time}-")
         self.assertIs(cluster.leader, leader)
-        self.assertEqual(len(cluster.etcd.under(b"board/log/")), before + 20)
-        self.agree(cluster, 20)
+        self.assertEqual(len(cluster.etcd.keys_with_prefix(b"board/log/")), before + 20)
+        self.assert_converged(cluster, 20)
 
-    def test_the_leader_dies(self) -> None:
-        """Nobody waits until etcd removes its key."""
+    def test_dead_leader_is_replaced_before_its_lease_expires(self) -> None:
         cluster = self.cluster()
         for number in range(3):
             victim = cluster.leader
             victim.kill()
-            begun = cluster.time
+            started_at = cluster.time
             self.publish(cluster, 1, f"{number}-")
-            self.assertLess(cluster.time - begun, 1.5)
+            self.assertLess(cluster.time - started_at, 1.5)
             victim.start()
             cluster.settle()
-        self.agree(cluster, 3)
+        self.assert_converged(cluster, 3)
         self.assertEqual([server.installs for server in cluster.servers], [0, 0, 0])
 
-    def test_many_posts_at_once(self) -> None:
-        """They are written in several batches, while the leader dies."""
+    def test_concurrent_posts_are_applied_once_when_the_leader_dies(self) -> None:
+        """There are enough posts for several batches."""
         cluster = self.cluster()
-        asked = [self.post(cluster, f"{number}") for number in range(300)]
+        calls = [self.post(cluster, f"{number}") for number in range(300)]
         cluster.run(0.004)
         cluster.leader.kill()
-        cluster.until(lambda: all(one.answered_at for one in asked))
-        self.assertEqual({one.data["seq"] for one in asked}, {*range(1, 301)})
-        self.agree(cluster, 300)
+        cluster.until(lambda: all(call.answered_at for call in calls))
+        self.assertEqual({call.data["seq"] for call in calls}, {*range(1, 301)})
+        self.assert_converged(cluster, 300)
 
-    def test_one_server_is_enough(self) -> None:
+    def test_single_surviving_server_accepts_posts(self) -> None:
         cluster = self.cluster()
         for victim in cluster.servers[:2]:
             victim.kill()
         self.publish(cluster, 3, "x")
-        self.agree(cluster, 3)
+        self.assert_converged(cluster, 3)
 
-    def test_a_leader_hands_over(self) -> None:
-        """Its disk is nearly full."""
+    def test_leader_with_a_nearly_full_disk_transfers_leadership(self) -> None:
         cluster = self.cluster()
         victim = cluster.leader
         victim.input(victim.replica.measured, 1, 1)
@@ -104,12 +103,11 @@ class FailureTests(LogCase):
         cluster.run(0.5)
         self.assertEqual(len(cluster.digests()), 1)
 
-    def test_a_disk_that_hangs(self) -> None:
-        """Its server leads no more, holds no more than it can, and does not fill etcd."""
+    def test_leader_with_a_hung_disk_steps_down_and_does_not_fill_etcd(self) -> None:
         self.trim_often()
-        self.patch(node, "STALL_SECONDS", 2.0)
+        self.patch(node, "DISK_STALL_SECONDS", 2.0)
         self.patch(node, "BUDGET_BYTES", 64 * 200)
-        self.patch(node, "UNTAKEN_BYTES", 4000)
+        self.patch(node, "UNAPPLIED_BYTES_MAX", 4000)
         cluster = self.cluster(retained=16)
         victim = cluster.leader
         victim.hang_disk()
@@ -118,13 +116,13 @@ class FailureTests(LogCase):
         for number in range(10):
             self.publish(cluster, 20, f"{number}-")
             cluster.run(0.6)
-        self.assertLess(len(cluster.etcd.under(b"board/log/")), 120)
+        self.assertLess(len(cluster.etcd.keys_with_prefix(b"board/log/")), 120)
         victim.store.backlog = 0
         victim.free_disk()
-        self.agree(cluster, 200)
+        self.assert_converged(cluster, 200)
 
-    def test_servers_that_do_not_reach_each_other(self) -> None:
-        """Etcd is enough for all they do."""
+    def test_servers_partitioned_from_each_other_still_accept_posts(self) -> None:
+        """They only need to reach etcd."""
         cluster = self.cluster()
         cluster.cut = {
             frozenset((one.name, other.name)) for one in cluster.servers for other in cluster.servers
@@ -134,17 +132,17 @@ class FailureTests(LogCase):
             self.assertTrue(
                 cluster.through(server, "publish", channel="geral", user="ana", message="x")["seq"]
             )
-        self.agree(cluster, 3)
+        self.assert_converged(cluster, 3)
 
-    def test_etcd_is_away(self) -> None:
-        """Writes are refused in time, local reads work, and the operator reads why."""
+    def test_etcd_outage_refuses_writes_but_allows_local_reads(self) -> None:
+        """The health check also tells the operator that etcd is the cause."""
         cluster = self.cluster()
         self.publish(cluster, 1, "x")
         cluster.settle()
         cluster.silent = set(range(MEMBERS))
-        asked = self.post(cluster, "lost")
-        cluster.until(lambda: asked.answered_at is not None, 6.0)
-        self.assertIn(asked.data["erro"], {"sem_lider", "tempo_esgotado"})
+        call = self.post(cluster, "lost")
+        cluster.until(lambda: call.answered_at is not None, 6.0)
+        self.assertIn(call.data["erro"], {"sem_lider", "tempo_esgotado"})
         for reason in cluster.unready():
             self.assertIn("can't use etcd at", reason)
         self.assertEqual(len(cluster.ask("history", canal="geral", leitura="local")["messages"]), 1)
@@ -152,19 +150,23 @@ class FailureTests(LogCase):
         cluster.until(lambda: not cluster.unready())
         self.publish(cluster, 1, "y")
 
-    def test_weather(self) -> None:
-        """Everything at random, from a seed."""
+    def test_servers_converge_under_random_faults(self) -> None:
         self.trim_often(late=30)
-        self.patch(keys, "PAGE", 5)
+        self.patch(keys, "PAGE_BATCHES", 5)
         for seed in range(8):
             cluster = self.cluster(seed, size=2 + seed % 3, retained=24)
-            asked: dict[str, Asked] = {}
+            calls: dict[str, Asked] = {}
             for _ in range(40):
                 for _ in range(cluster.rng.randint(0, 12)):
-                    asked[f"p{len(asked)}"] = self.post(cluster, f"p{len(asked)}")
-                self.harm(cluster)
+                    calls[f"p{len(calls)}"] = self.post(cluster, f"p{len(calls)}")
+                self.inject_fault(cluster)
                 cluster.run(cluster.rng.uniform(0.1, 1.5))
-            cluster.silent, cluster.apart, cluster.cut, cluster.stuck = set(), set(), set(), 0.0
+            cluster.silent, cluster.cut_off_from_etcd, cluster.cut, cluster.delay_probability = (
+                set(),
+                set(),
+                set(),
+                0.0,
+            )
             for server in cluster.servers:
                 self.assertIsNone(server.fatal, seed)
                 if server.paused:
@@ -172,20 +174,20 @@ class FailureTests(LogCase):
                 if not server.running:
                     server.start()
             cluster.run(20.0)
-            posts = [self.insist(cluster, id_, one) for id_, one in asked.items()]
+            posts = [self.retry(cluster, id_, call) for id_, call in calls.items()]
             cluster.settle()
             self.assertEqual(len(cluster.digests()), 1, seed)
-            self.assertEqual(sorted(one.data["seq"] for one in posts), list(range(1, len(posts) + 1)))
+            self.assertEqual(sorted(call.data["seq"] for call in posts), list(range(1, len(posts) + 1)))
 
-    def insist(self, cluster: Cluster, id_: str, asked: Asked) -> Asked:
-        """Send it until it is acknowledged."""
-        while not asked.ok:
-            asked = self.post(cluster, id_)
-            cluster.until(lambda asked=asked: asked.answered_at is not None, 8.0)
-        return asked
+    def retry(self, cluster: Cluster, id_: str, call: Asked) -> Asked:
+        """Resend a post until it is acknowledged."""
+        while not call.ok:
+            call = self.post(cluster, id_)
+            cluster.until(lambda call=call: call.answered_at is not None, 8.0)
+        return call
 
-    def harm(self, cluster: Cluster) -> None:
-        """Something happens, or ends."""
+    def inject_fault(self, cluster: Cluster) -> None:
+        """Start or end one random fault."""
         rng = cluster.rng
         server = rng.choice(cluster.servers)
         match rng.randrange(9):
@@ -198,21 +200,21 @@ class FailureTests(LogCase):
             case 3:
                 cluster.silent = set(rng.sample(range(MEMBERS), rng.randint(0, MEMBERS)))
             case 4:
-                cluster.apart ^= {server.name}
+                cluster.cut_off_from_etcd ^= {server.name}
             case 5:
                 cluster.etcd.compact()
             case 6:
-                cluster.stuck = rng.choice((0.0, 0.0, 0.2))
+                cluster.delay_probability = rng.choice((0.0, 0.0, 0.2))
             case 7:
                 cluster.cut ^= {frozenset(rng.sample([*cluster.names], 2))}
             case _:
-                cluster.silent, cluster.apart = set(), set()
+                cluster.silent, cluster.cut_off_from_etcd = set(), set()
 
 
 class ReadingTests(LogCase):
-    def test_a_late_batch_is_none(self) -> None:
-        """Etcd may write one long after everybody has given it up, and the board may have forgotten its commands by then."""
-        self.patch(keys, "LATE", 4)
+    def test_late_batch_is_ignored(self) -> None:
+        """A batch may reach etcd so late that its commands have left the deduplication window."""
+        self.patch(keys, "LATE_AFTER_ENTRIES", 4)
         cluster = self.cluster()
         self.publish(cluster, 10, "x")
         cluster.settle()
@@ -222,13 +224,13 @@ class ReadingTests(LogCase):
         cluster.servers[0].kill()
         cluster.servers[0].start()
         self.publish(cluster, 1, "y")
-        self.agree(cluster, 11)
+        self.assert_converged(cluster, 11)
 
-    def test_more_than_a_page_to_read(self) -> None:
-        """A server that comes back reads several pages, while more is written and somebody compacts etcd."""
-        self.patch(keys, "PAGE", 7)
-        for late in (LATE, 5):
-            self.patch(keys, "LATE", late)
+    def test_restarted_server_catches_up_over_several_pages(self) -> None:
+        """Meanwhile, more posts are written and etcd is compacted."""
+        self.patch(keys, "PAGE_BATCHES", 7)
+        for late in (LATE_AFTER_ENTRIES, 5):
+            self.patch(keys, "LATE_AFTER_ENTRIES", late)
             cluster = self.cluster(seed=late)
             victim = cluster.servers[1]
             victim.kill()
@@ -236,23 +238,23 @@ class ReadingTests(LogCase):
             cluster.etcd.compact()
             victim.start()
             self.publish(cluster, 20, "back")
-            self.agree(cluster, 60)
+            self.assert_converged(cluster, 60)
             self.assertEqual(victim.installs, 0)
 
-    def test_a_watch_that_begins_too_early(self) -> None:
-        """As some versions do, if a member has just got a snapshot: nothing is read twice."""
+    def test_watch_that_starts_too_early_causes_no_duplicates(self) -> None:
+        """Some versions of etcd do this after a member has received a snapshot."""
         cluster = self.cluster()
         self.publish(cluster, 8, "x")
-        cluster.etcd.early = 5
-        for place in range(MEMBERS):
-            cluster.silent = {place}  # those who watch it go on at another one
-            self.publish(cluster, 4, f"y{place}-")
+        cluster.etcd.watch_rewind = 5
+        for member in range(MEMBERS):
+            cluster.silent = {member}  # its watchers fail over to another member
+            self.publish(cluster, 4, f"y{member}-")
             cluster.run(2.0)
         cluster.silent = set()
-        self.agree(cluster, 20)
+        self.assert_converged(cluster, 20)
 
-    def test_a_log_of_2834dba(self) -> None:
-        """Posts come to the same places in the log, and a repeated request still has its receipt."""
+    def test_log_recorded_by_an_earlier_version_is_still_readable(self) -> None:
+        """Posts keep their positions in the log, and a retried request still gets its original receipt."""
         recorded = json.loads(RECORDED.read_text())
         cluster = EtcdCluster(1)
         cluster.etcd.revision = recorded["revision"]
@@ -260,25 +262,25 @@ class ReadingTests(LogCase):
             cluster.etcd.keys[name.encode()] = Key(created, modified, b64decode(value), "0")
         cluster.form()
         for number, post in enumerate(recorded["posts"]):
-            answer = cluster.ask("publish", channel="geral", user="ana", message=f"{number}", id=f"{number}")
-            self.assertEqual({name: answer[name] for name in post}, post)
+            reply = cluster.ask("publish", channel="geral", user="ana", message=f"{number}", id=f"{number}")
+            self.assertEqual({name: reply[name] for name in post}, post)
         self.publish(cluster, 1, "new")
-        self.agree(cluster, len(recorded["posts"]) + 1)
+        self.assert_converged(cluster, len(recorded["posts"]) + 1)
 
 
 class TrimmingTests(LogCase):
-    def test_old_keys_are_removed(self) -> None:
-        """As many stay as servers need; late batches may be as far behind.  A new server copies the tables."""
+    def test_old_batches_are_trimmed_and_a_new_server_gets_a_snapshot(self) -> None:
+        """The entries that servers need stay, plus a margin for late batches."""
         self.trim_often()
         cluster = self.cluster(retained=16)
-        most = 0
+        max_keys = 0
         for number in range(10):
             self.publish(cluster, 20, f"{number}-")
             cluster.run(1.5)
-            most = max(most, len(cluster.etcd.under(b"board/log/")))
-        self.assertLess(most, 100)
+            max_keys = max(max_keys, len(cluster.etcd.keys_with_prefix(b"board/log/")))
+        self.assertLess(max_keys, 100)
         newcomer = cluster.add()
-        self.agree(cluster, 200)
+        self.assert_converged(cluster, 200)
         self.assertEqual(newcomer.installs, 1)
 
     def test_a_server_that_was_away_during_a_deletion_needs_no_snapshot(self) -> None:
@@ -294,19 +296,19 @@ class TrimmingTests(LogCase):
         cluster.settle()
         self.assertEqual(absent.installs, 0)
 
-    def test_trimming_goes_on_in_portions_although_requests_get_lost(self) -> None:
+    def test_trimming_proceeds_in_steps_despite_lost_requests(self) -> None:
         self.patch(node, "TRIM_ENTRIES_MAX", 8)
-        self.patch(keys, "LATE", 5)
+        self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster(retained=1)
         self.publish(cluster, 100, "x")
         lost = iter([True, False] * 5)
         trim = Keys.trim
         self.patch(Keys, "trim", lambda *arguments: {} if next(lost, False) else trim(*arguments))
-        cluster.until(lambda: len(cluster.etcd.under(b"board/log/")) < 15, 90.0)
+        cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 15, 90.0)
 
     def test_a_server_without_room_for_a_snapshot_holds_no_entries(self) -> None:
         self.patch(Cluster, "retain_seconds", 5.0)
-        self.patch(keys, "LATE", 5)
+        self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster(retained=1)
         self.publish(cluster, 20, "a")
         cluster.run(30.0)
@@ -314,12 +316,12 @@ class TrimmingTests(LogCase):
         newcomer.replica.measured(1, 0)
         cluster.until(lambda: not newcomer.replica.is_empty and newcomer.replica.log.source)
         self.publish(cluster, 50, "b")
-        cluster.until(lambda: len(cluster.etcd.under(b"board/log/")) < 15, 60.0)
+        cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 15, 60.0)
         newcomer.replica.measured(2**40, 0)
-        self.agree(cluster, 70)
+        self.assert_converged(cluster, 70)
 
-    def test_large_posts(self) -> None:
-        """Files would fill etcd long before as many entries have come as usually stay."""
+    def test_large_posts_are_trimmed_by_size(self) -> None:
+        """Attachments would fill etcd long before the usual number of retained entries is reached."""
         self.trim_often()
         self.patch(servers, "RETAINED_BYTES", 2**19)
         cluster = self.cluster()
@@ -331,10 +333,9 @@ class TrimmingTests(LogCase):
             cluster.run(0.2)
         self.assertLess(sum(len(key.value) for key in cluster.etcd.keys.values()), 2**21)
 
-    def test_the_log_is_trimmed_while_it_is_read(self) -> None:
-        """What a server has not read yet may be gone: then it copies the tables."""
-        self.patch(keys, "PAGE", 7)
-        self.patch(keys, "LATE", 5)
+    def test_server_fetches_a_snapshot_if_the_log_is_trimmed_while_it_reads(self) -> None:
+        self.patch(keys, "PAGE_BATCHES", 7)
+        self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster()
         victim = next(server for server in cluster.servers if not server.leads)
         victim.kill()
@@ -342,13 +343,12 @@ class TrimmingTests(LogCase):
         victim.start()
         before = victim.replica.applied
         cluster.until(lambda: victim.replica.applied > before)
-        beginning = keys.beginning_of(cluster.etcd.ask(TXN, Keys("board").look()), 2)
+        beginning = keys.log_start_of(cluster.etcd.ask(TXN, Keys("board").poll()), 2)
         cluster.etcd.ask(TXN, Keys("board").trim(beginning, cluster.leader.replica.applied - 20))
-        self.agree(cluster, 60)
+        self.assert_converged(cluster, 60)
         self.assertEqual(victim.installs, 1)
 
-    def test_nobody_has_what_is_no_longer_in_etcd(self) -> None:
-        """The operator is told, and the board goes on when a server with data is back."""
+    def test_new_server_is_unready_until_a_server_with_the_trimmed_entries_returns(self) -> None:
         self.trim_often()
         cluster = self.cluster(retained=16)
         self.publish(cluster, 60, "x")
@@ -359,31 +359,31 @@ class TrimmingTests(LogCase):
         cluster.run(4.0)
         newcomer = cluster.add()
         cluster.run(4.0)
-        self.assertEqual(newcomer.replica.unready(), backend.NO_DATA)
+        self.assertEqual(newcomer.replica.unready(), backend.NO_DATA_MESSAGE)
         self.assertFalse(newcomer.replica.brokers.accepting)
         old[0].start()
-        self.agree(cluster, 60)
+        self.assert_converged(cluster, 60)
 
-    def test_nobody_compacts_etcd(self) -> None:
-        """Then it will be full one day, which the leader says."""
-        self.patch(backend, "HISTORY_SECONDS", 5.0)
+    def test_leader_warns_if_etcd_is_never_compacted(self) -> None:
+        """Without compaction, etcd eventually fills up."""
+        self.patch(backend, "COMPACTION_CHECK_SECONDS", 5.0)
         cluster = self.cluster()
         cluster.run(6.0)
-        told = [server for server in cluster.servers if backend.HISTORY in server.events]
-        self.assertEqual(told, [cluster.leader])
-        told[0].events.clear()
+        warned = [server for server in cluster.servers if backend.NO_COMPACTION_MESSAGE in server.events]
+        self.assertEqual(warned, [cluster.leader])
+        warned[0].events.clear()
         cluster.run(1.0)
         cluster.etcd.compact()
         cluster.run(4.0)
-        self.assertNotIn(backend.HISTORY, told[0].events)
+        self.assertNotIn(backend.NO_COMPACTION_MESSAGE, warned[0].events)
 
 
-class MovingTests(LogCase):
-    """A board whose servers have the log moves to etcd."""
+class MigrationTests(LogCase):
+    """Tests for moving a cluster's log from Raft to etcd."""
 
     def moved(self, size: int) -> EtcdCluster:
-        """The disk of a server, in a cluster that uses etcd."""
-        old = self.cluster(make=Cluster, size=size)
+        """Return an etcd cluster whose only server has the disk of one server of a Raft cluster."""
+        old = self.cluster(cls=Cluster, size=size)
         self.publish(old, 5, "old")
         old.run(12.0)
         old.servers[0].kill()
@@ -392,53 +392,53 @@ class MovingTests(LogCase):
         new.servers[0].disk = old.servers[0].disk
         return new
 
-    def test_a_board_of_one_server(self) -> None:
+    def test_single_server_cluster_can_move_its_log_to_etcd(self) -> None:
         new = self.moved(1)
         new.form()
         self.publish(new, 5, "new")
         newcomer = new.add()
-        self.agree(new, 10)
+        self.assert_converged(new, 10)
         self.assertEqual(newcomer.installs, 1)
 
-    def test_one_of_several_voters_may_not(self) -> None:
-        """Others may have more than it."""
+    def test_one_of_several_voters_cannot_move_the_log_to_etcd(self) -> None:
+        """The other voters may have entries that it lacks."""
         new = self.moved(3)
         new.start()
         new.run(3.0)
-        self.assertEqual(new.servers[0].fatal, node.NOT_ALONE)
+        self.assertEqual(new.servers[0].fatal, node.OTHER_VOTERS_MESSAGE)
 
 
 class WrongEtcdTests(LogCase):
     def fatal(self, cluster: Cluster) -> set[str | None]:
         return {server.fatal for server in cluster.servers}
 
-    def test_another_board_is_there(self) -> None:
+    def test_server_stops_if_etcd_has_the_log_of_another_cluster(self) -> None:
         cluster, other = self.cluster(size=1), self.cluster(seed=2, size=1)
         cluster.servers[0].kill()
         cluster.etcd = other.etcd
         cluster.servers[0].start()
         cluster.run(3.0)
-        self.assertEqual(self.fatal(cluster), {node.OTHER_BOARD})
+        self.assertEqual(self.fatal(cluster), {node.OTHER_BOARD_MESSAGE})
 
-    def test_a_server_of_this_name_runs(self) -> None:
-        """It may be that of another board, which would get the posts of this one."""
+    def test_server_cannot_join_while_another_with_its_name_is_running(self) -> None:
+        """The running server may belong to another board, which would then receive this board's posts."""
         cluster = self.cluster(size=1)
         (first,) = cluster.servers
         second = cluster.add(first.name)
         cluster.run(4.0)
-        self.assertEqual(second.replica.unready(), backend.NAME_TAKEN)
+        self.assertEqual(second.replica.unready(), backend.NAME_TAKEN_MESSAGE)
         first.kill()
         cluster.until(lambda: not second.replica.is_empty)
 
-    def test_the_keys_are_deleted(self) -> None:
+    def test_servers_stop_if_their_keys_are_deleted(self) -> None:
         cluster = self.cluster()
         cluster.etcd.keys.clear()
         cluster.run(3.0)
-        self.assertEqual(self.fatal(cluster), {node.gone()})
+        self.assertEqual(self.fatal(cluster), {node.missing_log_message()})
 
-    def test_etcd_is_restored_from_a_backup(self) -> None:
-        """Servers that have more than it stop, whether they run meanwhile, or start later."""
-        self.trim_often(LATE)
+    def test_servers_stop_if_etcd_is_restored_from_an_older_backup(self) -> None:
+        """This holds whether they are running during the restore or start afterwards."""
+        self.trim_often(LATE_AFTER_ENTRIES)
         for runs, later in ((True, 0), (True, 40), (False, 0), (False, 40)):
             cluster = self.cluster(seed=3 + runs)
             self.publish(cluster, 5, "before")
@@ -457,36 +457,33 @@ class WrongEtcdTests(LogCase):
             if not runs:
                 cluster.start()
             cluster.run(10.0)
-            self.assertEqual(self.fatal(cluster), {node.old_etcd()})
+            self.assertEqual(self.fatal(cluster), {node.outdated_etcd_message()})
 
-    def test_it_is_full(self) -> None:
-        """It answers, and writes nothing: the operator is told, and the board goes on when it can."""
+    def test_full_etcd_is_reported_and_writes_resume_once_it_has_space(self) -> None:
         cluster = self.cluster()
-        cluster.etcd.refuses = "etcdserver: mvcc: database space exceeded"
-        asked = self.post(cluster, "x")
+        cluster.etcd.write_error = "etcdserver: mvcc: database space exceeded"
+        call = self.post(cluster, "x")
         cluster.run(6.0)
-        self.assertFalse(asked.ok)
+        self.assertFalse(call.ok)
         for server in cluster.servers:
             self.assertIn("space exceeded", server.replica.unready())
-        cluster.etcd.refuses = ""
+        cluster.etcd.write_error = ""
         cluster.until(lambda: not cluster.unready())
         self.publish(cluster, 1, "x")
-        self.agree(cluster, 1)
+        self.assert_converged(cluster, 1)
 
     def put(self, cluster: Cluster, name: str, content: bytes) -> None:
         put = {"key": b64encode(name.encode()).decode(), "value": b64encode(content).decode()}
         cluster.etcd.ask(TXN, {"success": [{"request_put": put}]})
 
-    def test_a_batch_of_a_later_version(self) -> None:
-        """Servers that can't apply it stop, and say what to do."""
+    def test_servers_stop_at_a_batch_from_a_newer_version(self) -> None:
         for content in (b"\x09\x01", b"\x00\x63"):
             cluster = self.cluster()
             self.put(cluster, "board/log/0000000000000003/x", content)
             cluster.run(1.0)
-            self.assertEqual(self.fatal(cluster), {keys.NEWER})
+            self.assertEqual(self.fatal(cluster), {keys.NEWER_VERSION_MESSAGE})
 
-    def test_a_server_of_a_later_version(self) -> None:
-        """If its key can't be read, it is left out."""
+    def test_server_key_of_an_unknown_format_is_skipped(self) -> None:
         cluster = self.cluster()
         self.put(cluster, "board/servers/ff", b"\x92\x02\x01")
         cluster.run(2.0)

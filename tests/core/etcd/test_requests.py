@@ -1,95 +1,103 @@
-"""Questions to etcd: one member at a time, and what comes of them."""
+"""Tests for timeouts and failover of requests to etcd."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.etcd.keys import TXN, WATCH, Keys
-from bulletin.core.etcd.requests import PATIENCE, PATIENCE_MAX, Line, Unanswered
+from bulletin.core.etcd.requests import (
+    TIMEOUT_SECONDS_MAX,
+    TIMEOUT_SECONDS_MIN,
+    RequestFailed,
+    RequestScheduler,
+)
 
 
-class LineTests(SynchronousTestCase):
+class RequestSchedulerTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.line = Line(Keys("board"), 0)
-        self.came: list[object] = []
-        self.line.tick(10)
+        self.scheduler = RequestScheduler(Keys("board"), 0)
+        self.results: list[object] = []
+        self.scheduler.tick(10)
 
-    def ask(self) -> None:
-        self.line.run(self.wait(TXN))
+    def start_request(self) -> None:
+        self.scheduler.run(self.wait(TXN))
 
     async def wait(self, path: str) -> None:
-        """Ask, and note the answers, or the lack of one."""
-        ask = self.line.ask(path, {})
+        """Send a request, and record its responses or the type of its failure."""
+        request = self.scheduler.request(path, {})
         try:
-            self.came.append(await ask)
+            self.results.append(await request)
             while path == WATCH:
-                self.came.append(await ask)
-        except Unanswered as error:
-            self.came.append(type(error))
+                self.results.append(await request)
+        except RequestFailed as error:
+            self.results.append(type(error))
 
-    def test_an_answer(self) -> None:
-        self.ask()
-        (ask,) = self.line.take()
-        self.line.answered(ask, {"good": 1}, 10.1)
-        self.line.answered(ask, {"good": 2}, 10.2)
-        self.assertEqual(self.came, [{"good": 1}])
-        self.assertEqual(self.line.heard_at, 10.1)
+    def test_only_the_first_response_to_a_request_is_delivered(self) -> None:
+        self.start_request()
+        (request,) = self.scheduler.drain_outbox()
+        self.scheduler.handle_response(request, {"good": 1}, 10.1)
+        self.scheduler.handle_response(request, {"good": 2}, 10.2)
+        self.assertEqual(self.results, [{"good": 1}])
+        self.assertEqual(self.scheduler.heard_at, 10.1)
 
-    def test_a_member_that_does_not_answer(self) -> None:
-        """All that it was asked is lost, the watch, too; its late answers count for nothing."""
-        self.ask()
-        self.line.run(self.wait(WATCH))
-        first, watch = self.line.take()
-        self.line.tick(10 + PATIENCE)
-        self.assertEqual(self.came, [Unanswered, Unanswered])
-        self.line.tick(20)
-        self.ask()
-        (second,) = self.line.take()
+    def test_timeout_fails_all_requests_and_moves_on_to_the_next_member(self) -> None:
+        """The watch fails, too, and late responses from the old member are ignored."""
+        self.start_request()
+        self.scheduler.run(self.wait(WATCH))
+        first, watch = self.scheduler.drain_outbox()
+        self.scheduler.tick(10 + TIMEOUT_SECONDS_MIN)
+        self.assertEqual(self.results, [RequestFailed, RequestFailed])
+        self.scheduler.tick(20)
+        self.start_request()
+        (second,) = self.scheduler.drain_outbox()
         self.assertEqual(second.place, first.place + 1)
         for late in (first, watch):
-            self.line.answered(late, {"late": 1}, 20)
-        self.assertEqual(len(self.came), 2)
+            self.scheduler.handle_response(late, {"late": 1}, 20)
+        self.assertEqual(len(self.results), 2)
 
-    def test_errors(self) -> None:
-        """One that another member may do better costs the member its place; the others don't."""
-        for code, place in ((14, 1), (8, 1), (5, 1)):
-            self.ask()
-            (ask,) = self.line.take()
-            self.line.answered(ask, {"error": "x", "message": f"code {code}", "code": code}, 11)
-            self.assertTrue(issubclass(self.came.pop(), Unanswered))
-            self.assertEqual(self.line.trouble, f"code {code}")
-            self.line.tick(30)
-            self.ask()
-            (ask,) = self.line.take()
-            self.assertEqual(ask.place, place)
-            self.line.answered(ask, {}, 30)
-            self.came.pop()
+    def test_only_an_unavailable_error_causes_a_failover(self) -> None:
+        for code, member_number in ((14, 1), (8, 1), (5, 1)):
+            self.start_request()
+            (request,) = self.scheduler.drain_outbox()
+            self.scheduler.handle_response(
+                request, {"error": "x", "message": f"code {code}", "code": code}, 11
+            )
+            self.assertTrue(issubclass(self.results.pop(), RequestFailed))
+            self.assertEqual(self.scheduler.last_error, f"code {code}")
+            self.scheduler.tick(30)
+            self.start_request()
+            (request,) = self.scheduler.drain_outbox()
+            self.assertEqual(request.place, member_number)
+            self.scheduler.handle_response(request, {}, 30)
+            self.results.pop()
 
-    def test_an_error_says_nothing_of_how_slow_etcd_is(self) -> None:
-        """The next member may be dead, and is given up as soon as the first one."""
+    def test_error_response_does_not_lengthen_the_timeout(self) -> None:
+        """The next member may be dead, and must be abandoned as quickly as the first."""
         for _ in range(3):
-            self.ask()
-            (ask,) = self.line.take()
-            self.line.answered(ask, {"error": "x", "message": "leader changed", "code": 14}, 11)
-            self.line.tick(12)
-        self.came.clear()
-        self.ask()
-        self.line.tick(12 + PATIENCE)
-        self.assertEqual(self.came, [Unanswered])
+            self.start_request()
+            (request,) = self.scheduler.drain_outbox()
+            self.scheduler.handle_response(
+                request, {"error": "x", "message": "leader changed", "code": 14}, 11
+            )
+            self.scheduler.tick(12)
+        self.results.clear()
+        self.start_request()
+        self.scheduler.tick(12 + TIMEOUT_SECONDS_MIN)
+        self.assertEqual(self.results, [RequestFailed])
 
-    def test_a_busy_etcd_gets_more_time(self) -> None:
-        """Else each question would be given up before its answer comes, and the next member asked in vain."""
+    def test_timeout_grows_when_etcd_is_slow(self) -> None:
+        """Otherwise every request would time out before its response arrives, on every member."""
         now = 10.0
         answered = 0
         for _ in range(8):
-            self.ask()
-            (ask,) = self.line.take()
-            begun = now
-            while self.line._out and now < begun + 3.0:
+            self.start_request()
+            (request,) = self.scheduler.drain_outbox()
+            started_at = now
+            while self.scheduler._in_flight and now < started_at + 3.0:
                 now += 0.05
-                self.line.tick(now)
-            if self.line._out:
-                self.line.answered(ask, {}, now)
+                self.scheduler.tick(now)
+            if self.scheduler._in_flight:
+                self.scheduler.handle_response(request, {}, now)
                 answered += 1
             now += 1.0
-            self.line.tick(now)
+            self.scheduler.tick(now)
         self.assertEqual(answered, 6)
-        self.assertLessEqual(self.line._patience, PATIENCE_MAX)
+        self.assertLessEqual(self.scheduler._timeout, TIMEOUT_SECONDS_MAX)

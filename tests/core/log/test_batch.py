@@ -1,10 +1,10 @@
-"""Bodies of entries: what goes in comes out."""
+"""Tests for the encoding of commands in log entries."""
 
 import msgpack
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.interface import ENTRY_COMMANDS, decode_batch, encode_batch, split_batch
+from bulletin.core.log.interface import ENTRY_COMMANDS_MAX, decode_batch, encode_batch, split_batch
 
 COMMANDS = st.lists(st.binary(max_size=300), min_size=1, max_size=100)
 
@@ -12,17 +12,19 @@ COMMANDS = st.lists(st.binary(max_size=300), min_size=1, max_size=100)
 class BatchTests(SynchronousTestCase):
     @settings(deadline=None, max_examples=50, derandomize=True)
     @given(COMMANDS, st.integers(1, 1000))
-    def test_round_trip(self, commands: list[bytes], bytes_max: int) -> None:
-        """Divided among entries, all commands come out in order.  A part is within the bounds, or a single command."""
+    def test_split_batches_keep_the_command_order_and_respect_the_limits(
+        self, commands: list[bytes], bytes_max: int
+    ) -> None:
+        """Only a batch with a single command may exceed the size limit."""
         parts = split_batch(commands, bytes_max)
         self.assertEqual(
             [command for part in parts for command in decode_batch(encode_batch(part))], commands
         )
         for part in parts:
             self.assertTrue(len(part) == 1 or sum(map(len, part)) <= bytes_max)
-            self.assertLessEqual(len(part), ENTRY_COMMANDS)
+            self.assertLessEqual(len(part), ENTRY_COMMANDS_MAX)
 
-    def test_earlier_versions_put_a_key_before_each_command(self) -> None:
+    def test_legacy_batch_with_a_key_before_each_command_is_decoded(self) -> None:
         self.assertEqual(
             decode_batch(msgpack.packb([[b"k" * 16, b"one"], [b"l" * 16, b"two"]])), [b"one", b"two"]
         )

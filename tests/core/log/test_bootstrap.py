@@ -1,4 +1,4 @@
-"""The founding document: the same bytes everywhere, or none."""
+"""Tests for the encoding and validation of the bootstrap document."""
 
 import attrs
 import msgpack
@@ -12,13 +12,11 @@ DOCUMENT = FoundingDocument(
 )
 
 
-class FoundingTests(SynchronousTestCase):
-    def test_round_trip(self) -> None:
-        """Bytes and document are one and the same."""
+class BootstrapDocumentTests(SynchronousTestCase):
+    def test_bootstrap_document_survives_encoding_and_decoding(self) -> None:
         self.assertEqual(FoundingDocument.decode(DOCUMENT.encode()), DOCUMENT)
 
-    def test_implausible(self) -> None:
-        """No members, two of a kind, a short id: refused."""
+    def test_document_with_no_members_duplicates_or_short_ids_is_rejected(self) -> None:
         one = DOCUMENT.members[0]
         for document in (
             attrs.evolve(DOCUMENT, members=()),
@@ -30,8 +28,8 @@ class FoundingTests(SynchronousTestCase):
             with self.assertRaises(ValueError):
                 FoundingDocument.decode(document.encode())
 
-    def test_fields_of_another_kind(self) -> None:
-        """What equals its own bytes need not be a document: a stranger could send the reference one with any limits."""
+    def test_field_of_the_wrong_type_or_out_of_range_is_rejected(self) -> None:
+        """Canonical encoding is not enough: anybody could send the reference a document with arbitrary limits."""
         one, two = DOCUMENT.members
         for document in (
             *(attrs.evolve(DOCUMENT, users_max=wrong) for wrong in ("x", 0, -1, True, None, 1.5, 2**63, [])),
@@ -55,8 +53,7 @@ class FoundingTests(SynchronousTestCase):
             with self.assertRaises(ValueError, msg=document):
                 FoundingDocument.decode(document.encode())
 
-    def test_another_format(self) -> None:
-        """A version that is not known is not guessed at."""
+    def test_document_of_an_unknown_format_is_rejected(self) -> None:
         fields = msgpack.unpackb(DOCUMENT.encode())
         fields[0] = 2
         with self.assertRaises(ValueError):

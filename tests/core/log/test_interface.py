@@ -1,4 +1,4 @@
-"""Positions."""
+"""Tests for log positions."""
 
 from hypothesis import given, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -8,8 +8,8 @@ from bulletin.core.log.interface import OFFSET_BITS, index_of, position_of
 
 class PositionTests(SynchronousTestCase):
     @given(st.integers(1, 2**47 - 1), st.integers(1, 2**OFFSET_BITS - 1))
-    def test_index_of_a_position(self, index, offset) -> None:
-        """A position tells its index, has 63 bits, and is below all positions of the next entry."""
+    def test_position_yields_its_index_and_sorts_before_the_next_entry(self, index, offset) -> None:
+        """A position also fits in 63 bits."""
         position = position_of(index, offset)
         self.assertEqual(index_of(position), index)
         self.assertLess(position, position_of(index + 1, 1))

@@ -1,1 +1,1 @@
-"""The replicated log."""
+"""Tests for the Raft implementation of the replicated log."""

@@ -1,4 +1,4 @@
-"""A journal tells a lost sector of synced data from a torn write."""
+"""Tests that the journal distinguishes a lost sector of synced data from a torn write."""
 
 from random import Random
 
@@ -36,14 +36,14 @@ class CorruptionTests(SynchronousTestCase):
             self.journal.sync()
 
     def corrupted_copies(self, fill):
-        """The files after ``kill -9``, once with each of their sectors overwritten."""
+        """Yield copies of the files as they are after ``kill -9``, each with a different sector overwritten."""
         for number, content in contents(self.files).items():
             for start in range(0, len(content), SECTOR):
                 files = copy_of(self.files)
                 files.write(number, start, fill)
                 yield files
 
-    def test_any_zeroed_or_garbled_sector_is_damage_and_the_files_stay_unchanged(self):
+    def test_any_zeroed_or_garbled_sector_is_detected_without_modifying_the_files(self):
         self.append_and_sync(*[20, 700, 100] * 12)
         self.assertGreater(len(self.files.numbers()), 2)
         for fill in (bytes(SECTOR), Random(1).randbytes(SECTOR)):
@@ -52,33 +52,33 @@ class CorruptionTests(SynchronousTestCase):
                 self.assertRaises(JournalDamaged, Journal, files)
                 self.assertEqual(contents(files), before)
 
-    def test_a_missing_last_file_is_damage(self):
+    def test_missing_last_file_is_detected_as_corruption(self):
         self.append_and_sync(*[700] * 10)
         self.files.remove(self.files.numbers()[-1])
         self.assertRaises(JournalDamaged, Journal, self.files)
 
-    def test_a_power_cut_leaves_only_the_last_sync_unprotected(self):
+    def test_zeroed_sector_before_the_last_sync_is_detected_after_a_power_cut(self):
         self.append_and_sync(700, 700, 700)
         files = copy_of(self.files.after_power_cut())
         files.write(1, 2 * SECTOR, bytes(SECTOR))  # in the second entry
         self.assertRaises(JournalDamaged, Journal, files)
 
-    def test_entries_that_a_restart_finds_are_protected(self):
-        """They were never synced before the restart, but the server acknowledges them afterwards."""
+    def test_zeroed_sector_in_entries_recovered_at_restart_is_detected(self):
+        """These entries were not synced before the restart, but the server acknowledges them afterwards."""
         self.append(2000)
         Journal(self.files)
         files = copy_of(self.files.after_power_cut())
         files.write(1, SECTOR, bytes(SECTOR))
         self.assertRaises(JournalDamaged, Journal, files)
 
-    def test_a_hole_in_unsynced_entries_is_a_torn_write(self):
+    def test_hole_in_unsynced_entries_is_treated_as_a_torn_write(self):
         self.append_and_sync(100)
         for _ in range(3):
             self.append(700)
         self.files.write(1, SECTOR, bytes(SECTOR))
         self.assertEqual(Journal(self.files).last, 2)
 
-    def test_a_file_that_ends_in_an_unsynced_entry_is_a_torn_write(self):
+    def test_file_truncated_in_an_unsynced_entry_is_treated_as_a_torn_write(self):
         self.append_and_sync(100)
         self.append(2000)
         start = self.files.content(1)[: 2 * SECTOR]
@@ -86,7 +86,7 @@ class CorruptionTests(SynchronousTestCase):
         self.files.write(1, 0, start)
         self.assertEqual(Journal(self.files).last, 2)
 
-    def test_a_read_only_journal_has_the_entries_before_the_damage(self):
+    def test_read_only_journal_loads_the_entries_before_the_damage(self):
         self.append_and_sync(*[700] * 10)
         self.files.write(1, 2 * SECTOR, bytes(SECTOR))
         before = contents(self.files)
@@ -94,7 +94,7 @@ class CorruptionTests(SynchronousTestCase):
         self.assertEqual((journal.last, journal.unreadable), (2, 9))
         self.assertEqual(contents(self.files), before)
 
-    def test_the_mark_of_a_loss_survives_new_files_and_a_power_cut(self):
+    def test_lost_entries_flag_survives_file_rotation_and_a_power_cut(self):
         self.journal.mark_lost()
         self.journal.sync()
         self.assertTrue(Journal(copy_of(self.files.after_power_cut())).has_lost)

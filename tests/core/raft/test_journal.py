@@ -1,4 +1,4 @@
-"""A journal on a disk in memory: what it has after a start, a power cut, and damage."""
+"""Tests for the write-ahead log on a simulated disk: restarts, power cuts and corruption."""
 
 from random import Random
 
@@ -8,14 +8,14 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.raft.journal import Journal, JournalDamaged, pack
 from bulletin.simulation.disk import SimulatedFiles
 
-BEGIN = 7
+START_INDEX = 7
 
 
 class JournalTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.files = SimulatedFiles(lambda done: done(), file_bytes=400)
         self.journal = Journal(self.files)
-        self.journal.begin(BEGIN, 2)
+        self.journal.begin(START_INDEX, 2)
 
     def add(self, count: int, term: int = 3, size: int = 50) -> None:
         for _ in range(count):
@@ -27,16 +27,16 @@ class JournalTests(SynchronousTestCase):
             (journal.term_of(index), journal.data(index)) for index in range(journal.first, journal.last + 1)
         ]
 
-    def test_a_start_finds_everything(self) -> None:
+    def test_reopened_journal_has_all_entries_and_the_term_and_vote(self) -> None:
         self.add(20)
         self.journal.save_vote(4, b"ana")
-        again = Journal(self.files)
-        self.assertEqual(self.entries(again), self.entries(self.journal))
-        self.assertEqual((again.term, again.vote, again.first, again.last), (4, b"ana", 8, 27))
-        self.assertEqual(again.term_of(BEGIN), 2)
+        reopened = Journal(self.files)
+        self.assertEqual(self.entries(reopened), self.entries(self.journal))
+        self.assertEqual((reopened.term, reopened.vote, reopened.first, reopened.last), (4, b"ana", 8, 27))
+        self.assertEqual(reopened.term_of(START_INDEX), 2)
 
-    def test_an_entry_replaces_those_from_its_index_on(self) -> None:
-        """Also those in earlier files."""
+    def test_appended_entry_replaces_all_entries_from_its_index_on(self) -> None:
+        """Entries in earlier files are replaced, too."""
         self.add(20)
         self.journal.append(pack(10, 5, b"new"))
         self.assertEqual(self.journal.last, 10)
@@ -50,14 +50,14 @@ class JournalTests(SynchronousTestCase):
     def test_trimming_removes_whole_files(self) -> None:
         self.add(20)
         files = len(self.files.numbers())
-        self.journal.trim(BEGIN)
+        self.journal.trim(START_INDEX)
         self.assertEqual(len(self.files.numbers()), files)
         self.journal.trim(20)
         self.journal.sync()
         self.assertLess(len(self.files.numbers()), files)
         self.assertTrue(8 < self.journal.first <= 21)
 
-    def test_a_deleted_text_goes_with_its_file(self) -> None:
+    def test_trimming_removes_the_file_that_contains_a_deleted_text(self) -> None:
         self.add(2)
         self.journal.trim(9, erased=9)
         self.journal.sync()
@@ -65,18 +65,18 @@ class JournalTests(SynchronousTestCase):
         self.assertFalse(any(b"9..." in self.files.content(number) for number in self.files.numbers()))
 
     @given(st.integers(0, 2**32))
-    def test_a_power_cut_after_trimming_takes_neither_term_nor_vote(self, seed: int) -> None:
+    def test_term_and_vote_survive_a_power_cut_after_trimming(self, seed: int) -> None:
         self.setUp()
         self.add(2)
         self.journal.save_vote(4, b"ana")
         self.files.sync_now()
         self.journal.trim(9, erased=9)
         self.files.lose_power(Random(seed))
-        again = Journal(self.files)
-        self.assertEqual((again.last, again.term, again.vote), (9, 4, b"ana"))
+        reopened = Journal(self.files)
+        self.assertEqual((reopened.last, reopened.term, reopened.vote), (9, 4, b"ana"))
 
-    def test_the_power_fails_while_files_are_removed(self) -> None:
-        """The last one begins with an entry that replaced some of theirs."""
+    def test_last_entry_survives_a_power_cut_while_old_files_are_deleted(self) -> None:
+        """The last file starts with an entry that replaced some entries of the deleted files."""
         for seed in range(20):
             self.setUp()
             self.add(20)
@@ -86,63 +86,63 @@ class JournalTests(SynchronousTestCase):
             self.files.lose_power(Random(seed))
             self.assertEqual(self.entries(Journal(self.files))[-1], (5, b"new"))
 
-    def test_the_power_fails_between_a_new_file_and_the_entry_that_replaces_others(self) -> None:
-        """The log must not keep the old entries: trimming would remove their files, since the new one goes on before them."""
+    def test_replaced_entries_stay_dropped_if_their_replacement_was_never_written(self) -> None:
+        """The new file continues from before the old entries, so trimming would delete their files."""
         self.add(20)
         self.journal.append(pack(10, 5, b"new"))
         number = self.files.numbers()[-1]
         content = self.files.content(number)
         self.files.write(number, len(content) - len(pack(10, 5, b"new")), bytes(100))
-        again = Journal(self.files)
-        again.trim(9)
-        again.sync()
-        self.assertEqual((again.first, again.last), (10, 9))
+        reopened = Journal(self.files)
+        reopened.trim(9)
+        reopened.sync()
+        self.assertEqual((reopened.first, reopened.last), (10, 9))
 
-    def test_the_log_begins_after_copied_tables(self) -> None:
+    def test_reset_to_a_snapshot_index_keeps_the_term_and_vote(self) -> None:
         self.add(5)
         self.journal.save_vote(4, b"ana")
         self.journal.begin(100, 3)
-        again = Journal(self.files)
-        self.assertEqual((again.first, again.last, again.term, again.vote), (101, 100, 4, b"ana"))
+        reopened = Journal(self.files)
+        self.assertEqual((reopened.first, reopened.last, reopened.term, reopened.vote), (101, 100, 4, b"ana"))
 
-    def test_damage_is_no_power_cut(self) -> None:
+    def test_overwritten_byte_is_not_mistaken_for_a_torn_write(self) -> None:
         self.add(3)
         (number,) = self.files.numbers()
         self.files.write(number, 150, b"X")
         self.assertRaises(JournalDamaged, Journal, self.files)
         self.assertRaises(JournalDamaged, lambda: self.entries(self.journal))
 
-    def test_any_changed_bit_is_damage(self) -> None:
-        """A record whose size has grown ends in the zeros of the file's unused part, as one that was not written to its end."""
+    def test_any_flipped_bit_is_detected(self) -> None:
+        """A record whose size field has grown ends in the file's unused zeros, just like a torn record."""
         self.add(2)
         self.journal.save_vote(4, b"ana")
         (number,) = self.files.numbers()
         written = self.files.content(number)
         self.files.write(number, len(written), bytes(2000))
-        for place, byte in enumerate(written):
+        for offset, byte in enumerate(written):
             for bit in range(8):
-                self.files.write(number, place, bytes([byte ^ 1 << bit]))
+                self.files.write(number, offset, bytes([byte ^ 1 << bit]))
                 self.assertRaises(JournalDamaged, Journal, self.files)
-            self.files.write(number, place, bytes([byte]))
+            self.files.write(number, offset, bytes([byte]))
 
     @given(st.integers(0, 2**32))
-    def test_a_power_cut_takes_only_what_was_not_synced(self, seed: int) -> None:
-        """What is left is the beginning of what was written, and the log goes on from there."""
+    def test_power_cut_loses_only_unsynced_entries(self, seed: int) -> None:
+        """A prefix of the written entries survives, and the log can be appended to afterwards."""
         self.setUp()
         rng = Random(seed)
         self.add(rng.randint(0, 6), size=rng.choice((5, 600, 2000)))
         self.files.sync_now()
         synced = self.journal.last
-        if rng.random() < 0.3 and synced > BEGIN:
-            self.journal.append(pack(rng.randint(BEGIN + 1, synced), 4, b"another"))
+        if rng.random() < 0.3 and synced > START_INDEX:
+            self.journal.append(pack(rng.randint(START_INDEX + 1, synced), 4, b"another"))
             synced = min(synced, self.journal.last - 1)
         self.add(rng.randint(0, 6), term=4, size=rng.choice((5, 600, 2000)))
         before = self.entries(self.journal)
         self.files.lose_power(rng)
-        again = Journal(self.files)
-        self.assertGreaterEqual(again.last, synced)
-        kept = self.entries(again)
-        self.assertEqual(kept[: synced - BEGIN], before[: synced - BEGIN])
-        self.journal = again
+        reopened = Journal(self.files)
+        self.assertGreaterEqual(reopened.last, synced)
+        kept = self.entries(reopened)
+        self.assertEqual(kept[: synced - START_INDEX], before[: synced - START_INDEX])
+        self.journal = reopened
         self.add(3, term=5)
-        self.assertEqual(self.entries(Journal(self.files)), self.entries(again))
+        self.assertEqual(self.entries(Journal(self.files)), self.entries(reopened))

@@ -1,4 +1,4 @@
-"""A few nodes whose messages the test delivers."""
+"""Tests for a few Raft nodes whose messages the test delivers."""
 
 from functools import partial
 from random import Random
@@ -15,15 +15,15 @@ from bulletin.simulation.disk import SimulatedFiles
 ANA, BIA, CAIO, *MORE = (bytes([number]) * 16 for number in range(1, 8))
 
 
-class NodesTests(SynchronousTestCase):
-    def begin(self, *members: bytes, seed: int = 1) -> None:
-        """A new board; its first member has the highest rank."""
+class NodeTests(SynchronousTestCase):
+    def start_cluster(self, *members: bytes, seed: int = 1) -> None:
+        """Create a new cluster whose first member has the highest rank."""
         self.time = 0.0
         self.sent: list[tuple[bytes, bytes, tuple[Any, ...]]] = []
-        """Sender, receiver, and message."""
-        self.late: list[tuple[bytes, bytes, tuple[Any, ...]]] = []
-        self.cut = b""
-        """The messages to and from this server are late."""
+        """Undelivered messages, as (sender, receiver, message)."""
+        self.delayed: list[tuple[bytes, bytes, tuple[Any, ...]]] = []
+        self.partitioned = b""
+        """The server whose incoming and outgoing messages are held back in ``delayed``."""
         roster = Roster(
             tuple(
                 Seat(member, f"s{rank}", f"tcp://127.0.0.1:{rank}", rank)
@@ -34,22 +34,22 @@ class NodesTests(SynchronousTestCase):
         for member in members:
             journal = Journal(SimulatedFiles(lambda done: done()))
             journal.begin(1, 1)
-            tell = partial(self.tell, member)
+            send = partial(self.send, member)
             self.nodes[member] = Node(
-                member, journal, roster, 1, Random(seed + member[0]), lambda: self.time, tell
+                member, journal, roster, 1, Random(seed + member[0]), lambda: self.time, send
             )
 
-    def tell(self, sender: bytes, receiver: bytes, *message: Any) -> None:
+    def send(self, sender: bytes, receiver: bytes, *message: Any) -> None:
         self.sent.append((sender, receiver, message))
 
     def deliver(self) -> None:
-        """Deliver all messages that are not late, and those that follow from them."""
+        """Deliver all messages that are not held back, including those that they trigger."""
         for node in self.nodes.values():
             node.turn_ended()
         while self.sent:
             sender, receiver, message = self.sent.pop(0)
-            if self.cut in {sender, receiver}:
-                self.late.append((sender, receiver, message))
+            if self.partitioned in {sender, receiver}:
+                self.delayed.append((sender, receiver, message))
             else:
                 self.nodes[receiver].received(sender, *message)
                 self.nodes[receiver].turn_ended()
@@ -62,45 +62,47 @@ class NodesTests(SynchronousTestCase):
                 node.tick()
             self.deliver()
 
-    def test_a_new_board_has_a_leader_at_once(self) -> None:
+    def test_new_cluster_elects_a_leader_within_half_a_second(self) -> None:
         for seed in range(50):
-            self.begin(ANA, BIA, CAIO, *MORE, seed=seed)
+            self.start_cluster(ANA, BIA, CAIO, *MORE, seed=seed)
             self.run_for(0.5)
             self.assertEqual(sum(node.leads for node in self.nodes.values()), 1)
 
-    def test_votes_of_an_earlier_life_elect_nobody(self) -> None:
-        """The leader has lost entries of this term that others may have."""
-        self.begin(ANA, BIA, CAIO)
+    def test_votes_from_before_a_restart_do_not_elect_a_leader(self) -> None:
+        """The restarted leader may have lost entries of this term that its peers have."""
+        self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana = self.nodes[ANA]
         self.assertTrue(ana.leads)
-        again = Node(ANA, Journal(ana.journal.files), ana.roster, 1, Random(1), lambda: self.time, self.tell)
-        for voter in (BIA, CAIO):  # one of them comes late, the other one twice
-            again.received(voter, "vote", again.term)
-        self.assertFalse(again.leads)
+        restarted = Node(
+            ANA, Journal(ana.journal.files), ana.roster, 1, Random(1), lambda: self.time, self.send
+        )
+        for voter in (BIA, CAIO):  # one vote is delayed, and the other is a duplicate
+            restarted.received(voter, "vote", restarted.term)
+        self.assertFalse(restarted.leads)
 
-    def test_an_old_copy_with_other_entries_than_the_acknowledged_ones(self) -> None:
-        """Its log is as long as the leader's."""
-        self.begin(ANA, BIA, CAIO)
+    def test_restored_backup_whose_entries_differ_from_the_acknowledged_ones_is_detected(self) -> None:
+        """The backup's log is as long as the leader's, so the length does not reveal the loss."""
+        self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana = self.nodes[ANA]
         journal = Journal(SimulatedFiles(lambda done: done()))
         journal.begin(1, 1)
         journal.append(pack(2, 1, bytes([EntryKind.NOOP])))
         self.assertEqual(journal.last, ana.journal.last)
-        tell = partial(self.tell, BIA)
-        self.nodes[BIA] = Node(BIA, journal, ana.roster, 1, Random(1), lambda: self.time, tell)
+        send = partial(self.send, BIA)
+        self.nodes[BIA] = Node(BIA, journal, ana.roster, 1, Random(1), lambda: self.time, send)
         self.run_for(1.0)
         self.assertTrue(self.nodes[BIA].has_lost)
 
-    def test_the_log_keeps_what_a_server_lacks_that_was_there_a_moment_ago(self) -> None:
-        self.begin(ANA, BIA, CAIO)
+    def test_leader_keeps_the_entries_that_a_recently_seen_follower_lacks(self) -> None:
+        self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana, caio = self.nodes[ANA], self.nodes[CAIO]
         ana.trim(ana.commit, ana.commit)
         self.run_for(0.5)
         self.assertEqual(ana.journal.first, caio.journal.last + 1)
-        self.cut = CAIO
+        self.partitioned = CAIO
         for _ in range(2):
             ana.propose(EntryKind.OPERATIONS, b"deleted")
             self.run_for(0.5)
@@ -108,33 +110,33 @@ class NodesTests(SynchronousTestCase):
         self.run_for(0.5)
         self.assertEqual(ana.journal.first, caio.journal.last + 1)
 
-    def test_a_new_leader_keeps_its_log_until_it_knows_what_the_others_lack(self) -> None:
-        self.begin(ANA, BIA, CAIO)
+    def test_new_leader_does_not_trim_until_it_knows_what_its_followers_lack(self) -> None:
+        self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana, bia = self.nodes[ANA], self.nodes[BIA]
-        self.cut = CAIO
+        self.partitioned = CAIO
         for _ in range(3):
             ana.propose(EntryKind.OPERATIONS, b"deleted")
             self.run_for(0.5)
         first = bia.journal.first
         del self.nodes[ANA]
-        self.cut = ANA
+        self.partitioned = ANA
         while not bia.leads:
             self.run_for(0.05)
         bia.trim(bia.commit, bia.commit)
         bia.turn_ended()
         self.assertEqual(bia.journal.first, first)
 
-    def test_a_late_question_does_not_confirm_an_old_leader(self) -> None:
-        """It was asked before its sender followed the new one."""
-        self.begin(ANA, BIA, CAIO)
+    def test_delayed_read_request_does_not_confirm_a_deposed_leader(self) -> None:
+        """The request was sent before its sender started following the new leader."""
+        self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana, bia, caio = self.nodes.values()
         self.assertTrue(ana.leads)
-        self.cut = ANA
+        self.partitioned = ANA
         bia.barrier(lambda index: None)
         self.deliver()
-        (question,) = (each for each in self.late if each[2][0] == "question")
+        (request,) = (each for each in self.delayed if each[2][0] == "question")
         self.run_for(1.6)
         self.assertTrue(ana.leads)
         new = bia if bia.leads else caio
@@ -143,26 +145,26 @@ class NodesTests(SynchronousTestCase):
         self.deliver()
         self.assertGreater(new.commit, ana.commit)
 
-        passed: list[int] = []
-        ana.barrier(passed.append)
+        read_indexes: list[int] = []
+        ana.barrier(read_indexes.append)
         ana.turn_ended()
-        ana.received(question[0], *question[2])
+        ana.received(request[0], *request[2])
         ana.turn_ended()
-        self.assertEqual(passed, [], "ana does not know what was acknowledged")
+        self.assertEqual(read_indexes, [], "ana does not know what was acknowledged")
 
     def test_a_late_vote_does_not_elect_a_leader_that_has_stepped_down(self) -> None:
-        self.begin(ANA, BIA, CAIO)
+        self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana = self.nodes[ANA]
-        term, self.cut = ana.term, ANA
+        term, self.partitioned = ana.term, ANA
         self.run_for(3.0)
         self.assertEqual((ana.leads, ana.term), (False, term))
         ana.received(CAIO, "vote", term)
         self.assertFalse(ana.leads)
 
-    def test_a_follower_that_has_the_leader_s_first_entry_needs_no_snapshot(self) -> None:
-        """A snapshot would discard its later entries, although it has acknowledged them."""
-        self.begin(ANA, BIA, CAIO)
+    def test_follower_that_has_the_last_trimmed_entry_needs_no_snapshot(self) -> None:
+        """A snapshot would discard the follower's later entries, although it has acknowledged them."""
+        self.start_cluster(ANA, BIA, CAIO)
         bia = self.nodes[BIA]
         records = [pack(index, 2, bytes([EntryKind.NOOP])) for index in range(2, 10)]
         bia.received(ANA, "append", 2, 1, 1, 1, 0, 0, records)

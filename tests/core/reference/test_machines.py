@@ -1,11 +1,11 @@
-"""The board's time follows the machines' wall clocks, which people and NTP clients set."""
+"""Tests that the board's time follows the machines' wall clocks when people or NTP clients set them."""
 
 from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import CorrectedClock, Instant, Standing
-from bulletin.core.reference.rounds import Candidate, Rounds
+from bulletin.core.reference.rounds import Participant, Rounds
 from bulletin.core.server.outlets import Notices
 from bulletin.core.server.reference import Timekeeping
 from bulletin.core.wire.reference import Probe
@@ -19,9 +19,9 @@ MONTH = 30 * DAY
 
 
 class Machine:
-    """The monotonic clock drifts.  The wall clock is true but for ``ahead``.
+    """A machine whose monotonic clock drifts, and whose wall clock is ``ahead`` seconds ahead of true time.
 
-    :param ppm: the drift.
+    :param ppm: the drift of the monotonic clock.
     """
 
     def __init__(self, world, ppm=0.0, ahead=0.0):
@@ -42,23 +42,25 @@ class Server:
     def start(self):
         now = self.machine.now
         self.clock = CorrectedClock(now)
-        self.keeping = Timekeeping(self.name, self.clock, Notices(), now)
-        self.shown = None
+        self.clock_sync = Timekeeping(self.name, self.clock, Notices(), now)
+        self.last_reading = None
 
-    def look(self, true):
-        """The server stamps a post: its clock must not have fallen, nor be farther from the board's time than it says."""
-        if self.keeping.settled:
+    def check_clock(self, board_time):
+        """Read the clock as if to stamp a post, and assert that it is monotonic and within its error bound."""
+        if self.clock_sync.settled:
             self.clock.fix()
             now = self.machine.now
             time = self.clock.read(now)
-            assert self.shown is None or time >= self.shown, f"{self.name} ran backwards"
-            self.shown = time
+            assert self.last_reading is None or time >= self.last_reading, f"{self.name} ran backwards"
+            self.last_reading = time
             bound = self.clock.bound(now)
-            assert bound is None or abs(time - true) <= bound + 2e-6, f"{self.name}: {time - true} > {bound}"
+            assert bound is None or abs(time - board_time) <= bound + 2e-6, (
+                f"{self.name}: {time - board_time} > {bound}"
+            )
 
 
-class Case(SynchronousTestCase):
-    """One server on each machine, unless ``run_on`` says otherwise; the reference is on the first one."""
+class MachinesCase(SynchronousTestCase):
+    """Base class for tests with one server per argument of ``run_on``. The reference runs on the first machine."""
 
     def run_on(self, *machines):
         self.servers = [Server(f"s{number}", machine) for number, machine in enumerate(machines, 1)]
@@ -76,158 +78,156 @@ class Case(SynchronousTestCase):
         alive = [server for server in self.servers if server not in self.away]
         by_route = {(server.name.encode(),): server for server in alive}
         for route, server in by_route.items():
-            self.rounds.heard(server.name, route)
-        candidates = [Candidate(server.name, rank, True) for rank, server in enumerate(alive, 1)]
+            self.rounds.set_route(server.name, route)
+        participants = [Participant(server.name, rank, True) for rank, server in enumerate(alive, 1)]
         reference = self.servers[0].machine
-        self.rounds.tick(candidates, len(self.servers), reference.now)
-        while out := self.rounds.take(reference.now):
+        self.rounds.tick(participants, len(self.servers), reference.now)
+        while out := self.rounds.drain_outbox(reference.now):
             for route, message in out:
                 server = by_route[route]
                 if isinstance(message, Probe):
                     self.seconds += TRIP / 2
-                    answer = server.keeping.probed(message, server.machine.now)
+                    answer = server.clock_sync.probed(message, server.machine.now)
                     self.seconds += TRIP / 2
-                    self.rounds.answer(answer, route, reference.now)
+                    self.rounds.handle_answer(answer, route, reference.now)
                 else:
-                    server.keeping.adjusted(message, server.machine.now)
+                    server.clock_sync.adjusted(message, server.machine.now)
 
-    def go_on(self, seconds, step=2.0):
+    def advance(self, seconds, step=2.0):
         until = self.seconds + seconds
         while self.seconds < until:
             self.seconds += step
             self.hold_round()
             for server in self.servers:
-                server.look(self.rounds.clock.goal(self.servers[0].machine.now))
+                server.check_clock(self.rounds.clock.goal(self.servers[0].machine.now))
 
-    def off(self):
-        """How far each server's clock is from true time."""
+    def offsets(self):
+        """Return each server's offset from true time."""
         return [server.clock.read(server.machine.now) - WALL - self.seconds for server in self.servers]
 
-    def assertOff(self, *seconds, delta=0.01):
-        for off, expected in zip(self.off(), seconds, strict=True):
-            self.assertLess(abs(off - expected), delta)
+    def assert_offsets(self, *seconds, delta=0.01):
+        for offset, expected in zip(self.offsets(), seconds, strict=True):
+            self.assertLess(abs(offset - expected), delta)
 
 
-class OneMachineTests(Case):
+class OneMachineTests(MachinesCase):
     def setUp(self):
         super().setUp()
         self.machine = Machine(self, ppm=-100.0)
         self.run_on(*3 * [self.machine])
 
-    def test_it_stays_right_for_days(self):
-        """A usual clock drifts by seconds a day; NTP corrects the wall clock."""
-        self.go_on(3 * DAY, step=60.0)
-        self.assertOff(0.0, 0.0, 0.0)
+    def test_board_time_stays_accurate_for_days_despite_drift(self):
+        """A typical clock drifts by seconds a day, and NTP corrects only the wall clock."""
+        self.advance(3 * DAY, step=60.0)
+        self.assert_offsets(0.0, 0.0, 0.0)
 
-    def test_a_clock_that_is_set_after_the_start(self):
-        """As on a Raspberry Pi, which has no clock of its own."""
+    def test_board_time_follows_a_wall_clock_that_is_set_after_boot(self):
+        """This happens on a Raspberry Pi, which has no real-time clock."""
         self.machine.ahead = -3 * DAY
         self.run_on(*3 * [self.machine])
-        self.go_on(MINUTE)
-        self.assertOff(*3 * [-3 * DAY])
+        self.advance(MINUTE)
+        self.assert_offsets(*3 * [-3 * DAY])
         self.machine.ahead = 0.0
-        self.go_on(10.0)
-        self.assertOff(0.0, 0.0, 0.0)
+        self.advance(10.0)
+        self.assert_offsets(0.0, 0.0, 0.0)
 
-    def test_a_clock_that_is_set_back(self):
-        """No server's clock runs backwards (``look``): all run slower until they are right."""
-        self.go_on(MINUTE)
+    def test_clocks_slow_down_instead_of_going_back_when_the_wall_clock_is_set_back(self):
+        """``check_clock`` asserts that no server's clock runs backwards."""
+        self.advance(MINUTE)
         self.machine.ahead = -HOUR
-        self.go_on(10.0)
-        self.assertOff(*3 * [-9.0], delta=2.0)
+        self.advance(10.0)
+        self.assert_offsets(*3 * [-9.0], delta=2.0)
         status = self.rounds.status(self.machine.now)
-        self.assertAlmostEqual(status.correction, 0.0, 2)  # the board's time is right already
+        self.assertAlmostEqual(status.correction, 0.0, 2)  # the board's time is already correct
         self.assertLess(status.left, -HOUR / 2)
-        self.go_on(1.2 * HOUR)
-        self.assertOff(*3 * [-HOUR])
+        self.advance(1.2 * HOUR)
+        self.assert_offsets(*3 * [-HOUR])
 
-    def test_a_clock_that_is_set_a_little(self):
-        """All follow slowly."""
-        self.go_on(MINUTE)
+    def test_small_wall_clock_change_is_followed_slowly(self):
+        self.advance(MINUTE)
         for ahead in (0.5, 0.0):
-            before = self.off()
+            before = self.offsets()
             self.machine.ahead = ahead
-            self.go_on(MINUTE)
-            self.assertOff(*before, delta=0.05)
-            self.go_on(2 * HOUR)
-            self.assertOff(ahead, ahead, ahead)
+            self.advance(MINUTE)
+            self.assert_offsets(*before, delta=0.05)
+            self.advance(2 * HOUR)
+            self.assert_offsets(ahead, ahead, ahead)
 
 
-class TwoMachinesTests(Case):
+class TwoMachinesTests(MachinesCase):
     def setUp(self):
         super().setUp()
         self.one, self.two = Machine(self, ppm=50.0), Machine(self, ppm=-150.0)
         self.run_on(self.one, self.two)
-        self.go_on(MINUTE)
+        self.advance(MINUTE)
 
-    def test_neither_moves_the_board_alone(self):
+    def test_one_of_two_machines_cannot_move_the_board_time(self):
         for machine in (self.one, self.two):
             for ahead in (MONTH, -MONTH, 0.0):
                 machine.ahead = ahead
-                self.go_on(5 * MINUTE)
-                self.assertOff(0.0, 0.0, delta=0.2)
+                self.advance(5 * MINUTE)
+                self.assert_offsets(0.0, 0.0, delta=0.2)
 
-    def test_both_do(self):
+    def test_board_time_follows_when_both_machines_are_set(self):
         self.one.ahead = self.two.ahead = DAY
-        self.go_on(10.0)
-        self.assertOff(DAY, DAY)
+        self.advance(10.0)
+        self.assert_offsets(DAY, DAY)
 
 
-class ThreeMachinesTests(Case):
+class ThreeMachinesTests(MachinesCase):
     def setUp(self):
         super().setUp()
         self.machines = [Machine(self, ppm) for ppm in (150.0, -20.0, 60.0)]
         self.run_on(*self.machines)
-        self.go_on(MINUTE)
+        self.advance(MINUTE)
 
-    def test_one_that_is_a_month_ahead_moves_nobody(self):
+    def test_one_machine_a_month_ahead_affects_no_clock(self):
         for wrong in self.machines:
             wrong.ahead = MONTH
-            self.go_on(10 * MINUTE)
-            self.assertOff(0.0, 0.0, 0.0)
+            self.advance(10 * MINUTE)
+            self.assert_offsets(0.0, 0.0, 0.0)
             wrong.ahead = 0.0
 
-    def test_not_even_while_another_server_is_away(self):
+    def test_one_wrong_machine_affects_no_clock_while_other_servers_are_down(self):
         self.machines[1].ahead = MONTH
         for away in (self.servers[:1], self.servers[2:], [self.servers[0], self.servers[2]]):
             self.away = set(away)
-            self.go_on(5 * MINUTE)
-            self.assertLess(max(map(abs, self.off())), 0.2)
+            self.advance(5 * MINUTE)
+            self.assertLess(max(map(abs, self.offsets())), 0.2)
 
-    def test_nor_if_all_roles_start_again(self):
-        """The reference runs on the machine whose clock is wrong, and blames nobody else."""
+    def test_one_wrong_machine_affects_no_clock_after_a_full_restart(self):
+        """The reference runs on the wrong machine, and reports only that machine's server as an outlier."""
         self.machines[0].ahead = MONTH
         self.run_on(*self.machines)
         while not self.rounds.status(self.machines[0].now).rounds:
-            self.go_on(0.5, step=0.5)
+            self.advance(0.5, step=0.5)
         standings = [row.standing for row in self.rounds.rows(self.machines[0].now)]
         self.assertEqual(standings, [Standing.OUTLIER, Standing.COUNTED, Standing.COUNTED])
-        self.go_on(10.0)
-        self.assertOff(0.0, 0.0, 0.0)
+        self.advance(10.0)
+        self.assert_offsets(0.0, 0.0, 0.0)
 
-    def test_a_reference_that_starts_again_takes_over_the_boards_time(self):
+    def test_restarted_reference_adopts_the_board_time(self):
         self.machines[0].ahead = MONTH
-        self.go_on(MINUTE)
+        self.advance(MINUTE)
         self.start_reference()
-        self.go_on(MINUTE)
-        self.assertOff(0.0, 0.0, 0.0)
+        self.advance(MINUTE)
+        self.assert_offsets(0.0, 0.0, 0.0)
 
-    def test_and_then_follows_the_machines(self):
-        """All clocks were set while it was away."""
+    def test_restarted_reference_follows_wall_clocks_that_were_set_while_it_was_down(self):
         for machine in self.machines:
             machine.ahead = DAY
         self.start_reference()
-        self.go_on(10.0)
-        self.assertOff(DAY, DAY, DAY)
+        self.advance(10.0)
+        self.assert_offsets(DAY, DAY, DAY)
 
-    def test_two_that_are_set_take_the_third_along(self):
+    def test_all_clocks_follow_when_two_of_three_machines_are_set(self):
         for machine in self.machines[:2]:
             machine.ahead = 10 * MINUTE
-        self.go_on(10.0)
-        self.assertOff(*3 * [10 * MINUTE])
+        self.advance(10.0)
+        self.assert_offsets(*3 * [10 * MINUTE])
 
-    def test_a_server_that_starts_again_takes_the_boards_time(self):
+    def test_restarted_server_adopts_the_board_time(self):
         self.machines[2].ahead = -HOUR
         self.servers[2].start()
-        self.go_on(5.0)
-        self.assertOff(0.0, 0.0, 0.0)
+        self.advance(5.0)
+        self.assert_offsets(0.0, 0.0, 0.0)

@@ -16,7 +16,7 @@ def document(*members):
 
 
 class RecordTests(SynchronousTestCase):
-    def test_it_comes_back_as_it_went(self):
+    def test_record_survives_encoding_and_decoding(self):
         for record in (
             Record(),
             Record((("a", 1), ("é", 9))),
@@ -25,7 +25,7 @@ class RecordTests(SynchronousTestCase):
         ):
             self.assertEqual(Record.decode(record.encode()), record)
 
-    def test_the_largest_one_fits(self):
+    def test_largest_possible_record_can_be_decoded(self):
         members = [Seat(b"%016d" % n, f"{n:064}", "e" * 256, n) for n in range(1, 65)]
         pairs = tuple((f"{n:064}", n) for n in range(1, NAMES_MAX + 1))
         record = Record(pairs, document(*members), CLUSTER)
@@ -33,12 +33,12 @@ class RecordTests(SynchronousTestCase):
 
     @settings(deadline=None, max_examples=200, derandomize=True)
     @given(st.integers(0, 200), st.integers(1, 255), st.booleans())
-    def test_damage_raises_one_exception(self, place, flip, cut):
+    def test_damaged_record_raises_only_value_error(self, offset, flip, truncate):
         data = bytearray(Record((("a", 1), ("b", 2)), document(member("a", 1)), CLUSTER).encode())
-        place %= len(data)
-        data[place] ^= flip
+        offset %= len(data)
+        data[offset] ^= flip
         try:
-            Record.decode(bytes(data[:place] if cut else data))
+            Record.decode(bytes(data[:offset] if truncate else data))
         except ValueError:
             return
-        self.assertFalse(cut)
+        self.assertFalse(truncate)
