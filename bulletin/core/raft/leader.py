@@ -1,6 +1,6 @@
 """The leader's side of Raft: replication, commitment, membership changes and read index requests."""
 
-from typing import TYPE_CHECKING, Final, TypeVar
+from typing import Final, TypeVar
 
 import attrs
 
@@ -8,9 +8,7 @@ from bulletin.core.limits import KIB, MIB
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Roster, may_follow
 from bulletin.core.raft.journal import pack
-
-if TYPE_CHECKING:
-    from bulletin.core.raft.node import Node
+from bulletin.core.raft.state import RaftState
 
 Number = TypeVar("Number", int, float)
 
@@ -55,7 +53,7 @@ class Progress:
 class Leader:
     """The state of a leader for the duration of one term."""
 
-    def __init__(self, node: "Node") -> None:
+    def __init__(self, node: RaftState) -> None:
         self._node = node
         self._journal = node.journal
         self.followers: dict[bytes, Progress] = {}

@@ -1,0 +1,221 @@
+"""Leader election in Raft: timeouts, pre-votes, granting and counting votes, and stepping down."""
+
+from collections import Counter
+from typing import TYPE_CHECKING, Final
+
+from bulletin.core.log.membership import FOUNDING_TERM, Roster
+from bulletin.core.raft.journal import Journal
+from bulletin.core.raft.leader import Leader
+from bulletin.core.raft.state import RaftState, Send
+
+if TYPE_CHECKING:
+    from random import Random
+
+LEADER_MISSING_SECONDS: Final = 0.5
+"""A server grants a pre-vote only if it has not heard from the leader for longer than this."""
+
+ELECTION_TIMEOUT_SECONDS: Final = 0.6
+"""Minimum election timeout: a server that hears from no leader for this long starts a pre-vote."""
+
+ELECTION_JITTER_SECONDS: Final = 0.5
+"""Maximum addition to the election timeout, which prevents split votes. Rank or chance decides how much."""
+
+LEADER_HOLD: Final = b""
+"""Key of the hold by which a follower keeps every entry that the leader keeps, since it may lead next."""
+
+
+class Elector(RaftState):
+    """The part of :class:`~bulletin.core.raft.node.Node` that decides which server leads.
+
+    :param rng: randomizes the election timeout.
+    """
+
+    def __init__(
+        self,
+        member: bytes,
+        journal: Journal,
+        roster: Roster,
+        applied: int,
+        rng: "Random",
+        now: float,
+        tell: Send,
+        retain_seconds: float,
+        events: Counter[str] | None,
+    ) -> None:
+        super().__init__(member, journal, roster, applied, now, tell, retain_seconds, events)
+        self.leader: bytes | None = None
+        self.leading: Leader | None = None
+        """The leader's state, or None unless this server is the leader."""
+        self.holds.hold(LEADER_HOLD, 0, self.now)
+        self._rng: Final = rng
+        self._heard_at = self.now
+        """When this server last heard from the leader, or from the candidate that it voted for."""
+        self._pre_vote_started_at = float("-inf")
+        self._patience = 0.0
+        self._pre_votes: set[bytes] = set()
+        self._votes: set[bytes] = set()
+        self._pre_vote_requests: dict[bytes, tuple[float, int, int]] = {}
+        """Pre-vote requests that can't be granted yet, by sender, as (arrival time, last index, last term)."""
+        self._term_leader: bytes | None = None
+        """The peer that leads the current term. Unlike :attr:`leader`, it is not cleared by a timeout."""
+        self._is_failover_due = False
+
+    @property
+    def leads(self) -> bool:
+        return self.leading is not None
+
+    def _is_log_intact(self) -> bool:
+        """Return whether the disk has every entry that this server ever acknowledged, and no fsync is running."""
+        return not (self.has_lost or self.journal.syncs)
+
+    def _can_lead(self) -> bool:
+        """Return whether this server may stand for election.
+
+        A voter whose demotion is not committed yet may still be needed as the leader: its log may be the only
+        one with the entry that demotes it.
+        """
+        while len(self._memberships) > 1 and self._memberships[1][0] <= self.commit:
+            del self._memberships[0]
+        is_voter = any(roster.votes(self.member) for _, roster in self._memberships)
+        return is_voter and self._is_log_intact() and self.source is None
+
+    def _reset_election_timeout(self, *, by_rank: bool) -> None:
+        """Choose a new election timeout.
+
+        Ranks order only the first attempt. Otherwise, servers whose timers tick together would collide again
+        in every later one.
+        """
+        fraction = self._rng.random()
+        if by_rank:
+            ranking = [voter for voter in self.voters if voter != self.leader]
+            fraction = fraction / 10 + (
+                ranking.index(self.member) / len(ranking) if self.member in ranking else 1
+            )
+        minimum = ELECTION_TIMEOUT_SECONDS if self.term > FOUNDING_TERM else 0
+        self._patience = minimum + ELECTION_JITTER_SECONDS * fraction
+
+    def _handle_election_timeout(self) -> None:
+        self.leader = None
+        if self._can_lead():
+            self._start_pre_vote()
+
+    # Pre-votes
+
+    def _start_pre_vote(self) -> None:
+        """Ask the voters for pre-votes, so that a server that merely can't hear the leader causes no election."""
+        journal = self.journal
+        self.events["pre_campaigns"] += 1
+        self.leader, self._pre_vote_started_at, self._is_failover_due = None, self.now, False
+        self._pre_votes.clear()
+        self._reset_election_timeout(by_rank=False)
+        for voter in self.voters:
+            if voter != self.member:
+                self.tell(voter, "canvass", self.term, journal.last, journal.term_of(journal.last))
+        self._on_support(self.member)
+
+    def _on_canvass(self, sender: bytes, last: int, last_term: int) -> None:
+        # The request is kept for a moment: this server may be about to finish an fsync, or to notice that the
+        # leader is dead.
+        self._pre_vote_requests[sender] = self.now, last, last_term
+        self._grant_pre_votes()
+
+    def _grant_pre_votes(self) -> None:
+        is_new = self.leader is None and self.term == FOUNDING_TERM  # a new cluster has no leader yet
+        has_timed_out = is_new or self.now > self._heard_at + LEADER_MISSING_SECONDS
+        misses_leader = has_timed_out or self._term_leader in self.disconnected
+        if self.leads or not misses_leader or not self._is_log_intact():
+            return
+        requests, self._pre_vote_requests = self._pre_vote_requests, {}
+        for sender, (_, last, last_term) in requests.items():
+            # The candidate's log decides who is a voter: this server may not know yet that it was promoted.
+            if not self._lacks_nothing(last, last_term):
+                continue
+            ranking = [*self.voters, sender]  # this log may lack the entry that made the candidate a voter
+            if self.member not in ranking[: ranking.index(sender)]:
+                # If both ask at once, the lower-ranked one drops its pre-votes, including its own. It may
+                # still collect a quorum from others, and its next attempt is not delayed, because the other
+                # candidate may be unable to win.
+                self._pre_votes.clear()
+            elif not has_timed_out and self._is_tied_with(last, last_term):
+                continue  # all followers notice a closed connection together, and would split the vote
+            self._is_failover_due = False
+            self.tell(sender, "support", self.term)
+
+    def _is_tied_with(self, last: int, last_term: int) -> bool:
+        """Return whether this server is running a pre-vote itself, with the same log as the other candidate."""
+        journal = self.journal
+        is_equal = (last, last_term) == (journal.last, journal.term_of(journal.last))
+        return is_equal and self.member in self._pre_votes
+
+    def _lacks_nothing(self, last: int, last_term: int) -> bool:
+        """Return whether a candidate's log is at least as up to date as this server's."""
+        journal = self.journal
+        return (last_term, last) >= (journal.term_of(journal.last), journal.last)
+
+    def _on_support(self, sender: bytes) -> None:
+        """Count a granted pre-vote, and start the election once there is a quorum."""
+        self._pre_votes.add(sender)
+        # The last messages of a dead leader may be read after its connection has closed.
+        is_leaderless = self.leader is None or self.leader in self.disconnected
+        if is_leaderless and self._is_quorum(self._pre_votes):
+            self._start_election()
+
+    def _is_quorum(self, members: set[bytes]) -> bool:
+        voters = self.voters
+        return len(members.intersection(voters)) > len(voters) // 2
+
+    # Votes
+
+    def _start_election(self) -> None:
+        journal = self.journal
+        self.events["campaigns"] += 1
+        self._enter_term(self.term + 1, vote=self.member)
+        for voter in self.voters:
+            if voter != self.member:
+                self.vouch(voter, "candidate", journal.last, journal.term_of(journal.last))
+        self.vouch(self.member, "vote")
+
+    def _on_candidate(self, sender: bytes, last: int, last_term: int) -> None:
+        """Grant the vote if it is still free in this term and the candidate's log is up to date."""
+        journal = self.journal
+        can_vote = journal.vote in {b"", sender} and self.leader is None
+        if can_vote and not self.has_lost and self._lacks_nothing(last, last_term):
+            self._heard_at = self.now
+            journal.save_vote(self.term, sender)
+            self.vouch(sender, "vote")
+
+    def _on_vote(self, sender: bytes) -> None:
+        """Count a granted vote, and become the leader once there is a quorum."""
+        self._heard_at = self.now
+        self._votes.add(sender)
+        # If its own vote is missing, the other votes predate its restart, and it may have led this term
+        # already.
+        is_candidate = self.member in self._votes
+        if is_candidate and self.leader is None and self._is_quorum(self._votes):
+            self.leader = self.member
+            self._votes = set()  # a late vote must not elect it again after it has stepped down
+            self.holds.clear()
+            self.leading = Leader(self)
+
+    def _on_lead(self, sender: bytes) -> None:
+        """Start an election at once, because the leader is transferring leadership to this server."""
+        if sender == self.leader and self._can_lead():
+            self.events["transfers_taken"] += 1
+            self._start_election()
+
+    # Following a leader
+
+    def _enter_term(self, term: int, vote: bytes = b"") -> None:
+        self._become_follower(None)
+        self._stored = 0
+        self._pre_votes, self._votes, self._pre_vote_requests = set(), set(), {}
+        self._term_leader, self._is_failover_due = None, False
+        self.journal.save_vote(term, vote)
+
+    def _become_follower(self, leader: bytes | None) -> None:
+        if self.leading is not None:
+            self._heard_at = self.now
+            self.holds.clear()
+            self.holds.hold(LEADER_HOLD, 0, self.now)
+        self.leader, self.leading = leader, None
+        self._reset_election_timeout(by_rank=leader is not None)
