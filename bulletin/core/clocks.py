@@ -90,7 +90,7 @@ class Standing(StrEnum):
     """The server is not sending heartbeats."""
 
 
-def largest_agreeing_group(clocks: Collection[float]) -> list[float]:
+def agreeing(clocks: Collection[float]) -> list[float]:
     """Return the largest group of clocks that agree. A tie goes to the group nearest to 0, the local clock."""
     groups = [[clock for clock in clocks if first <= clock <= first + AGREEMENT_SECONDS] for first in clocks]
     return max(groups, key=lambda group: (len(group), -abs(median(group))), default=[])
@@ -102,10 +102,10 @@ SLEW: Final = 0.9
 FAR_OFF: Final = 1.0
 """A clock that is behind by more than this is stepped forward instead of slewed."""
 
-STEER_RATE_MAX: Final = 200e-6
+STEER: Final = 200e-6
 """Maximum rate at which the reference changes the board's time. It covers the drift of its own machine."""
 
-DRIFT_RATE_MAX: Final = 400e-6 + STEER_RATE_MAX
+DRIFT_BOUND: Final = 400e-6 + STEER
 """Maximum rate at which a clock diverges from the board's time. Each machine drifts by up to 200 ppm."""
 
 FREE_AFTER: Final = 5 * ROUND_SECONDS
@@ -186,7 +186,7 @@ class CorrectedClock:
         previous = self._measurement
         if previous is None:
             return None
-        return previous.error + DRIFT_RATE_MAX * max(0.0, now.monotonic - previous.at) + abs(self.left(now))
+        return previous.error + DRIFT_BOUND * max(0.0, now.monotonic - previous.at) + abs(self.left(now))
 
     def state(self, now: Instant) -> State:
         if self._heard_at is None:
@@ -215,7 +215,7 @@ class CorrectedClock:
         previous = self._measurement
         if previous is not None and previous.source == measurement.source:
             old, new = (
-                each.error + DRIFT_RATE_MAX * (now.monotonic - each.at) for each in (previous, measurement)
+                each.error + DRIFT_BOUND * (now.monotonic - each.at) for each in (previous, measurement)
             )
             if old <= new and abs(difference - self.left(now)) <= old + new:
                 return False

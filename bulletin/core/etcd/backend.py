@@ -76,9 +76,8 @@ class Etcd:
         scheduler.tick(now.monotonic)
         if not self._has_started[empty]:
             self._has_started[empty] = True
-            for task in (
-                (self._bootstrap,) if empty else (registry.poll, registry.keep_alive, self._check_compaction)
-            ):
+            member_tasks = registry.poll, registry.keep_alive, self._check_compaction
+            for task in (self._bootstrap,) if empty else member_tasks:
                 scheduler.run(task())
 
     async def _bootstrap(self) -> None:
@@ -87,9 +86,8 @@ class Etcd:
         document = FoundingDocument(self._cluster_id, (local_member,)).encode()
         request = self._scheduler.keys.bootstrap(LogStart(document, FOUNDING_TERM, FOUNDING_INDEX))
         while self.document is None:
-            await self._scheduler.sleep(
-                POLL_SECONDS if self._is_name_taken else 0
-            )  # a killed server's lease expires soon
+            # If the name's holder was killed, its lease expires soon.
+            await self._scheduler.sleep(POLL_SECONDS if self._is_name_taken else 0)
             with suppress(RequestFailed):
                 response = await self._scheduler.request(TXN, request)
                 if response.get("succeeded"):

@@ -92,10 +92,10 @@ class EtcdNode:
     """The etcd implementation of :class:`~bulletin.core.log.interface.Log`, which documents its methods.
 
     :param member: this server's id.
-    :param roster: the membership as of entry ``applied``.
+    :param membership: the membership as of entry ``applied``.
     :param applied: the index of the last entry in the tables.
     :param term: the term of that entry.
-    :param tell: sends a message to a peer. The message may be lost.
+    :param send_to_peer: sends a message to a peer. The message may be lost.
     :param retain_seconds: how long etcd keeps the entries that an absent server lacks.
     """
 
@@ -108,10 +108,10 @@ class EtcdNode:
         registry: ServerRegistry,
         member: bytes,
         document: FoundingDocument,
-        roster: Roster,
+        membership: Roster,
         applied: int,
         term: int,
-        tell: Callable[..., object],
+        send_to_peer: Callable[..., object],
         retain_seconds: float = RETAIN_SECONDS,
     ) -> None:
         self.commit = applied
@@ -121,9 +121,9 @@ class EtcdNode:
         self.source: bytes | None = None
         self.snapshot_index = 0
         self.holds: Final = Holds(retain_seconds)
-        self._scheduler, self._registry, self._send = scheduler, registry, tell
+        self._scheduler, self._registry, self._send = scheduler, registry, send_to_peer
         self._member, self._document = member, document
-        self._raft_voters = roster.voters
+        self._raft_voters = membership.voters
         """The Raft voters of a cluster whose log has not moved to etcd yet."""
         self._heard_at: dict[bytes, float] = {}
         """When each peer last replied to this server."""
@@ -170,14 +170,14 @@ class EtcdNode:
     def roster(self) -> Roster:
         return self._registry.roster
 
-    def seat(self, roster: Roster) -> bool:
+    def seat(self, membership: Roster) -> bool:
         """Reject the change: the membership follows from the leases in etcd, and has no voters."""
-        del roster
+        del membership
         return False
 
-    def hand_over(self, unfit: frozenset[bytes] = frozenset()) -> bool:
+    def hand_over(self, excluded: frozenset[bytes] = frozenset()) -> bool:
         eligible = [
-            peer for peer, trimmed in self._peers() if trimmed != NEEDS_SNAPSHOT and peer not in unfit
+            peer for peer, trimmed in self._peers() if trimmed != NEEDS_SNAPSHOT and peer not in excluded
         ]
         if eligible and self.leads:
             self._send(eligible[0], "lead", self.term)

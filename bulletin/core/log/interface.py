@@ -172,11 +172,11 @@ class Log(Protocol):
         call.
         """
 
-    def seat(self, roster: Roster) -> bool:
+    def seat(self, membership: Roster) -> bool:
         """Propose a new membership. Return False if the change is unsafe, or not possible at the moment."""
 
-    def hand_over(self, unfit: frozenset[bytes] = frozenset()) -> bool:
-        """Transfer leadership to a server that is not in ``unfit``. Return False if there is no such server."""
+    def hand_over(self, excluded: frozenset[bytes] = frozenset()) -> bool:
+        """Transfer leadership to a server that is not in ``excluded``. Return False if there is no such server."""
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
         """Drop the entries up to ``index``, which the synced tables contain, unless a peer still needs them.

@@ -9,7 +9,6 @@ A membership without voters means that the log is in etcd, not on the servers; s
 from collections.abc import Iterable
 from typing import Final, Self
 
-import attrs
 import msgpack
 
 from bulletin.core.limits import (
@@ -177,13 +176,11 @@ class Roster:
         """Return a copy with this member added, replacing any member with the same id."""
         rest = self.without(member.member)
         if votes:
-            return attrs.evolve(rest, voters=(*rest.voters, member))
-        return attrs.evolve(rest, others=(*rest.others, member))
+            return type(self)((*rest.voters, member), rest.others)
+        return type(self)(rest.voters, (*rest.others, member))
 
     def without(self, member_id: bytes) -> Self:
-        return attrs.evolve(
-            self, voters=_without(self.voters, member_id), others=_without(self.others, member_id)
-        )
+        return type(self)(_without(self.voters, member_id), _without(self.others, member_id))
 
     def encode(self) -> bytes:
         packed: bytes = msgpack.packb(

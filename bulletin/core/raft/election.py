@@ -34,15 +34,15 @@ class Elector(RaftState):
         self,
         member: bytes,
         journal: Journal,
-        roster: Roster,
+        membership: Roster,
         applied: int,
         rng: "Random",
         now: float,
-        tell: Send,
+        send_to_peer: Send,
         retain_seconds: float,
         events: Counter[str] | None,
     ) -> None:
-        super().__init__(member, journal, roster, applied, now, tell, retain_seconds, events)
+        super().__init__(member, journal, membership, applied, now, send_to_peer, retain_seconds, events)
         self.leader: bytes | None = None
         self.leading: Leader | None = None
         """The leader's state, or None unless this server is the leader."""
@@ -76,7 +76,7 @@ class Elector(RaftState):
         """
         while len(self._memberships) > 1 and self._memberships[1][0] <= self.commit:
             del self._memberships[0]
-        is_voter = any(roster.votes(self.member) for _, roster in self._memberships)
+        is_voter = any(membership.votes(self.member) for _, membership in self._memberships)
         return is_voter and self._is_log_intact() and self.source is None
 
     def _reset_election_timeout(self, *, by_rank: bool) -> None:
@@ -110,7 +110,7 @@ class Elector(RaftState):
         self._reset_election_timeout(by_rank=False)
         for voter in self.voters:
             if voter != self.member:
-                self.tell(voter, "canvass", self.term, journal.last, journal.term_of(journal.last))
+                self.send_to_peer(voter, "canvass", self.term, journal.last, journal.term_of(journal.last))
         self._on_support(self.member)
 
     def _on_canvass(self, sender: bytes, last: int, last_term: int) -> None:
@@ -139,7 +139,7 @@ class Elector(RaftState):
             elif not has_timed_out and self._is_tied_with(last, last_term):
                 continue  # all followers notice a closed connection together, and would split the vote
             self._is_failover_due = False
-            self.tell(sender, "support", self.term)
+            self.send_to_peer(sender, "support", self.term)
 
     def _is_tied_with(self, last: int, last_term: int) -> bool:
         """Return whether this server is running a pre-vote itself, with the same log as the other candidate."""

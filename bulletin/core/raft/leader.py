@@ -81,14 +81,14 @@ class Leader:
 
     def _configure(self) -> None:
         """Adopt the latest membership in the log."""
-        roster, known = self._node.roster, self.followers
+        membership, known = self._node.roster, self.followers
         self.followers = {
-            seat.member: known.get(seat.member) or self._new_progress(seat.member)
-            for seat in roster.members
-            if seat.member != self._node.member
+            peer.member: known.get(peer.member) or self._new_progress(peer.member)
+            for peer in membership.members
+            if peer.member != self._node.member
         }
         progress = {**self.followers, self._node.member: self._own}
-        self._voters = [progress[seat.member] for seat in roster.voters]
+        self._voters = [progress[voter.member] for voter in membership.voters]
         self._renew_holds()
 
     # Proposals
@@ -105,7 +105,7 @@ class Leader:
         self._node.add(pack(index, self._journal.term, bytes((kind,)) + body))
         return index
 
-    def seat(self, roster: Roster) -> bool:
+    def seat(self, membership: Roster) -> bool:
         """Append a membership change, and return whether it was accepted.
 
         A change adds or removes at most one voter, so every old quorum overlaps every new quorum. A quorum of
@@ -113,16 +113,16 @@ class Leader:
         back.
         """
         node = self._node
-        reachable = sum(self._is_there(seat.member) for seat in roster.voters)
+        reachable = sum(self._is_there(voter.member) for voter in membership.voters)
         if (
             self._successor is not None
             or node.commit < self._first_of_term
             or not node.settled
-            or not may_follow(node.roster, roster)
-            or reachable <= len(roster.voters) // 2
+            or not may_follow(node.roster, membership)
+            or reachable <= len(membership.voters) // 2
         ):
             return False
-        self._append(EntryKind.ROSTER, roster.encode())
+        self._append(EntryKind.ROSTER, membership.encode())
         self._configure()
         return True
 
@@ -136,9 +136,9 @@ class Leader:
             and self._node.now < follower.heard_at + REACHABLE_SECONDS
         )
 
-    def hand_over(self, unfit: frozenset[bytes]) -> bool:
+    def hand_over(self, excluded: frozenset[bytes]) -> bool:
         """Start a leadership transfer to the most up-to-date reachable voter, and return whether one is under way."""
-        others = [peer for peer in self._voters if peer is not self._own and peer.member not in unfit]
+        others = [peer for peer in self._voters if peer is not self._own and peer.member not in excluded]
         eligible = [peer for peer in others if self._is_there(peer.member)]
         if self._successor is None and eligible:
             self._successor = max(eligible, key=lambda peer: peer.match)
@@ -202,7 +202,7 @@ class Leader:
             node.vouch(node.member, "appended", last)
         successor = self._successor
         if successor is not None and successor.match == last and self._is_heartbeat_due:
-            node.tell(successor.member, "lead", node.term)
+            node.send_to_peer(successor.member, "lead", node.term)
         self._is_heartbeat_due = False
 
     # Followers
@@ -211,7 +211,7 @@ class Leader:
         node, journal = self._node, self._journal
         prev_index = follower.next - 1
         if prev_index < journal.first - 1:
-            node.tell(
+            node.send_to_peer(
                 follower.member, "far", node.term, journal.first - 1, journal.term_of(journal.first - 1)
             )
             return
@@ -233,7 +233,7 @@ class Leader:
                 self._trimmable,
                 records,
             )
-            node.tell(follower.member, "append", node.term, *fields)
+            node.send_to_peer(follower.member, "append", node.term, *fields)
 
     def appended(self, sender: bytes, match: int) -> None:
         """Record that a member has synced all entries up to ``match``, and advance the commit index."""
@@ -289,8 +289,7 @@ class Leader:
         node, requests, self._read_requests = self._node, self._read_requests, []
         for request in requests:
             read_round, follower, request_id = request
-            # A request confirms the leader only for itself, not for other members' requests: it may have been
-            # delayed.
+            # A request confirms the leader only for itself, not for other requests: it may have been delayed.
             confirmations = sum(peer is follower or peer.round >= read_round for peer in self._voters)
             if confirmations <= len(self._voters) // 2 or node.commit < self._first_of_term:
                 self._read_requests.append(request)
@@ -301,7 +300,7 @@ class Leader:
         if self._read_requests and (self._has_new_reads or self._is_heartbeat_due):
             for follower in self._voters:
                 if follower is not self._own:
-                    node.tell(follower.member, "confirm", node.term, self._round)
+                    node.send_to_peer(follower.member, "confirm", node.term, self._round)
         self._has_new_reads = False
 
 

@@ -39,7 +39,7 @@ class Node(Elector):
     """The Raft implementation of :class:`~bulletin.core.log.interface.Log`, which documents its methods.
 
     :param member: this server's id.
-    :param roster: the membership as of entry ``applied``.
+    :param membership: the membership as of entry ``applied``.
     :param applied: the index of the last applied entry.
     :param clock: returns monotonic seconds.
     :param retain_seconds: how long the log keeps the entries that an absent peer lacks.
@@ -50,15 +50,17 @@ class Node(Elector):
         self,
         member: bytes,
         journal: Journal,
-        roster: Roster,
+        membership: Roster,
         applied: int,
         rng: "Random",
         clock: Callable[[], float],
-        tell: Send,
+        send_to_peer: Send,
         retain_seconds: float = RETAIN_SECONDS,
         events: Counter[str] | None = None,
     ) -> None:
-        super().__init__(member, journal, roster, applied, rng, clock(), tell, retain_seconds, events)
+        super().__init__(
+            member, journal, membership, applied, rng, clock(), send_to_peer, retain_seconds, events
+        )
         self._clock: Final = clock
         self._disk_heard_at = self.now
         """When the disk was last seen idle or finishing an fsync."""
@@ -106,11 +108,11 @@ class Node(Elector):
     def barrier(self, done: Callable[[int], object]) -> None:
         self._barriers.append(done)
 
-    def seat(self, roster: Roster) -> bool:
-        return self.leading is not None and self.leading.seat(roster)
+    def seat(self, membership: Roster) -> bool:
+        return self.leading is not None and self.leading.seat(membership)
 
-    def hand_over(self, unfit: frozenset[bytes] = frozenset()) -> bool:
-        return self.leading is not None and self.leading.hand_over(unfit)
+    def hand_over(self, excluded: frozenset[bytes] = frozenset()) -> bool:
+        return self.leading is not None and self.leading.hand_over(excluded)
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
         journal, first = self.journal, self.journal.first
@@ -198,7 +200,7 @@ class Node(Elector):
         if term == self.term and kind != "outdated":
             getattr(self, f"_on_{kind}")(sender, *fields)
         elif term < self.term and sender != self.member:
-            self.tell(sender, "outdated", self.term)
+            self.send_to_peer(sender, "outdated", self.term)
 
     def turn_ended(self) -> None:
         """Send the messages that this turn's events require, and start an fsync if any of them waits for one."""
@@ -261,7 +263,7 @@ class Node(Elector):
             match_hint = journal.last
             if prev_index <= journal.last:
                 match_hint = journal.first_of(journal.term_of(prev_index)) - 1
-            self.tell(sender, "refused", self.term, max(match_hint, self.commit))
+            self.send_to_peer(sender, "refused", self.term, max(match_hint, self.commit))
             return
         self.source = None
         for record in records:
@@ -302,7 +304,9 @@ class Node(Elector):
             self.vouch(sender, "appended", prev_index)
         else:
             self.source, self.snapshot_index = sender, prev_index
-            self.tell(sender, "refused", self.term, self.commit)  # counts for the leader's quorum check
+            self.send_to_peer(
+                sender, "refused", self.term, self.commit
+            )  # counts for the leader's quorum check
 
     # Linearizable reads
 
@@ -318,7 +322,7 @@ class Node(Elector):
 
     def _on_confirm(self, sender: bytes, read_round: int) -> None:
         if sender == self.leader:
-            self.tell(sender, "confirmed", self.term, read_round)
+            self.send_to_peer(sender, "confirmed", self.term, read_round)
 
     def _on_confirmed(self, sender: bytes, read_round: int) -> None:
         if self.leading is not None:

@@ -26,16 +26,16 @@ class RaftState(ABC):
         self,
         member: bytes,
         journal: Journal,
-        roster: Roster,
+        membership: Roster,
         applied: int,
         now: float,
-        tell: Send,
+        send_to_peer: Send,
         retain_seconds: float,
         events: Counter[str] | None,
     ) -> None:
         self.member: Final = member
         self.journal: Final = journal
-        self.tell: Final = tell
+        self.send_to_peer: Final = send_to_peer
         self.now = now
         self.commit = applied
         """Index of the last entry that is known to be committed and is on this server's disk."""
@@ -46,7 +46,7 @@ class RaftState(ABC):
         self.events: Final[Counter[str]] = Counter() if events is None else events
         self.disconnected: set[bytes] = set()
         """Peers to which this server's connection has closed."""
-        self._memberships: list[tuple[int, Roster]] = [(applied, roster)]
+        self._memberships: list[tuple[int, Roster]] = [(applied, membership)]
         """The committed membership and all later ones, as (index of the entry, membership)."""
         self._stored = 0
         """Index of the last entry on this disk up to which the log is known to match the leader's."""
@@ -84,8 +84,8 @@ class RaftState(ABC):
 
     def say(self, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
         """Send a message to a peer, or deliver it directly if the receiver is this server."""
-        send = self.received if receiver == self.member else self.tell
-        send(receiver, kind, term, *fields)
+        deliver = self.received if receiver == self.member else self.send_to_peer
+        deliver(receiver, kind, term, *fields)
 
     def vouch(self, receiver: bytes, kind: str, *fields: Any) -> None:
         """Send a message once everything written so far is synced to disk."""

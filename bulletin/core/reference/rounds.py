@@ -16,12 +16,12 @@ from bulletin.core.clocks import (
     FAR_OFF,
     FREE_AFTER,
     ROUND_SECONDS,
-    STEER_RATE_MAX,
+    STEER,
     CorrectedClock,
     Instant,
     Standing,
     State,
-    largest_agreeing_group,
+    agreeing,
 )
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.wire.reference import Adjustment, ClockRow, Probe, ProbeAnswer
@@ -210,9 +210,8 @@ class Rounds:
         self._is_requested = False
         self._started_at = now.monotonic
         self._round += 1
-        for participant in sorted(alive, key=lambda participant: (not participant.votes, participant.rank))[
-            :MEMBERS_MAX
-        ]:
+        voters_first = sorted(alive, key=lambda participant: (not participant.votes, participant.rank))
+        for participant in voters_first[:MEMBERS_MAX]:
             server = self._servers.setdefault(
                 participant.name, _ServerClock(participant.rank, participant.votes)
             )
@@ -241,7 +240,7 @@ class Rounds:
                 + ("It is set forward." if change > 0 else "All clocks run slower until it is right."),
             )
         elif not is_first:
-            limit = STEER_RATE_MAX * (now.monotonic - self._steered_at)
+            limit = STEER * (now.monotonic - self._steered_at)
             change = min(max(change, -limit), limit)
         self.clock.steer(change, now)
         self._steered_at = now.monotonic
@@ -260,16 +259,14 @@ class Rounds:
     def _board_time_change(self, trips: list[_Trip], *, is_first: bool) -> float:
         """Return the seconds to add to the board's time."""
         if is_first:
-            running = largest_agreeing_group(
-                [trip.offset for trip in trips if trip.answer.state is not State.NEVER]
-            )
+            running = agreeing([trip.offset for trip in trips if trip.answer.state is not State.NEVER])
             if len(running) > 1:  # a single server may be wrong
                 return median(running)
         machines = [trip.machine_offset for trip in trips]
-        agreed = largest_agreeing_group(machines)
+        agreed = agreeing(machines)
         if 2 * len(agreed) > self._expected:
             return median(agreed)
-        return median(largest_agreeing_group([0.0, *machines])) if is_first else 0.0
+        return median(agreeing([0.0, *machines])) if is_first else 0.0
 
     def _record_result(self, name: str, standing: Standing, offset: float = 0.0) -> None:
         """Record a round's result for one clock, and log it if it has changed."""

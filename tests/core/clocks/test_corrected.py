@@ -4,7 +4,7 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import (
-    DRIFT_RATE_MAX,
+    DRIFT_BOUND,
     FAR_OFF,
     FREE_AFTER,
     SECONDS_MAX,
@@ -94,7 +94,7 @@ class AdjustmentTests(SynchronousTestCase):
     def test_error_bound_sums_measurement_error_drift_and_remaining_correction(self):
         adjust(self.clock, 10.0, 0.5, error=0.003)
         self.assertAlmostEqual(self.clock.bound(at(10.0)), 0.003 + 0.5, 5)
-        self.assertAlmostEqual(self.clock.bound(at(110.0)), 0.003 + 100 * DRIFT_RATE_MAX, 5)
+        self.assertAlmostEqual(self.clock.bound(at(110.0)), 0.003 + 100 * DRIFT_BOUND, 5)
 
     def test_imprecise_measurement_does_not_replace_a_precise_one(self):
         before = self.clock.bound(at(2.0))
@@ -103,7 +103,7 @@ class AdjustmentTests(SynchronousTestCase):
         self.assertEqual(self.clock.left(at(2.0)), 0.0)
 
     def test_precise_measurement_is_replaced_if_contradicted_old_or_from_another_source(self):
-        old = 0.0199 / DRIFT_RATE_MAX
+        old = 0.0199 / DRIFT_BOUND
         for seconds, difference, source in ((2.0, 0.025, 0), (old + 1.0, 0.015, 0), (2.0, 0.015, 1)):
             self.setUp()
             self.assertTrue(adjust(self.clock, seconds, difference, error=0.02, source=source))

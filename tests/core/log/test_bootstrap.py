@@ -21,9 +21,9 @@ class BootstrapDocumentTests(SynchronousTestCase):
         for document in (
             attrs.evolve(DOCUMENT, members=()),
             attrs.evolve(DOCUMENT, members=(one, one)),
-            attrs.evolve(DOCUMENT, members=(one, attrs.evolve(one, member=b"9" * 16))),
+            attrs.evolve(DOCUMENT, members=(one, Seat(b"9" * 16, one.name, one.endpoint, one.rank))),
             attrs.evolve(DOCUMENT, cluster=b"c"),
-            attrs.evolve(DOCUMENT, members=(attrs.evolve(one, member=b"1"),)),
+            attrs.evolve(DOCUMENT, members=(Seat(b"1", one.name, one.endpoint, one.rank),)),
         ):
             with self.assertRaises(ValueError):
                 FoundingDocument.decode(document.encode())

@@ -16,7 +16,7 @@ from bulletin.simulation.disk import SimulatedFiles
 TIMEOUT_SECONDS = 2.5
 
 
-class Election:
+class ElectionSimulation:
     """Simulates leaderless servers with logs of different lengths, no message loss and nearly constant delays."""
 
     def __init__(self, seed, voters, dead, delay, sync):
@@ -68,7 +68,8 @@ class ElectionTests(SynchronousTestCase):
         for voters, dead in ((3, 1), (4, 1), (5, 1), (5, 2)):
             for delay, sync in ((0.001, 0.002), (0.02, 0.1)):
                 times = sorted(
-                    Election(seed, voters, dead, delay, sync).run_until_elected() for seed in range(200)
+                    ElectionSimulation(seed, voters, dead, delay, sync).run_until_elected()
+                    for seed in range(200)
                 )
                 self.assertLess(times[-1], TIMEOUT_SECONDS, (voters, dead, delay))
                 self.assertLess(times[len(times) // 2], 1.3, (voters, dead, delay))

@@ -24,7 +24,7 @@ class NodeTests(SynchronousTestCase):
         self.delayed: list[tuple[bytes, bytes, tuple[Any, ...]]] = []
         self.partitioned = b""
         """The server whose incoming and outgoing messages are held back in ``delayed``."""
-        roster = Roster(
+        membership = Roster(
             tuple(
                 Seat(member, f"s{rank}", f"tcp://127.0.0.1:{rank}", rank)
                 for rank, member in enumerate(reversed(members), 1)
@@ -36,7 +36,7 @@ class NodeTests(SynchronousTestCase):
             journal.begin(1, 1)
             send = partial(self.send, member)
             self.nodes[member] = Node(
-                member, journal, roster, 1, Random(seed + member[0]), lambda: self.time, send
+                member, journal, membership, 1, Random(seed + member[0]), lambda: self.time, send
             )
 
     def send(self, sender: bytes, receiver: bytes, *message: Any) -> None:

@@ -3,7 +3,7 @@ from random import Random
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.clocks import ROUND_SECONDS, STEER_RATE_MAX, Instant, Standing, State
+from bulletin.core.clocks import ROUND_SECONDS, STEER, Instant, Standing, State
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.reference.rounds import (
     GATHERING,
@@ -122,10 +122,10 @@ class RoundTests(RoundsCase):
         adjustments = self.round()
         self.assertEqual(adjustments["a"].source, source)
         # The clocks are adjusted to the board's time, which has only begun to move.
-        self.assertAlmostEqual(adjustments["a"].difference, STEER_RATE_MAX * ROUND_SECONDS - 0.05, 4)
+        self.assertAlmostEqual(adjustments["a"].difference, STEER * ROUND_SECONDS - 0.05, 4)
         before = self.board_offset()
         self.round()
-        self.assertAlmostEqual(self.board_offset() - before, STEER_RATE_MAX * ROUND_SECONDS, 4)
+        self.assertAlmostEqual(self.board_offset() - before, STEER * ROUND_SECONDS, 4)
 
     def test_restarted_reference_adopts_the_time_of_the_running_servers(self):
         self.add_servers(a=9.0, b=9.0)
