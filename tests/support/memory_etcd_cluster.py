@@ -33,9 +33,8 @@ class EtcdServer(Server):
 
         def arrive() -> None:
             if not cluster.reaches(self, request) or cluster.rng.random() < cluster.delay_probability:
-                if (
-                    cluster.delay_probability and request.path == TXN
-                ):  # a paused member applies the request late
+                # A paused member applies the request late.
+                if cluster.delay_probability and request.path == TXN:
                     cluster.after(
                         cluster.rng.uniform(0.0, 15.0), cluster.etcd.ask, request.path, request.body
                     )

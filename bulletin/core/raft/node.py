@@ -304,9 +304,8 @@ class Node(Elector):
             self.vouch(sender, "appended", prev_index)
         else:
             self.source, self.snapshot_index = sender, prev_index
-            self.send_to_peer(
-                sender, "refused", self.term, self.commit
-            )  # counts for the leader's quorum check
+            # The reply counts for the leader's quorum check.
+            self.send_to_peer(sender, "refused", self.term, self.commit)
 
     # Linearizable reads
 
