@@ -1,7 +1,7 @@
-"""The catalogue of refusals: every ``erro`` reply of the board is one of these codes.
+"""The error codes of the protocol, with their messages. Every ``erro`` reply has one of these codes.
 
-A *definite* refusal says that the operation did not and will not take effect.  An indefinite one says that
-it may have, or may yet: the same ``id``, sent again, settles it.
+A *definite* refusal guarantees that the operation did not and will not take effect. After an indefinite
+refusal the outcome is unknown, and a retry with the same ``id`` finds it out.
 """
 
 from enum import Enum
@@ -24,20 +24,20 @@ ENGLISH: Final = "en"
 PORTUGUESE: Final = "pt"
 
 
-def N_(sentence: str) -> str:  # noqa: N802 - gettext's own name for it
-    """Mark a sentence for translation by `bulletin.language`."""
-    return sentence
+def N_(message: str) -> str:  # noqa: N802 - gettext's conventional name
+    """Mark a message for translation by `bulletin.language`."""
+    return message
 
 
 @attrs.frozen
-class _Case:
-    """What stands behind a code.
+class _Definition:
+    """The definition of an error code.
 
     :param code: the stable, machine-readable name on the wire.
-    :param portuguese: a sentence for a person; ``{campo}`` is the field at fault.
-    :param english: the same in English.
-    :param definite: whether the operation is known not to take effect.
-    :param retry_after: seconds after which asking again may help, or None.
+    :param portuguese: the message for users; ``{campo}`` stands for the field at fault.
+    :param english: the same message in English.
+    :param definite: whether the operation is guaranteed not to take effect.
+    :param retry_after: the seconds after which a retry may succeed, or None if retrying is pointless.
     """
 
     code: str
@@ -48,180 +48,180 @@ class _Case:
 
 
 class Code(Enum):
-    """The codes, each with its sentences.  A refusal that has a reason says that instead: see `Reason`."""
+    """The error codes, each with its messages. If a refusal has a `Reason`, that message is used instead."""
 
-    MALFORMED = _Case(
+    MALFORMED = _Definition(
         "formato_invalido",
         "Não foi possível ler o pedido.",
         "The request could not be read.",
     )
-    TOO_LARGE = _Case(
+    TOO_LARGE = _Definition(
         "grande_demais",
         "O pedido é grande demais.",
         "The request is too large.",
     )
-    UNKNOWN_OPERATION = _Case(
+    UNKNOWN_OPERATION = _Definition(
         "operacao_desconhecida",
         "O mural não conhece essa operação.",
         "The board does not know this operation.",
     )
-    INVALID_FIELD = _Case(
+    INVALID_FIELD = _Definition(
         "campo_invalido",
         "O campo {campo} é inválido.",
         "The field {campo} is invalid.",
     )
-    INVALID_CLOCK = _Case(
+    INVALID_CLOCK = _Definition(
         "relogio_invalido",
         "O relógio lógico do pedido está fora do intervalo permitido.",
         "The logical clock of the request is out of range.",
     )
-    REPLICATED_FORBIDDEN = _Case(
+    REPLICATED_FORBIDDEN = _Definition(
         "replicado_proibido",
         "Só servidores podem enviar o campo replicado.",
         "Only servers may send the field replicado.",
     )
-    RESERVED_NAME = _Case(
+    RESERVED_NAME = _Definition(
         "nome_reservado",
         "Este nome é reservado. Escolha outro.",
         "This name is reserved. Choose another one.",
     )
-    NAME_IN_USE = _Case(
+    NAME_IN_USE = _Definition(
         "nome_em_uso",
         "Já existe um usuário, um canal ou um webhook com este nome. Escolha outro.",
         "A user, a channel or a webhook already has this name. Choose another one.",
     )
-    SIMILAR_NAME = _Case(
+    SIMILAR_NAME = _Definition(
         "nome_parecido",
         "Já existe um nome quase igual a este.",
         "An almost identical name already exists.",
     )
-    NO_SUCH_CHANNEL = _Case(
+    NO_SUCH_CHANNEL = _Definition(
         "canal_inexistente",
         "O canal não existe.",
         "There is no such channel.",
     )
-    NO_SUCH_USER = _Case(
+    NO_SUCH_USER = _Definition(
         "usuario_inexistente",
         "O usuário não existe.",
         "There is no such user.",
     )
-    ID_REUSED = _Case(
+    ID_REUSED = _Definition(
         "id_reutilizado",
         "Este id já foi usado em outro pedido. Use um id novo.",
         "Another request already used this id. Use a new one.",
     )
-    ID_EXPIRED = _Case(
+    ID_EXPIRED = _Definition(
         "id_expirado",
         "Este id é antigo demais: o mural não sabe mais se atendeu o pedido. Confira no histórico.",
         "This id is too old: the board no longer knows whether it carried out the request. Check the history.",
         definite=False,
     )
-    FULL = _Case(
+    FULL = _Definition(
         "cheio",
         "O mural atingiu o limite de usuários, de canais ou de ajustes.",
         "The board has reached its limit of users, channels or settings.",
     )
-    NOT_AUTHORIZED = _Case(
+    NOT_AUTHORIZED = _Definition(
         "nao_autorizado",
         "Este nome tem senha, ou aqui é preciso ter uma. Entre com a senha.",
         "This name has a password, or one is needed here. Log in with the password.",
     )
-    WRONG_PASSWORD = _Case(
+    WRONG_PASSWORD = _Definition(
         "senha_errada",
         "A senha está errada. Se você a esqueceu, peça uma nova a quem administra o mural.",
         "The password is wrong. If you have forgotten it, ask the board's administrator for a new one.",
     )
-    TOO_MANY_TRIES = _Case(
+    TOO_MANY_TRIES = _Definition(
         "muitas_tentativas",
         "Senhas erradas demais para este nome. Espere um minuto.",
         "Too many wrong passwords for this name. Wait a minute.",
         retry_after=60.0,
     )
-    WRONG_INVITE = _Case(
+    WRONG_INVITE = _Definition(
         "convite_errado",
         "Contas novas precisam do código de convite deste mural. Peça-o a quem administra o mural.",
         "New accounts need this board's invitation code. Ask the board's administrator for it.",
     )
-    FORBIDDEN = _Case(
+    FORBIDDEN = _Definition(
         "sem_permissao",
         "Você não tem permissão para isso. Peça a um moderador ou a quem administra o mural.",
         "You are not allowed to do this. Ask a moderator or the board's administrator.",
     )
-    NO_PASSWORD = _Case(
+    NO_PASSWORD = _Definition(
         "sem_senha",
         "Este usuário ainda não tem senha. Peça que ele escolha uma antes.",
         "This user has no password yet. Ask them to choose one first.",
     )
-    MUTED = _Case(
+    MUTED = _Definition(
         "silenciado",
         "Um moderador não deixa você escrever aqui por enquanto.",
         "A moderator does not let you write here for now.",
     )
-    NO_SUCH_POST = _Case(
+    NO_SUCH_POST = _Definition(
         "mensagem_inexistente",
         "A mensagem não existe ou foi apagada.",
         "The message does not exist or was deleted.",
     )
-    NO_SUCH_FILE = _Case(
+    NO_SUCH_FILE = _Definition(
         "arquivo_inexistente",
         "O arquivo não existe, não chegou inteiro ou já foi enviado em outra mensagem. Envie-o de novo.",
         "The file does not exist, is incomplete, or belongs to another post. Send it again.",
     )
-    NO_SUCH_WEBHOOK = _Case(
+    NO_SUCH_WEBHOOK = _Definition(
         "gancho_inexistente",
         "O webhook não existe ou já foi revogado. Confira a lista de webhooks.",
         "The webhook does not exist or was already revoked. Check the list of webhooks.",
     )
-    NO_SPACE = _Case(
+    NO_SPACE = _Definition(
         "sem_espaco",
         "O espaço para arquivos acabou. Apague mensagens com arquivos, ou fale com quem administra o mural.",
         "There is no space left for files. Delete posts with files, or ask the board's administrator.",
     )
-    OVERLOADED = _Case(
+    OVERLOADED = _Definition(
         "sobrecarregado",
         "O mural está sobrecarregado. Tente de novo em instantes.",
         "The board is overloaded. Try again shortly.",
         retry_after=1.0,
     )
-    NO_SERVERS = _Case(
+    NO_SERVERS = _Definition(
         "sem_servidores",
         "Nenhum servidor está pronto. Tente de novo em instantes.",
         "No server is ready. Try again shortly.",
         retry_after=1.0,
     )
-    NO_LEADER = _Case(
+    NO_LEADER = _Definition(
         "sem_lider",
         "A maioria dos servidores não responde. Tente de novo em instantes.",
         "A majority of the servers does not answer. Try again shortly.",
         retry_after=1.0,
     )
-    DISK_FULL = _Case(
+    DISK_FULL = _Definition(
         "disco_cheio",
         "Os discos dos servidores estão cheios. Avise quem administra o mural.",
         "The disks of the servers are full. Tell the board's operator.",
         retry_after=5.0,
     )
-    TIMED_OUT = _Case(
+    TIMED_OUT = _Definition(
         "tempo_esgotado",
         "O resultado não chegou a tempo. Repita o pedido com o mesmo id.",
         "The outcome was not known in time. Send the request again with the same id.",
         definite=False,
         retry_after=1.0,
     )
-    UNSPECIFIED = _Case(
+    UNSPECIFIED = _Definition(
         "recusado",
         "O pedido foi recusado.",
         "The request was refused.",
         definite=False,
     )
-    """What our client makes of a code that it does not know: a newer board's."""
+    """The client's substitute for a code that it does not know, such as one from a newer server."""
 
 
 class Reason(Enum):
-    """Why a field or a body is refused: (wire word, Portuguese, English).
+    """The reasons for refusing a field or a body. Each value is (wire name, Portuguese, English).
 
-    ``{campo}`` is the field's name, for programmers.  ``{coisa}`` is what a person calls it, with an article, ``{limite}`` how
-    long it may be, and ``{onde}`` which character is wrong.
+    In the messages, ``{campo}`` is the field's name on the wire, ``{coisa}`` is its description for users
+    (with an article), ``{limite}`` is its maximum length, and ``{onde}`` locates the invalid character.
     """
 
     MISSING = ("ausente", "Falta o campo {campo}.", "The field {campo} is missing.")
@@ -283,7 +283,7 @@ class Reason(Enum):
 
     @property
     def word(self) -> str:
-        """The stable word for the wire."""
+        """The reason's stable name on the wire."""
         return self.value[0]
 
 
@@ -293,23 +293,23 @@ _USER: Final = ("O nome do usuário", "The user's name", _NAME)
 _RECEIVER: Final = ("O nome do destinatário", "The receiver's name", _NAME)
 _CHANNEL: Final = ("O nome do canal", "The channel's name", _NAME)
 
-_THINGS: Final[dict[str | None, tuple[str, str, str]]] = {
+_FIELD_DESCRIPTIONS: Final[dict[str | None, tuple[str, str, str]]] = {
     "id": ("O id", "The id", f"{ID_BYTES_MAX} bytes"),
     **dict.fromkeys(("message", "content"), _TEXT),
     **dict.fromkeys(("user", "src", "from", "com", "with"), _USER),
     **dict.fromkeys(("receptor", "dst", "to"), _RECEIVER),
     **dict.fromkeys(("canal", "channel", "name"), _CHANNEL),
 }
-"""What people call what is in a field, in Portuguese and in English, and how long it may be."""
+"""For each field, its description for users in Portuguese and in English, and its maximum length."""
 
 
 @attrs.frozen
 class Character:
-    """A character that a text can't have.
+    """An invalid character and its position in a text.
 
-    :param code: its code point.
-    :param line: from 1.
-    :param column: from 1.
+    :param code: the character's code point.
+    :param line: the line number, starting at 1.
+    :param column: the column number, starting at 1.
     """
 
     code: int
@@ -317,27 +317,28 @@ class Character:
     column: int
 
     def where(self, *, english: bool) -> str:
-        """For a person, who may not see the character."""
-        place = (
+        """Format the code point and position for an error message, since the character may be invisible."""
+        position = (
             f"line {self.line}, column {self.column}"
             if english
             else f"linha {self.line}, coluna {self.column}"
         )
-        return f" (U+{self.code:04X}, {place})"
+        return f" (U+{self.code:04X}, {position})"
 
 
 @attrs.define(auto_exc=False, unsafe_hash=True)
 class Refusal(Exception):
-    """The one exception that decoding, validation and the board raise: a code of the catalogue, with its particulars.
+    """An error code with its details: the only exception that decoding, validation and the state machine raise.
 
-    It is a value too: compared by its fields, and returned where raising would only be caught again.
+    A refusal is also a value: it is compared by its fields, and often returned instead of raised.
 
-    :param code: the catalogue's code.
-    :param field: the request's field at fault, by the name on the wire, or None.  Never a value that a client sent.
-    :param reason: why, or None.
-    :param definite: overrides the catalogue where the same code can be either.
-    :param similar: the name that exists, and that the one in the field was probably meant to be; or None.
-    :param character: which one is refused, if that is known; not on the wire.
+    :param field: the wire name of the request's field at fault, or None. It is never a value that a client
+        sent.
+    :param reason: why the field or body was refused, or None.
+    :param definite: whether the operation is guaranteed not to take effect; by default, as defined for the
+        code.
+    :param similar: an existing name that the client probably meant, or None.
+    :param character: the invalid character, if known. It is not sent on the wire.
     """
 
     code: Code
@@ -351,36 +352,37 @@ class Refusal(Exception):
 
     @property
     def word(self) -> str:
-        """The stable code for the wire, such as ``canal_inexistente``."""
+        """The stable name of the code on the wire, such as ``canal_inexistente``."""
         return self.code.value.code
 
     @property
     def retry_after(self) -> float | None:
-        """Seconds after which asking again may help, or None."""
+        """The seconds after which a retry may succeed, or None if retrying is pointless."""
         return self.code.value.retry_after
 
     def sentence(self, language: str = PORTUGUESE) -> str:
+        """Return the error message for users."""
         english = language == ENGLISH
         if self.reason is not None:
             template = self.reason.value[2 if english else 1]
         else:
             template = self.code.value.english if english else self.code.value.portuguese
         field = self.field or "?"
-        unnamed = (f"O campo {field}", f"The field {field}", "seu limite" if not english else "its limit")
-        portuguese_name, english_name, limit = _THINGS.get(self.field, unnamed)
-        thing = english_name if english else portuguese_name
+        fallback = (f"O campo {field}", f"The field {field}", "seu limite" if not english else "its limit")
+        portuguese_name, english_name, limit = _FIELD_DESCRIPTIONS.get(self.field, fallback)
+        description = english_name if english else portuguese_name
         where = "" if self.character is None else self.character.where(english=english)
-        said = template.format(campo=field, coisa=thing, limite=limit, onde=where)
+        message = template.format(campo=field, coisa=description, limite=limit, onde=where)
         if self.similar is None:
-            return said
+            return message
         name = self.similar if self.similar.isprintable() else ascii(self.similar)
-        return f"{said} Did you mean {name}?" if english else f"{said} Você quis dizer {name}?"
+        return f"{message} Did you mean {name}?" if english else f"{message} Você quis dizer {name}?"
 
     def as_value(self) -> Self:
-        """This refusal without the traceback and the context that raising it left.
+        """Strip the traceback and the exception context from this refusal, and return it.
 
-        They hold frames, and frames hold what a client sent: kept in a value, they would live until the garbage
-        collector comes by.
+        They reference stack frames, which reference the client's data. In a stored refusal, that data would
+        stay alive until the next garbage collection.
         """
         self.__context__ = None
         return self.with_traceback(None)

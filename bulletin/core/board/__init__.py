@@ -1,24 +1,27 @@
-"""The replicated state machine: the same log makes the same board on every server.  It knows nothing of Raft.
+"""The replicated state machine: the same log produces the same state on every server. It is independent of Raft.
 
 =================================  ==============================================================================================
-``commands``                       the commands in the log
-``board``, ``state``               applies them; users, channels and the values of settings
-``changes``, ``rights``            applies changes of settings, webhooks, files and reactions; who may do what
-``settings``                       the list of all settings, with their rules
-``remembered``                     which operations were applied, so that each takes effect once
-``outcome``                        the result of a command: an answer, a post to publish, rows for the tables; the hash chain of posts
-``rules``                          valid names and texts; checked before anything goes into the log
-``history``                        selects the posts of a page or a search
+``commands``                       the commands in the log, and their encoding
+``state_machine``, ``handlers``    apply commands: logins and posts; settings, webhooks, uploads and reactions
+``model``                          posts, files and streams
+``streams``                        users and channels in memory
+``validation``, ``permissions``    valid names and texts, checked before a command is proposed; who may do what
+``settings``, ``settings_store``   the definitions of all settings; their current values
+``attachments``, ``reactions``     how files and reactions are stored
+``dedup``                          the deduplication window, which makes requests idempotent
+``outcome``, ``rows``              the result of a command; the rows that it writes to the database
+``hash_chain``                     the hash chain over the posts of a stream
+``history``, ``search``            pagination; full-text search
 =================================  ==============================================================================================
 
-The board's state depends on the log alone, not on a clock, the order of a dictionary, the database, or what this version of Python says
-about a character (``isprintable``, ``casefold``).  It has names, heads, settings and remembered operations; posts are in the tables only.
+The state depends only on the log: not on a clock, dictionary order, the database, or this Python version's Unicode tables
+(``isprintable``, ``casefold``). It holds names, stream heads, settings and the deduplication window. Posts are only in the database.
 
-Traps:
+Pitfalls:
 
-- **A new rule applies to old entries, too.**  During an upgrade, one server may have applied an entry that another still has to apply.
-  So the same command must have the same result in both versions; new behaviour needs a new kind, detail or setting, or a
+- **A new rule also applies to old entries.** During an upgrade, one server may have applied an entry that another has not applied yet.
+  So a command must have the same result in both versions. New behaviour needs a new command kind, detail or setting, or a
   new ``REVISION`` (``commands``).
-- The digest covers the *outcomes*, also of repetitions, which write no rows.  So equal logs give equal digests; equal tables may not.
-- The number of remembered operations decides which repetitions are recognised.  So it must be the same on all servers.
+- The digest covers all *outcomes*, including duplicates, which write no rows. Equal logs give equal digests, but equal tables may not.
+- The size of the deduplication window decides which duplicates are detected, so it must be the same on all servers.
 """

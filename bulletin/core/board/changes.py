@@ -1,7 +1,7 @@
-"""Applies commands other than posts: passwords, settings, webhooks, files and reactions, with their audit log.
+"""Handlers for the commands that change passwords, settings, webhooks, files and reactions.
 
-Each method checks first, and raises the refusal before it changes anything.  All changes go through :meth:`Settings.set`, which also notes
-the rows for the tables.
+Each handler validates first, and raises its refusal before it changes anything. All changes go through
+:meth:`Settings.set`, which also records the rows to write. The handlers also maintain the audit log.
 """
 
 from collections import Counter
@@ -59,28 +59,28 @@ from bulletin.core.board.state import (
 from bulletin.core.errors import Code, Refusal
 
 TOKENS_MAX: Final = 32
-"""Maximum number of a user's tokens: beyond that, a new one replaces the oldest."""
+"""Maximum number of tokens per user. Beyond that, a new token replaces the oldest."""
 
 ACTS_MAX: Final = 1000
-"""How many of the last acts are kept."""
+"""Maximum number of entries in the audit log."""
 
 WEBHOOKS_MAX: Final = 100
-"""Maximum number of a channel's webhooks."""
+"""Maximum number of webhooks per channel."""
 
 UPLOAD_IDLE_SECONDS: Final = 30.0
-"""An unfinished upload that got no piece for this long can be evicted.  Another value needs a new revision of the rules."""
+"""Idle time after which an unfinished upload can be evicted. Changing it needs a new ``REVISION``."""
 
 DRAFT_IDLE_SECONDS: Final = 600.0
-"""The same for a complete file that no post names: its sender may still be typing."""
+"""Idle time after which a complete but unattached file can be evicted. Its sender may still be typing."""
 
-_OF_CHANNEL: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED, WEBHOOK)
-_PERSONAL: Final = (READ, TOKEN)
-_UNTOLD: Final = (INVITE, PASSWORD, TOPIC)
-"""For these settings, an act only says whether there is a value."""
+_CHANNEL_SETTINGS: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED, WEBHOOK)
+_UNAUDITED_SETTINGS: Final = (READ, TOKEN)
+_REDACTED_SETTINGS: Final = (INVITE, PASSWORD, TOPIC)
+"""Settings whose values the audit log omits. It only records whether they are set."""
 
 
 class Actor(NamedTuple):
-    """The author of a command and their authentication, with the command's time, clock and revision."""
+    """The user behind a command and their authentication method, with the command's time, clock and revision."""
 
     user: str
     proof: Proof
@@ -90,50 +90,57 @@ class Actor(NamedTuple):
 
     @property
     def owner(self) -> str:
-        """The owner of the actor's files.  All names without a password count as one owner."""
+        """The owner of the actor's files. All unauthenticated users count as one owner."""
         return "" if self.proof is Proof.OPEN else self.user
 
 
 class Changes:
-    """Changes the settings, and what depends on them.
+    """Applies commands to the settings and to the streams that depend on them.
 
-    :param rows: gets the rows for the tables.
+    :param rows: the list to which the rows to write are appended.
     """
 
-    def __init__(self, state: State, settings: Settings, rows: list[Row]) -> None:
-        self._state = state
+    def __init__(self, streams: State, settings: Settings, rows: list[Row]) -> None:
+        self._streams = streams
         self._settings = settings
         self._rows = rows
 
     # Passwords
 
-    def enter(self, actor: Actor, entrance: Entrance) -> None:
-        """Give a user a token, and perhaps a new password.  Refuse this if the password has changed since a server checked the login."""
+    def log_in(self, actor: Actor, new_token: Entrance) -> None:
+        """Store a user's new token, and the new password if there is one.
+
+        The login is refused if the password has changed since the proposing server checked it.
+        """
         settings, user = self._settings, actor.user
         is_administrator = actor.proof is Proof.ADMINISTRATOR
         if settings.is_webhook_name(user):
             raise Refusal(Code.NAME_IN_USE, "user")
         if not is_administrator:
-            if entrance.known != settings.known_password(user):
+            if new_token.known != settings.known_password(user):
                 raise Refusal(Code.NOT_AUTHORIZED, "user")
-            invited = entrance.known or settings.policy != INVITED or entrance.invite == settings.get(INVITE)
+            invited = (
+                new_token.known or settings.policy != INVITED or new_token.invite == settings.get(INVITE)
+            )
             if not invited:
                 raise Refusal(Code.WRONG_INVITE, "user")
         tokens = settings.all_of(TOKEN, user)
-        if entrance.verifier:
-            gone = list(tokens)
+        if new_token.verifier:
+            revoked = list(tokens)
         else:
-            gone = [token for token, (_, _, until) in tokens.items() if until <= actor.time]
-            # Sort by age: after a restart, a server has them in another order.
-            left = sorted((since, token) for token, (_, since, _) in tokens.items() if token not in gone)
-            gone += [token for _, token in left[: max(0, len(left) - TOKENS_MAX + 1)]]
-        for token in gone:
+            revoked = [token for token, (_, _, until) in tokens.items() if until <= actor.time]
+            # Sort by age, because the dictionary's order differs after a restart.
+            remaining = sorted(
+                (since, token) for token, (_, since, _) in tokens.items() if token not in revoked
+            )
+            revoked += [token for _, token in remaining[: max(0, len(remaining) - TOKENS_MAX + 1)]]
+        for token in revoked:
             settings.set(TOKEN, user, token, None)
-        if entrance.verifier:
-            settings.set(PASSWORD, user, "", entrance.verifier)
-        settings.set(TOKEN, user, entrance.token, [entrance.device, actor.time, entrance.until])
-        if is_administrator and entrance.verifier:
-            self.note(actor, PASSWORD, "", user, True)
+        if new_token.verifier:
+            settings.set(PASSWORD, user, "", new_token.verifier)
+        settings.set(TOKEN, user, new_token.token, [new_token.device, actor.time, new_token.until])
+        if is_administrator and new_token.verifier:
+            self.audit(actor, PASSWORD, "", user, True)
 
     # Settings
 
@@ -142,29 +149,35 @@ class Changes:
         if not may_change(self._settings, actor.user, actor.proof, change):
             raise Refusal(Code.FORBIDDEN, "ajuste")
         if actor.revision >= 1 and change.what in (TOPIC, TITLE):
-            self._check_writer(actor, change.whose)
+            self._check_topic_permission(actor, change.whose)
         what, whose, value = change.what, change.whose, change.value
         if what == GONE:
-            stream = self._state.streams[whose]
+            stream = self._streams.streams[whose]
             if not isinstance(value, int) or not self._settings.gone(whose) < value <= stream.seq:
                 raise Refusal(Code.NO_SUCH_POST, "valor")
-            self.remove_posts(stream, value)
+            self.purge_posts(stream, value)
         elif what == FILE:
             if whose in self._settings.files.waiting:
                 self._drop_file(whose)
         else:
-            before = len(self._rows)
-            kept = self._settle(actor, change)
-            is_told = len(self._rows) > before and actor.proof is not Proof.OPEN and what not in _PERSONAL
+            row_count = len(self._rows)
+            stored_value = self._store_value(actor, change)
+            is_audited = (
+                len(self._rows) > row_count
+                and actor.proof is not Proof.OPEN
+                and what not in _UNAUDITED_SETTINGS
+            )
             if what == REMOVED:
-                self._remove_channel(self._state.streams[whose])
-            if is_told:
-                told = kept is not None if what in _UNTOLD else kept
-                of_user = RULES[what].place is Place.USER
-                self.note(actor, what, *(("", whose) if of_user else (whose, change.which)), told)
+                self._remove_channel(self._streams.streams[whose])
+            if is_audited:
+                audited_value = stored_value is not None if what in _REDACTED_SETTINGS else stored_value
+                is_user_setting = RULES[what].place is Place.USER
+                self.audit(
+                    actor, what, *(("", whose) if is_user_setting else (whose, change.which)), audited_value
+                )
 
-    def _check_writer(self, actor: Actor, channel: str) -> None:
-        """Refuse a topic or title from somebody who is muted.  In an archived channel, only its moderators can change the topic."""
+    def _check_topic_permission(self, actor: Actor, channel: str) -> None:
+        """Refuse a topic or title from a muted user, or from a non-moderator if the channel is archived."""
         settings = self._settings
         if actor.proof is not Proof.ADMINISTRATOR and settings.muted(actor.user, channel, actor.time):
             raise Refusal(Code.MUTED, "user")
@@ -185,7 +198,7 @@ class Changes:
             raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
         if rule.place in (Place.OWN, Place.USER) and not self._exists(StreamKind.INBOX, whose):
             raise Refusal(Code.NO_SUCH_USER, "user")
-        # A webhook's name is no user.  It can be muted, and unmuted even after the webhook is gone.
+        # A webhook's name is not a user, but it can be muted, and unmuted even after the webhook is revoked.
         mutes_webhook = change.what == MUTED and (
             self._settings.is_webhook_name(change.which)
             or change.which in self._settings.all_of(MUTED, whose)
@@ -194,10 +207,10 @@ class Changes:
             raise Refusal(Code.NO_SUCH_USER, "qual")
 
     def _exists(self, kind: StreamKind, name: str) -> bool:
-        stream = self._state.streams.get(name)
+        stream = self._streams.streams.get(name)
         return stream is not None and stream.kind is kind and not self._settings.removed(name)
 
-    def _settle(self, actor: Actor, change: Change) -> Any:
+    def _store_value(self, actor: Actor, change: Change) -> Any:
         """Store a setting's new value, and return it."""
         settings = self._settings
         what, whose, which, value = change.what, change.whose, change.which, change.value
@@ -206,29 +219,29 @@ class Changes:
             if which in values:
                 settings.set(what, whose, which, None)
             if what == PASSWORD:
-                self._forget_rights(whose)
+                self._revoke_credentials(whose)
             return None
         if what == TITLE and isinstance(value, str):
             other = settings.titled(value)
-            if other not in (None, whose) or (value in self._state.streams and value != whose):
+            if other not in (None, whose) or (value in self._streams.streams and value != whose):
                 raise Refusal(Code.NAME_IN_USE, "valor")
         if what in (ADMINISTRATOR, ROLE) and not settings.protected(which):
             raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
-        over: list[str] = []
+        expired: list[str] = []
         if what == MUTED and isinstance(value, int | float):
             value += actor.time
-            over = [name for name, until in values.items() if until <= actor.time and name != which]
-        # Administrators can make changes even after others have filled the board.
+            expired = [name for name, until in values.items() if until <= actor.time and name != which]
+        # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
         is_full = settings.size >= SETTINGS_MAX and not administers(settings, actor.user, actor.proof)
-        if which not in values and (is_full or len(values) - len(over) >= ENTRIES_MAX):
+        if which not in values and (is_full or len(values) - len(expired) >= ENTRIES_MAX):
             raise Refusal(Code.FULL, "ajuste")
         settings.set(what, whose, which, value)
-        for name in over:
+        for name in expired:
             settings.set(what, whose, name, None)
         return value
 
-    def _forget_rights(self, user: str) -> None:
-        """Remove a user's tokens, read marks and roles, since the next owner of the name must not inherit them."""
+    def _revoke_credentials(self, user: str) -> None:
+        """Remove a user's tokens, read markers and roles, so that the next owner of the name doesn't inherit them."""
         for what in (TOKEN, READ):
             for which in list(self._settings.all_of(what, user)):
                 self._settings.set(what, user, which, None)
@@ -236,18 +249,19 @@ class Changes:
             for place in [place for place, holders in self._settings.places(what).items() if user in holders]:
                 self._settings.set(what, place, user, None)
 
-    def note(self, actor: Actor, *act: Any) -> None:
-        """Remember who did something.  If there are too many acts, remove the oldest one of the person who has the most.
+    def audit(self, actor: Actor, *entry: Any) -> None:
+        """Add an entry to the audit log.
 
-        Otherwise one person with many acts would push out those of all others.
+        If the log is full, the oldest entry of the user with the most entries is evicted. Otherwise one busy
+        user could push out everybody else's entries.
 
-        :param act: the last four of :data:`~bulletin.core.board.settings.ACT_FIELDS`.
+        :param entry: the values of the last four :data:`~bulletin.core.board.settings.ACT_FIELDS`.
         """
-        acts = self._settings.all_of(ACTS)
-        if len(acts) >= ACTS_MAX:
-            self._settings.set(ACTS, "", _surplus(acts), None)
+        entries = self._settings.all_of(ACTS)
+        if len(entries) >= ACTS_MAX:
+            self._settings.set(ACTS, "", _audit_entry_to_evict(entries), None)
         by = "" if actor.proof is Proof.ADMINISTRATOR else actor.user
-        self._settings.set(ACTS, "", f"{actor.clock:014x}", [actor.time, by, *act])
+        self._settings.set(ACTS, "", f"{actor.clock:014x}", [actor.time, by, *entry])
 
     # Webhooks
 
@@ -261,7 +275,7 @@ class Changes:
             self._create_webhook(actor, channel, change)
         name = change.name or self._revoke_webhook(actor, channel, change.id)
         if actor.proof is not Proof.OPEN:
-            self.note(actor, WEBHOOK, channel, name, True if change.name else None)
+            self.audit(actor, WEBHOOK, channel, name, True if change.name else None)
 
     def _create_webhook(self, actor: Actor, channel: str, change: WebhookChange) -> None:
         settings = self._settings
@@ -275,7 +289,7 @@ class Changes:
         settings.set(WEBHOOK, channel, change.id, [change.name, actor.user, actor.time])
 
     def _revoke_webhook(self, actor: Actor, channel: str, id_: str) -> str:
-        """Returns the name under which it posted."""
+        """Revoke a webhook, and return the name under which it posted."""
         settings = self._settings
         is_owner = role_of(settings, actor.user, actor.proof, channel) == OWNER
         if not is_owner and settings.muted(actor.user, channel, actor.time):
@@ -291,15 +305,15 @@ class Changes:
 
     # Files
 
-    def begin_piece(self, actor: Actor, file: str, piece: Piece, position: int) -> StreamState:
-        """The stream of a file's pieces.  The first piece creates it."""
+    def accept_piece(self, actor: Actor, file: str, piece: Piece, position: int) -> StreamState:
+        """Validate a piece of an upload, and return the file's stream. The first piece creates the stream."""
         settings, name = self._settings, stream_of(file)
-        stream = self._state.streams.get(name)
+        stream = self._streams.streams.get(name)
         if stream is not None:
-            begun = settings.file(file)
+            stored = settings.file(file)
             if (
-                begun is None
-                or (begun.owner, begun.size) != (actor.owner, piece.size)
+                stored is None
+                or (stored.owner, stored.size) != (actor.owner, piece.size)
                 or piece.number > stream.seq + 1
             ):
                 raise Refusal(Code.NO_SUCH_FILE, "arquivo")
@@ -309,23 +323,27 @@ class Changes:
         if piece.size > self._limit(FILE_MAX):
             raise Refusal(Code.TOO_LARGE, "tamanho")
         space = self._limit(OWN_SPACE if actor.owner else OPEN_SPACE)
-        lacking = settings.files.used[actor.owner] + piece.size - space
-        evicted = self._evictable(actor, lacking) if lacking > 0 and actor.revision >= 1 else []
-        if lacking > 0 and not evicted:
+        shortfall = settings.files.used[actor.owner] + piece.size - space
+        evicted = self._choose_evictions(actor, shortfall) if shortfall > 0 and actor.revision >= 1 else []
+        if shortfall > 0 and not evicted:
             raise Refusal(Code.NO_SPACE, "tamanho")
-        if self._state.full(StreamKind.FILE) or settings.size >= SETTINGS_MAX:
+        if self._streams.full(StreamKind.FILE) or settings.size >= SETTINGS_MAX:
             raise Refusal(Code.FULL, "arquivo")
         for id_ in evicted:
             self._drop_file(id_)
-        self._rows.append(self._state.create(StreamKind.FILE, name, position))
+        self._rows.append(self._streams.create(StreamKind.FILE, name, position))
         settings.set(FILE, file, "", Stored(actor.owner, piece.size, actor.time).packed())
-        return self._state.streams[name]
+        return self._streams.streams[name]
 
-    def _evictable(self, actor: Actor, lacking: int) -> list[str]:
-        """The actor's idle uploads that free ``lacking`` bytes: unfinished ones first, the longest idle first.  Empty if they are not enough."""
+    def _choose_evictions(self, actor: Actor, shortfall: int) -> list[str]:
+        """Choose idle uploads of the actor whose eviction frees ``shortfall`` bytes.
+
+        Unfinished uploads go first, then the longest idle. The result is empty if all of them together are
+        too small.
+        """
         idle = []
         for id_ in self._settings.files.evictable.get(actor.owner, ()):
-            stored, pieces = self._settings.file(id_), self._state.streams[stream_of(id_)]
+            stored, pieces = self._settings.file(id_), self._streams.streams[stream_of(id_)]
             assert stored is not None
             is_complete = pieces.seq >= pieces_in(stored.size)
             idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
@@ -334,13 +352,13 @@ class Changes:
         chosen = []
         for _, _, id_, size in sorted(idle):
             chosen.append(id_)
-            lacking -= size
-            if lacking <= 0:
+            shortfall -= size
+            if shortfall <= 0:
                 return chosen
         return []
 
     def cancel_upload(self, actor: Actor, file: str) -> None:
-        """Remove a file that no post names.  It is no error if the file is gone already."""
+        """Remove a file that is not attached to a post. Do nothing if the file doesn't exist."""
         stored = self._settings.file(file)
         if stored is None:
             return
@@ -352,7 +370,7 @@ class Changes:
         return self._settings.get(what) or SPACES[what]
 
     def check_extras(self, actor: Actor, stream: StreamState, extras: Extras) -> None:
-        """Refuse a post that replies to one that does not exist, or names files that it can't have."""
+        """Refuse a reply to a missing post, and files that are incomplete, already attached or another user's."""
         if stream.kind is StreamKind.CHANNEL and extras.reply > stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "responde")
         for id_, *_ in extras.files:
@@ -361,7 +379,7 @@ class Changes:
                 stored is None
                 or stored.stream
                 or stored.owner != actor.owner
-                or self._state.streams[stream_of(id_)].seq < pieces_in(stored.size)
+                or self._streams.streams[stream_of(id_)].seq < pieces_in(stored.size)
             ):
                 raise Refusal(Code.NO_SUCH_FILE, "arquivos")
 
@@ -369,38 +387,38 @@ class Changes:
         for place, (id_, name, type_, width, height) in enumerate(extras.files):
             stored = self._settings.file(id_)
             assert stored is not None
-            named = attrs.evolve(
+            attached = attrs.evolve(
                 stored, stream=stream, seq=seq, name=name, type=type_, width=width, height=height, place=place
             )
-            self._settings.set(FILE, id_, "", named.packed())
+            self._settings.set(FILE, id_, "", attached.packed())
 
     def _drop_file(self, id_: str) -> None:
         self._settings.set(FILE, id_, "", None)
-        pieces = self._state.streams[stream_of(id_)]
-        self._mark_gone(pieces, pieces.seq)
+        pieces = self._streams.streams[stream_of(id_)]
+        self._mark_purged(pieces, pieces.seq)
 
-    # Posts that are removed
+    # Purging posts
 
-    def _mark_gone(self, stream: StreamState, last: int) -> None:
+    def _mark_purged(self, stream: StreamState, last: int) -> None:
         self._settings.set(GONE, stream.name, "", [stream.number, last])
         self._rows.append(GoneRow(stream.number, last))
 
-    def remove_posts(self, stream: StreamState, last: int) -> None:
-        """Remove the oldest posts of a channel, with their files and reactions."""
-        gone = self._settings.gone(stream.name)
-        self._mark_gone(stream, last)
-        self.clear(stream.name, gone, last)
+    def purge_posts(self, stream: StreamState, last: int) -> None:
+        """Purge a channel's posts up to the number ``last``, with their files and reactions."""
+        purged_seq = self._settings.gone(stream.name)
+        self._mark_purged(stream, last)
+        self.remove_files_and_reactions(stream.name, purged_seq, last)
 
-    def clear(self, stream: str, after: int, last: int) -> None:
-        """Remove the files and reactions of some posts."""
+    def remove_files_and_reactions(self, stream: str, after: int, last: int) -> None:
+        """Remove the files and reactions of the posts with ``after < seq <= last``."""
         settings = self._settings
         for id_ in settings.files.between(stream, after, last):
             self._drop_file(id_)
-        known, seqs = settings.places(REACTION), range(after + 1, last + 1)
-        if len(seqs) <= len(known):  # a look at all reactions of a large board takes long
+        reactions, seqs = settings.places(REACTION), range(after + 1, last + 1)
+        if len(seqs) <= len(reactions):  # scanning all reactions of a large board is slow
             places = [place_of(stream, seq) for seq in seqs]
         else:
-            split = [(place, *place.rsplit(" ", 1)) for place in known]
+            split = [(place, *place.rsplit(" ", 1)) for place in reactions]
             places = [place for place, name, seq in split if name == stream and int(seq) in seqs]
         for place in places:
             for which in list(settings.all_of(REACTION, place)):
@@ -408,23 +426,23 @@ class Changes:
 
     def _remove_channel(self, stream: StreamState) -> None:
         if self._settings.gone(stream.name) < stream.seq:
-            self.remove_posts(stream, stream.seq)
-        for what in _OF_CHANNEL:
+            self.purge_posts(stream, stream.seq)
+        for what in _CHANNEL_SETTINGS:
             for which in list(self._settings.all_of(what, stream.name)):
                 self._settings.set(what, stream.name, which, None)
 
     # Reactions
 
     def react(self, actor: Actor, stream: StreamState, reaction: Reaction) -> None:
-        """Add a reaction to a post, or remove it.  Repeating either has no effect."""
+        """Add a reaction to a post, or remove it. Both are idempotent."""
         if reaction.inbox and actor.user != stream.name:
             raise Refusal(Code.FORBIDDEN, "seq")
         place = place_of(stream.name, reaction.seq)
-        known = self._settings.all_of(REACTION, place)
+        reactions = self._settings.all_of(REACTION, place)
         key_of = emoji_key if actor.revision >= 1 else str
-        emojis = {*map(emoji_of, known), reaction.emoji}
+        emojis = {*map(emoji_of, reactions), reaction.emoji}
         spellings = sorted(emoji for emoji in emojis if key_of(emoji) == key_of(reaction.emoji))
-        own = [which for emoji in spellings if (which := f"{emoji} {actor.user}") in known]
+        own = [which for emoji in spellings if (which := f"{emoji} {actor.user}") in reactions]
         if reaction.removes:
             for which in own:
                 self._settings.set(REACTION, place, which, None)
@@ -435,7 +453,7 @@ class Changes:
             self._settings.set(REACTION, place, f"{reaction.emoji} {actor.user}", actor.clock)
 
 
-def _surplus(acts: Mapping[str, Any]) -> str:
-    counts = Counter(by for _, by, *_ in acts.values())
-    most = max(counts, key=lambda by: (counts[by], by))
-    return min(clock for clock, (_, by, *_) in acts.items() if by == most)
+def _audit_entry_to_evict(entries: Mapping[str, Any]) -> str:
+    counts = Counter(by for _, by, *_ in entries.values())
+    busiest = max(counts, key=lambda by: (counts[by], by))
+    return min(clock for clock, (_, by, *_) in entries.items() if by == busiest)

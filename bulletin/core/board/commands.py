@@ -1,12 +1,15 @@
-"""The commands in the log, one for each operation.
+"""The commands in the replicated log, and their encoding.
 
-A command is one MessagePack array: the number of the format, then the fields of :class:`Command` in their order.  Format 1 has no detail,
-and only format 3 has a revision.
-Some commands have more data, called their detail: a login with a password, a change of a post, a setting.  A detail is an array, too, which
-is packed once more in the command; new fields go to its end, with a default.
+A command is one MessagePack array: the format number, then the fields of :class:`Command` in order. Format 1
+has no detail, and only format 3 has a revision.
 
-An entry of the log can never be taken back, and a server that cannot read it has to stop.  So requests are checked before they get there
-(:mod:`bulletin.core.wire.requests`), and a new form of a command gets a new format, kind or detail.
+Some commands, such as a password login, an edit or a change of a setting, carry extra data called their
+*detail*. A detail is an array too, packed separately and embedded as bytes. Add new fields at its end, with a
+default.
+
+A log entry can never be removed, and a server that cannot decode it has to stop. So requests are validated
+before they are proposed (:mod:`bulletin.core.wire.requests`), and every new form of a command gets a new
+format, kind or detail.
 """
 
 import re
@@ -22,42 +25,42 @@ from bulletin.core.board.settings import RULES
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.value import value
 
-HASH_BYTES: Final = 16
-"""Size of a hash that only has to tell secrets apart."""
+SECRET_HASH_BYTES: Final = 16
+"""Length of the result of :func:`secret_hash`."""
 
 Value = str | int | float | bytes | bool | list[Any] | None
-"""The value of a setting; None: it is not set."""
+"""The value of a setting. None means that it is not set."""
 
 _FILE_ID: Final = re.compile("[0-9a-f]{32}")
 
 
-def is_file_id(given: object) -> bool:
-    """Whether something can be a file's id: 32 hexadecimal digits."""
-    return type(given) is str and _FILE_ID.fullmatch(given) is not None
+def is_file_id(raw: object) -> bool:
+    """Return whether a value is a valid file id: 32 hexadecimal digits."""
+    return type(raw) is str and _FILE_ID.fullmatch(raw) is not None
 
 
 def secret_hash(secret: bytes) -> bytes:
-    """A fast hash, for secrets that cannot be guessed, or that only have to be recognised."""
-    return blake2b(secret, digest_size=HASH_BYTES).digest()
+    """Return a fast hash of a secret. Use it only for secrets that are unguessable or merely need comparing."""
+    return blake2b(secret, digest_size=SECRET_HASH_BYTES).digest()
 
 
 def token_id(token: str) -> str:
-    """The id by which the board stores a token or a webhook's key: a hash, from which the secret can't be computed."""
+    """Return the id under which a token or a webhook key is stored: a one-way hash of it."""
     return secret_hash(token.encode()).hex()
 
 
 def invite_hash(code: str | None) -> str:
-    """The hash that is stored for an invitation code; empty for none."""
+    """Return the hash that is stored for an invitation code, or an empty string for None."""
     return "" if code is None else secret_hash(code.encode()).hex()
 
 
 class Detail:
-    """The further data of a command."""
+    """Base class of the extra data that some kinds of commands carry."""
 
     __slots__ = ()
 
     def pack(self) -> bytes:
-        """Encode the detail.  Defaults at the end are left out, so that versions without these fields can read it."""
+        """Encode the detail. Trailing defaults are omitted, so that older versions without those fields can decode it."""
         fields = attrs.fields(type(self))  # type: ignore[arg-type]
         values = [getattr(self, field.name) for field in fields]
         while values and values[-1] == fields[len(values) - 1].default:
@@ -67,9 +70,9 @@ class Detail:
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
-        """A detail from its bytes.
+        """Decode a detail.
 
-        :raises ValueError: this version does not know it.
+        :raises ValueError: the bytes are not a detail that this version knows.
         """
         try:
             return cls(*msgpack.unpackb(data, max_map_len=0, max_ext_len=0))
@@ -79,12 +82,14 @@ class Detail:
 
 @value
 class Entrance(Detail):
-    """Detail of a login with a password, which the server that proposes the command has checked.
+    """The detail of a password login. The proposing server has already checked the password.
 
-    :param known: hash of the verifier that the password was checked with; empty: the name had no password.
-    :param verifier: of a new password; empty: the password stays.
-    :param token: the id of the new token: a hash of it.
-    :param invite: hash of the invitation code that came with it, or empty.
+    :param known: the hash of the verifier that the password was checked against; empty if the user had no
+        password.
+    :param verifier: the verifier of a new password; empty if the password is unchanged.
+    :param token: the id of the new token (:func:`token_id`).
+    :param until: when the token expires, in seconds since the epoch.
+    :param invite: the hash of the invitation code in the request, or empty.
     """
 
     known: bytes
@@ -97,12 +102,13 @@ class Entrance(Detail):
 
 @value
 class Amendment(Detail):
-    """Detail of a command that edits or deletes a post.
+    """The detail of a command that edits or deletes a post.
 
-    :param inbox: whether it is a private message.
-    :param author: who wrote the post, as the server that proposes the command has read.  It never changes.  Empty if it was a webhook
-        that had the name of the command's user.
-    :param owned: whether the request had the post's secret, in time.  The same server has checked this.
+    :param inbox: whether the post is a private message.
+    :param author: the post's author, as read by the proposing server; it never changes. Empty if the author
+        was a webhook with the same name as the command's user.
+    :param owned: whether the request had the post's secret and came in time, as checked by the proposing
+        server.
     """
 
     inbox: bool
@@ -113,10 +119,10 @@ class Amendment(Detail):
 
 @value
 class Extras(Detail):
-    """Detail of a post that has more than a text.
+    """The detail of a post that is a reply, or has a secret or attachments.
 
-    :param reply: see :class:`~bulletin.core.board.outcome.Post`, as for ``secret``.
-    :param files: id, name, type, width and height of each.
+    :param reply: see :class:`~bulletin.core.board.model.Post`, which also describes ``secret``.
+    :param files: the id, name, media type, width and height of each attachment.
     """
 
     reply: int = 0
@@ -126,10 +132,10 @@ class Extras(Detail):
 
 @value
 class Piece(Detail):
-    """Detail of a command that stores a piece of a file.
+    """The detail of a command that stores one piece of an upload.
 
-    :param number: from 1.
-    :param size: of the whole file, in bytes.
+    :param number: the piece's number, starting at 1.
+    :param size: the size of the whole file, in bytes.
     """
 
     number: int
@@ -138,9 +144,9 @@ class Piece(Detail):
 
 @value
 class Reaction(Detail):
-    """Detail of a reaction to a post with an emoji, or of its removal.
+    """The detail of a command that adds or removes an emoji reaction.
 
-    :param inbox: whether it is a private message.
+    :param inbox: whether the post is a private message.
     """
 
     inbox: bool
@@ -151,10 +157,10 @@ class Reaction(Detail):
 
 @value
 class WebhookChange(Detail):
-    """Detail of a command that creates or revokes a webhook.
+    """The detail of a command that creates or revokes a webhook.
 
-    :param id: see :func:`token_id`.
-    :param name: under which the new webhook posts; empty: the webhook is revoked.
+    :param id: the :func:`token_id` of the webhook's key.
+    :param name: the name under which the new webhook posts; empty to revoke the webhook.
     """
 
     id: str
@@ -163,9 +169,9 @@ class WebhookChange(Detail):
 
 @value
 class Change(Detail):
-    """Detail of the change of a setting: see :mod:`bulletin.core.board.settings`.
+    """The detail of a command that changes a setting (see :mod:`bulletin.core.board.settings`).
 
-    :param value: None removes the setting.
+    :param value: the new value, or None to remove the setting.
     """
 
     what: str
@@ -175,30 +181,31 @@ class Change(Detail):
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
-        """See :meth:`Detail.unpack`."""
+        """Decode the detail, and raise ``ValueError`` if this version doesn't know the setting."""
         change = super().unpack(data)
         if change.what not in RULES:
             raise ValueError(f"there is no setting {change.what!r}")
         return change
 
 
-PLAIN: Final = 1
-DETAILED: Final = 2
-REVISED: Final = 3
-"""The formats: without a detail, with one, and with a detail and a revision."""
+FORMAT_PLAIN: Final = 1
+FORMAT_WITH_DETAIL: Final = 2
+FORMAT_WITH_REVISION: Final = 3
+"""The command formats: without a detail, with a detail, and with a detail and a revision."""
 
 REVISION: Final = 1
-"""The latest revision of the rules.  A command is applied by the rules of its own revision, so old entries keep their results.
+"""The latest revision of the rules. Each command is applied under its own revision, so old entries keep their results.
 
-In revision 1, a new upload evicts idle ones, emojis that differ only in U+FE0F are one reaction, and mutes and archives restrict topics
-and titles.  The revision is not part of a command's content: a request that is repeated after an upgrade gets its first answer.
+In revision 1, a new upload evicts idle ones, emojis that differ only in U+FE0F are one reaction, and muting
+and archiving restrict topics and titles. The revision is not part of a command's content hash, so a request
+that is retried after an upgrade gets its original answer.
 """
 
 SALT_BYTES: Final = 16
 
 
 class Kind(IntEnum):
-    """What a command does."""
+    """The type of a command."""
 
     LOGIN = 1
     CREATE_CHANNEL = 2
@@ -211,39 +218,43 @@ class Kind(IntEnum):
     UPLOAD = 7
     """Stores a piece of a file."""
     REACT = 8
-    """Reacts to a post with an emoji."""
+    """Adds or removes an emoji reaction."""
     CANCEL_UPLOAD = 9
-    """Removes a file that no post names."""
+    """Removes a file that is not attached to a post."""
     WEBHOOK = 10
     """Creates or revokes a webhook."""
 
 
 class Scope(IntEnum):
-    """Who chose an operation's id: ids of two scopes are never the same."""
+    """The namespace of an operation id: chosen by the user, or assigned by a broker."""
 
     USER = 0
     BROKER = 1
 
 
 class Proof(IntEnum):
-    """How an actor's name was proven."""
+    """How the user of a command was authenticated."""
 
     OPEN = 0
-    """Not at all: anybody can claim this name (``aberto``)."""
+    """Not authenticated: anybody can claim this name (``aberto``)."""
     TOKEN = 1
-    """By a token, which the user got for the password."""
+    """Authenticated by a token from a password login."""
     ADMINISTRATOR = 2
-    """By access to a server's directory; then there may be no name."""
+    """Authenticated by access to a server's data directory. The user name may be empty."""
     ENDED = 3
-    """Not proven: the token has ended.  The command is refused, but goes into the log, since an earlier copy of it may be there."""
+    """The token has expired or was revoked.
+
+    The command will be refused, but still goes into the log, because an earlier attempt may have been
+    applied.
+    """
     WEBHOOK = 4
-    """By the key of a channel's webhook.  The name is the webhook's, and need not be that of a user."""
+    """Authenticated by a webhook's key. The name is the webhook's, and need not be a registered user."""
 
 
 class OperationId(NamedTuple):
-    """Identifies an operation, so that it takes effect only once if it is sent again.
+    """The idempotency key of an operation: a retry with the same key takes effect only once.
 
-    :param user: the user that the request names; always empty in the broker's scope.
+    :param user: the user named in the request; always empty in the broker's scope.
     """
 
     scope: Scope
@@ -253,19 +264,21 @@ class OperationId(NamedTuple):
 
 @value
 class Command:
-    """One operation, as it stands in the log.
+    """One operation as it is stored in the log.
 
-    :param user: who asks; may be empty for a channel's creation, or for an administrator.
-    :param proof: how that name was proven; or the id of the token or the webhook, which must still exist when the command is applied.
-    :param target: the channel, the receiver or the file; empty for a login.
-    :param timestamp: the sender's time, seconds since the epoch.
-    :param sent: the sender's time as it came, if that was not a float of seconds; else None.
-    :param clock: the Lamport clock of the server that took the request.
-    :param time: the board's time there, seconds since the epoch.
-    :param bound: the error bound of ``time`` in seconds, or None while it was never synchronised.
-    :param salt: random bytes, for the text's hash.
+    :param user: the requesting user; may be empty when a channel is created, or for an administrator.
+    :param proof: how the user was authenticated; or the id of a token or webhook, which must still exist when
+        the command is applied.
+    :param target: the channel, the recipient or the file; empty for a login.
+    :param timestamp: the sender's time, in seconds since the epoch.
+    :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
+    :param clock: the Lamport clock of the server that accepted the request.
+    :param time: the board's time on that server, in seconds since the epoch.
+    :param bound: the error bound of ``time`` in seconds, or None if the clock was never synchronised.
+    :param salt: random bytes that are hashed with the text.
     :param detail: the packed :class:`Detail`, or empty.
-    :param revision: see :data:`REVISION`.  It is 0 in commands without a detail, whose rules have not changed.
+    :param revision: see :data:`REVISION`. It is 0 in commands without a detail, whose rules have never
+        changed.
     """
 
     kind: Kind
@@ -290,11 +303,11 @@ class Command:
 
 
 _COMMON_FIELDS: Final = 12
-"""A command of format N has N fields more than this."""
+"""A command in format N has this many fields plus N."""
 
 _KINDS: Final = {int(kind): kind for kind in Kind}
 _SCOPES: Final = {int(scope): scope for scope in Scope}
-_PROOFS: Final = {int(proof): proof for proof in Proof}
+_AUTH_METHODS: Final = {int(proof): proof for proof in Proof}
 _DETAILS: Final[dict[Kind, type[Detail]]] = {
     Kind.LOGIN: Entrance,
     Kind.PUBLISH: Extras,
@@ -311,23 +324,28 @@ _pack: Final = msgpack.Packer().pack
 
 def encode(command: Command) -> bytes:
     values = _values_of(command)
-    format_ = REVISED if command.revision else DETAILED if command.detail else PLAIN
+    format_ = (
+        FORMAT_WITH_REVISION if command.revision else FORMAT_WITH_DETAIL if command.detail else FORMAT_PLAIN
+    )
     packed: bytes = _pack((format_, *values[: _COMMON_FIELDS + format_]))
     return packed
 
 
 def decode(data: bytes) -> Command:
-    """A command from its bytes.
+    """Decode a command.
 
-    :raises ValueError: this version does not know such a command.
+    :raises ValueError: the bytes are not a command that this version knows.
     """
     try:
         fields = msgpack.unpackb(data, max_array_len=256)
-        if fields[0] not in (PLAIN, DETAILED, REVISED) or len(fields) != 1 + _COMMON_FIELDS + fields[0]:
+        if (
+            fields[0] not in (FORMAT_PLAIN, FORMAT_WITH_DETAIL, FORMAT_WITH_REVISION)
+            or len(fields) != 1 + _COMMON_FIELDS + fields[0]
+        ):
             raise ValueError(f"format {fields[0]}")
-        _, kind, scope, id_, user, proof, *others = fields
-        proven = proof if type(proof) is bytes else _PROOFS[proof]
-        command = Command(_KINDS[kind], _SCOPES[scope], id_, user, proven, *others)
+        _, kind, scope, id_, user, proof, *rest = fields
+        auth = proof if type(proof) is bytes else _AUTH_METHODS[proof]
+        command = Command(_KINDS[kind], _SCOPES[scope], id_, user, auth, *rest)
         if not 0 <= command.clock <= CLOCK_MAX:
             raise ValueError("a clock that can't be counted on from")
         if not 0 <= command.revision <= REVISION:
@@ -338,9 +356,9 @@ def decode(data: bytes) -> Command:
 
 
 def detail_of(command: Command) -> Detail | None:
-    """A command's detail.
+    """Decode a command's detail, or return None if it has none and needs none.
 
-    :raises ValueError: this version does not know it, or it is missing.
+    :raises ValueError: a required detail is missing, or this version doesn't know it.
     """
     kind = command.kind
     if not command.detail and (kind <= Kind.SEND or kind is Kind.CANCEL_UPLOAD):

@@ -1,15 +1,17 @@
-"""Which operations were applied, so that each takes effect once.
+"""Deduplication of operations, so that a retried request takes effect only once.
 
-The last 131,072 are remembered.  Each has a *key*, which is a hash of its id, and a *record*: a hash of the request, and the first answer.
-The tables have them in blocks of 32 with consecutive ordinals; only the last block may be shorter.  So a start reads 4,096 rows, since
-131,072 took two seconds.
+The deduplication window holds the last 131,072 operations. Each has a *key* (a hash of its id) and a *record*
+(a hash of the request, and the original answer). The database stores them in blocks of 32 consecutive
+ordinals; only the last block may be shorter. Startup thus reads 4,096 rows, whereas one row per operation
+would take two seconds.
 
-Older ones are recognised by their sessions.  Our clients' ids have the form ``SESSION:N``: hexadecimal digits, a colon, and a decimal
-integer up to 2^53 without leading zeros.  When such an operation falls out of the window, its user's sessions keep the highest N.  A
-request with this N or a lower one may have taken effect already, so it is refused.  Any other id is forgotten with the window.
+Older operations are detected by their client session. Our clients use ids of the form ``SESSION:N``:
+hexadecimal digits, a colon, and a decimal integer up to 2^53 without leading zeros. When such an operation is
+evicted from the window, the highest evicted N of its session is kept. A request with that N or a lower one
+may already have taken effect, so it is refused. Ids of any other form are forgotten on eviction.
 
-Sessions are kept for registered users, and for the empty name of requests without a user.  Unregistered names can only have created channels,
-which does no harm if it is repeated.  100,000 users with 16 sessions each take 130 MiB.
+Sessions are kept for registered users, and for the empty name of requests without a user. Unregistered names
+can only have created channels, which is safe to repeat. 100,000 users with 16 sessions each take 130 MiB.
 """
 
 import re
@@ -31,7 +33,7 @@ KEY_BYTES: Final = 16
 CONTENT_BYTES: Final = 8
 
 BLOCK_OPERATIONS: Final = 32
-"""Operations in a block: few, since the last block is rewritten with each transaction that adds to it."""
+"""Number of operations per block. It is small because each transaction rewrites the last block."""
 
 _END_BYTES: Final = 2
 _KEYS: Final = Struct(f"{KEY_BYTES}s")
@@ -41,7 +43,7 @@ _pack: Final = msgpack.Packer().pack
 
 @value
 class SessionId:
-    """An id of the form ``SESSION:N``, taken apart."""
+    """A parsed operation id of the form ``SESSION:N``."""
 
     user: str
     session: str
@@ -49,36 +51,36 @@ class SessionId:
 
 
 def block_of(ordinal: int) -> int:
-    """The number of the block that an operation stands in, from 1 on."""
+    """Return the number of the block that holds an operation. Blocks are numbered from 1."""
     return (ordinal - 1) // BLOCK_OPERATIONS + 1
 
 
 def blocks_forgotten(ordinal: int, window: int) -> int:
-    """The last block that is completely forgotten after ``ordinal`` operations, or 0."""
+    """Return the number of the last block that is fully evicted after ``ordinal`` operations, or 0."""
     return max(0, ordinal - window) // BLOCK_OPERATIONS
 
 
-def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, forgotten: int) -> None:
-    """Check that these blocks are all that is remembered after ``ordinal`` operations.
+def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, last_evicted: int) -> None:
+    """Check that the blocks hold the complete deduplication window after ``ordinal`` operations.
 
-    :param blocks: in order.
-    :param forgotten: the last block before them.
-    :raises ValueError: a block is missing, or is not as full as it has to be.
+    :param blocks: the blocks in ascending order.
+    :param last_evicted: the number of the block before the first of them.
+    :raises ValueError: a block is missing, or has the wrong number of operations.
     """
-    if [block.number for block in blocks] != list(range(forgotten + 1, block_of(ordinal) + 1)):
+    if [block.number for block in blocks] != list(range(last_evicted + 1, block_of(ordinal) + 1)):
         raise ValueError("a block of the remembered operations is missing")
     counts = [operations_in(block) for block in blocks]
     if (
-        sum(counts) != ordinal - forgotten * BLOCK_OPERATIONS
+        sum(counts) != ordinal - last_evicted * BLOCK_OPERATIONS
         or min(counts[:-1], default=BLOCK_OPERATIONS) < BLOCK_OPERATIONS
     ):
         raise ValueError(f"the remembered operations do not end at {ordinal}")
 
 
 def operations_in(block: OperationBlock) -> int:
-    """How many operations a block holds.
+    """Return the number of operations in a block.
 
-    :raises ValueError: its parts contradict each other.
+    :raises ValueError: the block is inconsistent.
     """
     count, rest = divmod(len(block.keys), KEY_BYTES)
     end = int.from_bytes(block.ends[-_END_BYTES:], "big")
@@ -93,25 +95,25 @@ def operations_in(block: OperationBlock) -> int:
 
 
 def pack_operations(last: OperationBlock | None, rows: Sequence[OperationRow]) -> list[OperationBlock]:
-    """The blocks that change when operations are added.
+    """Append operations to the blocks, and return the blocks that are new or changed.
 
-    :param last: the last block so far.  If it is full or None, the first row begins a new one.
-    :param rows: with consecutive ordinals that follow those of ``last``.
+    :param last: the current last block. If it is full or None, the first row starts a new block.
+    :param rows: the operations, with consecutive ordinals that continue those of ``last``.
     """
     blocks: list[OperationBlock] = []
     for number, group in groupby(rows, lambda row: block_of(row.ordinal)):
-        some = list(group)
-        place = (some[0].ordinal - 1) % BLOCK_OPERATIONS
+        block_rows = list(group)
+        offset = (block_rows[0].ordinal - 1) % BLOCK_OPERATIONS
         keys = ends = records = b""
-        if place:
+        if offset:
             assert last is not None, "the operations before are not at hand"
             keys, ends, records = last.keys, last.ends, last.records
-        assert len(keys) == place * KEY_BYTES, "an operation is missing, or is there twice"
-        added = [row.record for row in some]
+        assert len(keys) == offset * KEY_BYTES, "an operation is missing, or is there twice"
+        added = [row.record for row in block_rows]
         _, *sizes = accumulate(map(len, added), initial=len(records))
         last = OperationBlock(
             number,
-            keys + b"".join([row.key for row in some]),
+            keys + b"".join([row.key for row in block_rows]),
             ends + pack(f">{len(sizes)}H", *sizes),
             records + b"".join(added),
         )
@@ -120,30 +122,30 @@ def pack_operations(last: OperationBlock | None, rows: Sequence[OperationRow]) -
 
 
 class Remembered:
-    """The last operations, each with its content and its first answer.
+    """The most recent operations, each with its content hash and its original answer.
 
-    A record is a MessagePack array, which is longer if the id has a session.  So the first byte tells the two apart when
-    the operation is evicted.
+    A record is a MessagePack array, which is longer if the id has a session. On eviction, the first byte is
+    enough to tell whether it has one.
     """
 
     def __init__(self, window: int, ordinal: int, blocks: Iterable[OperationBlock]) -> None:
-        """Restore the operations from the tables.
+        """Restore the window from the database.
 
-        :param blocks: in order; those that are older than the window are ignored.
-        :raises ValueError: an operation that should be there is missing, or is there twice.
+        :param blocks: the blocks in ascending order; those older than the window are ignored.
+        :raises ValueError: an operation is missing or duplicated.
         """
         assert window > 0
         self._window: Final = window
         self.ordinal = ordinal
-        """Ordinal of the last operation."""
-        forgotten = blocks_forgotten(ordinal, window)
-        kept = [block for block in blocks if block.number > forgotten]
-        check_blocks(kept, ordinal, forgotten)
-        first = max(0, ordinal - window) - forgotten * BLOCK_OPERATIONS
+        """The ordinal of the latest operation."""
+        last_evicted = blocks_forgotten(ordinal, window)
+        kept = [block for block in blocks if block.number > last_evicted]
+        check_blocks(kept, ordinal, last_evicted)
+        first = max(0, ordinal - window) - last_evicted * BLOCK_OPERATIONS
         operations = list(islice(chain.from_iterable(map(_operations_of, kept)), first, None))
         self._records: Final = dict(operations)
         self._order: Final = deque(self._records)
-        """Their keys, the oldest first."""
+        """The keys of the records, oldest first."""
         if len(self._records) != len(operations):
             raise ValueError("a remembered operation is there twice")
 
@@ -151,15 +153,15 @@ class Remembered:
         return len(self._records)
 
     def find(self, key: bytes, id_: str) -> tuple[bytes, Answer] | None:
-        """The content and the first answer of the operation with this key, whose id is ``id_``; or None."""
+        """Return the content hash and the original answer of an operation, or None if it is not in the window."""
         record = self._records.get(key)
         if record is None:
             return None
-        content, code, field, *others = msgpack.unpackb(record)[:_PLAIN_FIELDS]
-        return content, Answer(code, field, id_, *others)
+        content, code, field, *rest = msgpack.unpackb(record)[:_PLAIN_FIELDS]
+        return content, Answer(code, field, id_, *rest)
 
     def add(self, key: bytes, record: bytes) -> tuple[OperationRow, SessionId | None]:
-        """Remember the next operation.  Returns its row, and the session of the operation that was evicted for it, if that had one."""
+        """Add an operation. Return its row, and the session id of the operation that it evicted, if any."""
         evicted = None
         if len(self._records) == self._window:
             evicted = _session_of(self._records.pop(self._order.popleft()))
@@ -177,15 +179,16 @@ def _operations_of(block: OperationBlock) -> Iterator[tuple[bytes, bytes]]:
 
 
 _PLAIN_FIELDS: Final = 9
-_PLAIN: Final = 0x90 + _PLAIN_FIELDS
-"""The first byte of a MessagePack array with this many fields."""
+_PLAIN_RECORD_HEADER: Final = 0x90 + _PLAIN_FIELDS
+"""The first byte of a record without a session: the MessagePack header of an array of that length."""
 
 
 def operation_record(content: bytes, answer: Answer, session: SessionId | None) -> bytes:
-    """The record of an operation.
+    """Encode the record of an operation.
 
-    :param content: 8 bytes: a hash of what was asked, so that an id reused for something else is refused.
-    :param session: the one in the operation's id; None for a plain id.
+    :param content: the request's :func:`content_hash`, which detects an id that is reused for another
+        request.
+    :param session: the session in the operation's id, or None if the id has none.
     """
     plain = (
         content,
@@ -206,18 +209,18 @@ def operation_record(content: bytes, answer: Answer, session: SessionId | None) 
 
 
 def _session_of(record: bytes) -> SessionId | None:
-    return None if record[0] == _PLAIN else SessionId(*msgpack.unpackb(record)[_PLAIN_FIELDS:])
+    return None if record[0] == _PLAIN_RECORD_HEADER else SessionId(*msgpack.unpackb(record)[_PLAIN_FIELDS:])
 
 
 NUMBER_MAX: Final = CLOCK_MAX
-"""The largest N of a ``SESSION:N``: the largest integer that every client's JSON keeps exactly."""
+"""The largest N in ``SESSION:N``: the largest integer that every JSON library represents exactly."""
 
 _USER: Final = int(Scope.USER)
 _SESSION_ID: Final = re.compile(r"([0-9A-Fa-f]+):(0|[1-9][0-9]{0,15})")
 
 
 def session_id(scope: int, user: str, id_: str) -> SessionId | None:
-    """The session in an operation's id; None for a plain id, or a broker's."""
+    """Parse an id of the form ``SESSION:N``. Return None for any other form, and for a broker's id."""
     match = _SESSION_ID.fullmatch(id_) if scope == _USER else None
     if match is None:
         return None
@@ -227,37 +230,38 @@ def session_id(scope: int, user: str, id_: str) -> SessionId | None:
 
 
 def operation_key(scope: int, user: str, id_: str) -> bytes:
-    """The 16 bytes that an operation is found by; the arguments are those of :class:`~bulletin.core.board.commands.OperationId`."""
+    """Return the 16-byte lookup key for the fields of an :class:`~bulletin.core.board.commands.OperationId`."""
     return blake2b(_pack((scope, user, id_)), digest_size=KEY_BYTES).digest()
 
 
 def content_hash(command: Command) -> bytes:
-    """An 8-byte hash of what a request asks for.  A repeated request has the same one, on every server and at any time."""
-    asked = command.kind, command.user, command.target, command.message
-    content = (*asked, command.detail) if command.detail else asked
+    """Return an 8-byte hash of a request's content. A retry has the same hash, on every server and at any time."""
+    request = command.kind, command.user, command.target, command.message
+    content = (*request, command.detail) if command.detail else request
     return blake2b(_pack(content), digest_size=CONTENT_BYTES).digest()
 
 
 def pack_sessions(sessions: Iterable[Sequence[Any]]) -> bytes:
-    """Pack a user's sessions into one value.  If there are too many, the least recently touched are forgotten.
+    """Pack a user's sessions into one value. If there are too many, the least recently used are dropped.
 
-    :param sessions: ``[session, highest, used]`` of each, least recently touched first.
+    :param sessions: ``[session, highest, used]`` for each session, least recently used first.
     """
     packed: bytes = _pack(list(sessions)[-SESSIONS_PER_USER:])
     return packed
 
 
 class Sessions:
-    """For each user, the sessions of which operations were evicted last, with the highest number evicted from each.
+    """The highest evicted operation number of each user's recent client sessions.
 
-    A user's sessions are one packed array of ``[session, highest, used]``, least recently touched first.  ``used`` is the
-    ordinal of the operation for which the session's last eviction made room.  The same array is the user's row.
+    A user's sessions are one packed array of ``[session, highest, used]``, least recently used first.
+    ``used`` is the ordinal of the operation that caused the session's last eviction. The same array is stored
+    as the user's row.
     """
 
     def __init__(self, rows: Iterable[SessionsRow]) -> None:
-        """Restore the sessions from the tables, in any order.
+        """Restore the sessions from database rows in any order.
 
-        :raises ValueError: a user is there twice.
+        :raises ValueError: a user has two rows.
         """
         self._packed: Final[dict[str, bytes]] = {}
         for row in rows:
@@ -265,27 +269,27 @@ class Sessions:
                 raise ValueError("a user's sessions are there twice")
             self._packed[row.user] = row.packed
 
-    def expired(self, session: SessionId) -> bool:
-        """Whether an operation that is not remembered may have been evicted.  Then it must not be run."""
+    def is_expired(self, session: SessionId) -> bool:
+        """Return whether an operation that is not in the window may have been evicted, and so must not be run."""
         highest: int
-        for name, highest, _ in self._of(session.user):
+        for name, highest, _ in self._sessions_of(session.user):
             if name == session.session:
                 return session.number <= highest
         return False
 
-    def evicted(self, session: SessionId, ordinal: int) -> SessionsRow:
-        """Note that an operation was evicted to make room for the one with this ordinal.  Returns the user's new row."""
-        sessions = self._of(session.user)
+    def record_eviction(self, session: SessionId, ordinal: int) -> SessionsRow:
+        """Record that the operation ``ordinal`` evicted one from this session, and return the user's new row."""
+        sessions = self._sessions_of(session.user)
         highest = session.number
-        for at, (name, number, _) in enumerate(sessions):
+        for index, (name, number, _) in enumerate(sessions):
             if name == session.session:
                 highest = max(highest, number)
-                del sessions[at]
+                del sessions[index]
                 break
         sessions.append([session.session, highest, ordinal])
         packed = self._packed[session.user] = pack_sessions(sessions)
         return SessionsRow(session.user, packed)
 
-    def _of(self, user: str) -> list[list[Any]]:
+    def _sessions_of(self, user: str) -> list[list[Any]]:
         packed = self._packed.get(user)
         return [] if packed is None else msgpack.unpackb(packed)

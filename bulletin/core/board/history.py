@@ -1,23 +1,23 @@
-"""Selects the posts of a page of history, and those that a search finds.
+"""Pagination of a stream's history and of search results.
 
-A page of history is read in one direction, and then put in ascending order::
+A page of history is read in one direction, and then sorted in ascending order::
 
     since given       forward    the first `limit` posts above `since` (and below `before`, if that is given too)
     only before       backward   the last `limit` posts below `before`
     neither           backward   the last `limit` posts
 
-``more`` says whether there are further posts in that direction.  A page also ends, with ``more``, before its texts
-and names exceed 512 KiB, but it has at least one post if there is any.
+``more`` says whether there are further posts in that direction. A page also ends early, with ``more`` set, before its texts
+and names exceed 512 KiB, but it always has at least one post if any matches.
 
-The posts of a private conversation are in two inboxes, and its cursors are ``clock``.  Both sides are read in the query's direction, and
+A private conversation is spread over two inboxes, so its cursors are ``clock`` values. Both sides are read in the query's direction and
 merged.
 
-A search compares words.  Accents, case and punctuation do not matter: ``São-Paulo!`` is the words ``sao paulo``, ``Straße`` is ``strasse``.
-Chinese, Japanese, Thai and other texts that have no blanks between words are split into single characters, and so are emoji.
+Search matches whole words, and ignores accents, case and punctuation: ``São-Paulo!`` becomes ``sao paulo``, and ``Straße`` becomes ``strasse``.
+Emoji, and scripts without spaces such as Chinese, Japanese and Thai, are split into single characters.
 
-A post must have everything that the user types.  Text without blanks (``example.com``, ``会議``) or in quotation marks is one phrase: its
-words must follow each other.  The last one also matches the beginning of a longer word (``reuni`` finds ``reunião``), unless it ends at a
-closing quotation mark or has one letter only.  The rules are in :func:`expression` for SQLite's index, and in :func:`finds` for one post.
+A post must match every term of the query. A term without spaces (``example.com``, ``会議``) or in quotation marks is a phrase, whose
+words must be adjacent. The last word of a phrase also matches as a prefix (``reuni`` finds ``reunião``), unless it ends at a closing
+quotation mark or has only one letter. :func:`expression` implements these rules for SQLite's index, and :func:`finds` for a single post.
 """
 
 import re
@@ -38,15 +38,17 @@ T = TypeVar("T")
 
 @value
 class PageQuery:
-    """A valid request for one page of history.
+    """A validated request for one page of history.
 
-    :param kind: of the stream.
+    :param kind: whether the stream is a channel or an inbox.
     :param stream: the channel's name or the inbox's owner.
-    :param partner: the other side of a private conversation, or None; cursors are then ``clock``, not ``seq``.
-    :param since: posts above this cursor, oldest first; or None.
-    :param before: posts below this cursor, the newest of them; or None.  Neither: the newest of all.
-    :param gone: the last post that was removed from the channel, or 0.
-    :param hidden: the inbox of a conversation that may not be read; or empty.
+    :param partner: the other user of a private conversation, or None. With a partner, the cursors are
+        ``clock`` values instead of ``seq``.
+    :param since: select the oldest posts above this cursor; or None.
+    :param before: select the newest posts below this cursor; or None. Without either cursor, the newest posts
+        are selected.
+    :param hidden: the side of a conversation that the reader may not read, by its inbox; or empty.
+    :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
     """
 
     kind: StreamKind
@@ -60,7 +62,7 @@ class PageQuery:
 
     @property
     def forward(self) -> bool:
-        """Whether the page is read from its oldest post on."""
+        """Whether the page is read from oldest to newest."""
         return self.since is not None
 
 
@@ -68,9 +70,9 @@ class PageQuery:
 class Page:
     """One page of history.
 
-    :param posts: ascending.
+    :param posts: the posts in ascending order.
     :param more: whether there are more posts in the query's direction.
-    :param gone: see :class:`PageQuery`.
+    :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
     """
 
     posts: tuple[Post, ...]
@@ -80,12 +82,12 @@ class Page:
 
 @value
 class SeqRange:
-    """The posts that a page is read from.
+    """The range of posts to read for one page.
 
     :param first: the lowest ``seq``.
-    :param last: the highest; below ``first`` if there are none.
-    :param forward: whether to read upwards, from ``first`` on; else downwards, from ``last`` on.
-    :param more: whether the query has more posts beyond the range.
+    :param last: the highest ``seq``; less than ``first`` if the range is empty.
+    :param forward: whether to read up from ``first``, rather than down from ``last``.
+    :param more: whether the query matches posts beyond the range.
     """
 
     first: int
@@ -96,9 +98,9 @@ class SeqRange:
 
 @value
 class Side:
-    """One side of a conversation: the posts of one sender in one inbox, with clocks from ``first`` to ``last``.
+    """One side of a conversation: one sender's posts in one inbox, with clocks from ``first`` to ``last``.
 
-    :param last: the highest clock, or None: no bound.
+    :param last: the highest clock, or None for no upper bound.
     """
 
     inbox: str
@@ -108,9 +110,9 @@ class Side:
 
 
 def seq_range(query: PageQuery, head: int) -> SeqRange:
-    """The posts to read for a page of a channel or an inbox.
+    """Return the range of posts to read for a page of a channel or an inbox.
 
-    :param head: ``seq`` of the stream's last post; 0 while there is none.
+    :param head: the ``seq`` of the stream's last post, or 0 if it has none.
     """
     assert query.partner is None, "a conversation has no range of seq"
     assert query.limit > 0
@@ -126,9 +128,9 @@ def seq_range(query: PageQuery, head: int) -> SeqRange:
 
 
 def conversation_sides(query: PageQuery) -> tuple[Side, ...]:
-    """The two sides to read for a page of a conversation: what each user wrote to the other.
+    """Return the two sides of a conversation: what each user wrote to the other.
 
-    There is only one side if somebody writes to themselves.
+    A user's conversation with themselves has only one side.
     """
     assert query.partner is not None, "no conversation"
     assert query.kind is StreamKind.INBOX
@@ -143,26 +145,26 @@ def conversation_sides(query: PageQuery) -> tuple[Side, ...]:
 def trim_page(
     posts: Iterable[Post], query: PageQuery, *, more: bool, bytes_max: int = PAGE_BYTES_MAX
 ) -> Page:
-    """Make a page of posts that were read in the query's direction: ascending if it is ``forward``, else descending.
+    """Build a page from posts that were read in the query's direction, within the size limit.
 
-    :param posts: those of the range; at most ``query.limit``.
-    :param more: :attr:`SeqRange.more`.
-    :param bytes_max: see :func:`post_bytes`.
+    :param posts: the posts of the range; at most ``query.limit``.
+    :param more: the value of :attr:`SeqRange.more`.
+    :param bytes_max: the size limit, as measured by :func:`post_bytes`.
     """
-    kept, ended = take(posts, post_bytes, bytes_max)
+    kept, truncated = take(posts, post_bytes, bytes_max)
     if not query.forward:
         kept.reverse()
-    return Page(tuple(kept), more or ended)
+    return Page(tuple(kept), more or truncated)
 
 
 def merge_conversation(
     sides: Iterable[Iterable[Post]], query: PageQuery, *, bytes_max: int = PAGE_BYTES_MAX
 ) -> Page:
-    """Make a page of a conversation.
+    """Merge the sides of a conversation into one page.
 
-    :param sides: the posts of each of :func:`conversation_sides`, by ``clock``, in the query's direction: ascending if
-        it is ``forward``, else descending.  ``query.limit`` + 1 posts of each are enough.
-    :param bytes_max: see :func:`post_bytes`.
+    :param sides: the posts of each of the :func:`conversation_sides`, sorted by ``clock`` in the query's
+        direction. ``query.limit`` + 1 posts per side are enough.
+    :param bytes_max: the size limit, as measured by :func:`post_bytes`.
     """
     posts = iter(merge(*sides, key=attrgetter("clock"), reverse=not query.forward))
     page = trim_page(islice(posts, query.limit), query, more=False, bytes_max=bytes_max)
@@ -170,9 +172,9 @@ def merge_conversation(
 
 
 def post_bytes(post: Post) -> int:
-    """The size of a post in a page: its text and names, in bytes of UTF-8.
+    """Return the size that a post adds to a page: its text and names, in UTF-8 bytes.
 
-    Reactions do not count: they have no small limit, and a reader needs pages of at least two posts.
+    Reactions are not counted, because they can be large and a reader needs pages of at least two posts.
     """
     size = len(post.message.encode()) + len(post.user.encode()) + len(post.stream.encode())
     for file in post.files:
@@ -181,7 +183,7 @@ def post_bytes(post: Post) -> int:
 
 
 def take(items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[list[T], bool]:
-    """The first items that together have at most ``bytes_max``, but at least one; and whether one was left out."""
+    """Return the leading items that fit into ``bytes_max`` (at least one), and whether any were left out."""
     kept: list[T] = []
     total = 0
     for item in items:
@@ -193,34 +195,34 @@ def take(items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[
 
 
 QUERY_WORDS_MAX: Final = 32
-"""Words of a query that count; further ones are ignored."""
+"""Maximum number of words in a query. Further words are ignored."""
 
 WORD_LETTERS_MAX: Final = 64
-"""Letters of a word that count."""
+"""Words are truncated to this many letters."""
 
-_WITHOUT_BLANKS: Final = ("CJK", "HIRAGANA", "IDEOGRAPHIC", "KATAKANA", "KHMER", "LAO", "MYANMAR", "THAI")
-"""Prefixes of the Unicode names of characters whose scripts have no blanks between words."""
+_UNSPACED_SCRIPTS: Final = ("CJK", "HIRAGANA", "IDEOGRAPHIC", "KATAKANA", "KHMER", "LAO", "MYANMAR", "THAI")
+"""Prefixes of the Unicode character names of scripts that have no spaces between words."""
 
-_PLAIN: Final = {"ł": "l", "ø": "o", "đ": "d", "ı": "i", "æ": "ae", "œ": "oe"}
-"""Letters with a stroke, and others that Unicode does not decompose."""
+_ASCII_REPLACEMENTS: Final = {"ł": "l", "ø": "o", "đ": "d", "ı": "i", "æ": "ae", "œ": "oe"}
+"""Replacements for letters that Unicode does not decompose, such as those with a stroke."""
 
 _QUOTES: Final = re.compile('["“”„‟«»]')
 
-_ZERO_WIDTH_BLANK: Final = "\u200b"
-"""Stands between the words of scripts that have no blanks."""
+_ZERO_WIDTH_SPACE: Final = "\u200b"
+"""The word separator of scripts that have no visible spaces."""
 
-_KEPT_BELOW: Final = 0x20000
-"""The letters for characters below this are cached: those of most scripts and emoji, but not of the rarest ideographs."""
+_CACHED_CODE_POINTS: Final = 0x20000
+"""Only code points below this are cached. That covers most scripts and emoji, but not the rarest ideographs."""
 
 
 @value
 class SearchQuery:
-    """A valid search.
+    """A validated search request.
 
-    :param channel: only in this channel; or None: everywhere.
+    :param channel: the only channel to search, or None to search everywhere.
     :param hidden: channels that must not be searched.
-    :param inbox: also the private messages that this user received or sent; empty: none.
-    :param before: only posts with a Lamport clock below this one; or None.
+    :param inbox: the user whose sent and received private messages are searched too, or empty.
+    :param before: select only posts with a Lamport clock below this; or None.
     """
 
     text: str
@@ -233,65 +235,66 @@ class SearchQuery:
 
 @value
 class Phrase:
-    """Words that must follow each other.
+    """A sequence of words that must be adjacent in a matching post.
 
-    :param words: one at least.
-    :param begins: whether the last one also matches the beginning of a longer word.
+    :param words: at least one word.
+    :param is_prefix: whether the last word also matches as a prefix.
     """
 
     words: tuple[str, ...]
-    begins: bool
+    is_prefix: bool
 
 
-class _Letters(dict[int, str]):
-    """Maps each character to plain letters, to a blank if a word ends there, or to nothing."""
+class _FoldingTable(dict[int, str]):
+    """A translation table that folds each character to plain letters, to a word separator, or to nothing."""
 
     def __missing__(self, code: int) -> str:
-        # Character by character: the time to normalise a text grows with the square of the accents on one letter.
-        parts = map(_letter, unicodedata.normalize("NFKD", chr(code)))
+        # Normalise one character at a time: for a whole text, the cost is quadratic in the accents on one
+        # letter.
+        parts = map(_fold, unicodedata.normalize("NFKD", chr(code)))
         letters = "".join(parts).casefold()
-        letters = _PLAIN.get(letters, letters)
-        if code < _KEPT_BELOW:
+        letters = _ASCII_REPLACEMENTS.get(letters, letters)
+        if code < _CACHED_CODE_POINTS:
             self[code] = letters
         return letters
 
 
-def _letter(character: str) -> str:
-    """The same for a character that cannot be decomposed further."""
+def _fold(character: str) -> str:
+    """Fold a fully decomposed character to itself, to a word separator, or to nothing."""
     category = unicodedata.category(character)
     if is_blank(character):
-        return " " if character.isspace() or character == _ZERO_WIDTH_BLANK else ""
-    if category[0] == "M":  # an accent, or a vowel as in Hindi
+        return " " if character.isspace() or character == _ZERO_WIDTH_SPACE else ""
+    if category[0] == "M":  # an accent, or a vowel sign as in Hindi
         return "" if unicodedata.combining(character) or category == "Me" else character
-    alone = unicodedata.name(character, "").startswith(_WITHOUT_BLANKS)
-    if category[0] in "LN" and not alone:
+    is_unspaced = unicodedata.name(character, "").startswith(_UNSPACED_SCRIPTS)
+    if category[0] in "LN" and not is_unspaced:
         return character
-    return f" {character} " if alone or category == "So" else " "
+    return f" {character} " if is_unspaced or category == "So" else " "
 
 
-_LETTERS: Final = _Letters()
+_FOLDING_TABLE: Final = _FoldingTable()
 
 
 def words_of(text: str) -> list[str]:
-    """The words of a text, in order; they have only letters, digits and signs that SQLite takes for letters."""
-    return [word[:WORD_LETTERS_MAX] for word in text.translate(_LETTERS).split()]
+    """Split a text into normalised words, which contain only characters that SQLite treats as letters."""
+    return [word[:WORD_LETTERS_MAX] for word in text.translate(_FOLDING_TABLE).split()]
 
 
 def phrases_of(text: str) -> tuple[Phrase, ...]:
-    """The phrases in a search's text; none if it has no word."""
-    found: dict[Phrase, None] = {}
-    left = QUERY_WORDS_MAX
-    for part, closed in _parts_of(text):
-        words = tuple(words_of(part)[:left])
+    """Parse the text of a query into phrases. The result is empty if the text has no words."""
+    phrases: dict[Phrase, None] = {}
+    words_left = QUERY_WORDS_MAX
+    for part, closed in _split_query(text):
+        words = tuple(words_of(part)[:words_left])
         phrase = Phrase(words, not closed and len("".join(words[-1:])) > 1)
-        if words and phrase not in found:
-            found[phrase] = None
-            left -= len(words)
-    return tuple(found)
+        if words and phrase not in phrases:
+            phrases[phrase] = None
+            words_left -= len(words)
+    return tuple(phrases)
 
 
-def _parts_of(text: str) -> Iterator[tuple[str, bool]]:
-    """The phrases as they were typed, and whether each is closed by a quotation mark."""
+def _split_query(text: str) -> Iterator[tuple[str, bool]]:
+    """Yield the raw text of each phrase, and whether it ends at a closing quotation mark."""
     parts = _QUOTES.split(text)
     for number, part in enumerate(parts):
         if number % 2:
@@ -301,9 +304,9 @@ def _parts_of(text: str) -> Iterator[tuple[str, bool]]:
 
 
 def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
-    """The text in which a post is searched: its own without the addresses of its files, and the files' names.
+    """Return the text to index for a post, with the URLs of its attachments replaced by their file names.
 
-    :param files: id and name of each.
+    :param files: the id and name of each attachment.
     """
     for id_, name in files:
         path = f"/api/file/{id_}"
@@ -312,15 +315,15 @@ def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
 
 
 def finds(phrases: tuple[Phrase, ...], text: str) -> bool:
-    """Whether a text has all of the phrases, of which there must be one at least."""
+    """Return whether a text contains all the phrases. Without phrases, nothing matches."""
     words = words_of(text)
-    return bool(phrases) and all(_has(words, phrase) for phrase in phrases)
+    return bool(phrases) and all(_contains_phrase(words, phrase) for phrase in phrases)
 
 
-def _has(words: list[str], phrase: Phrase) -> bool:
+def _contains_phrase(words: list[str], phrase: Phrase) -> bool:
     *first, last = phrase.words
     for end in range(len(first), len(words)):
-        if (words[end].startswith(last) if phrase.begins else words[end] == last) and (
+        if (words[end].startswith(last) if phrase.is_prefix else words[end] == last) and (
             words[end - len(first) : end] == first
         ):
             return True
@@ -328,46 +331,50 @@ def _has(words: list[str], phrase: Phrase) -> bool:
 
 
 def may_read(query: SearchQuery, post: Post) -> bool:
-    """Whether a post is in a place that the query searches."""
+    """Return whether a post is in a channel or conversation that the query searches."""
     if post.kind is StreamKind.INBOX:
         return query.channel is None and query.inbox != "" and query.inbox in (post.stream, post.user)
     return post.stream not in query.hidden and query.channel in (None, post.stream)
 
 
 def places_of(post: Post) -> str:
-    """A post's place in words of the index.  With them, :func:`expression` does the same as :func:`may_read`, but for hidden channels."""
+    """Return the index terms that identify a post's channel or conversation.
+
+    :func:`expression` uses them to filter like :func:`may_read`, except for hidden channels.
+    """
     if post.kind is StreamKind.INBOX:
-        return f"{_PRIVATE} {_person(post.stream)} {_person(post.user)}"
-    return _channel(post.stream)
+        return f"{_PRIVATE_TERM} {_user_term(post.stream)} {_user_term(post.user)}"
+    return _channel_term(post.stream)
 
 
-_PRIVATE: Final = "private"
+_PRIVATE_TERM: Final = "private"
 
 
-def _channel(name: str) -> str:
+def _channel_term(name: str) -> str:
     return f"c{name.encode().hex()}"
 
 
-def _person(name: str) -> str:
+def _user_term(name: str) -> str:
     return f"p{name.encode().hex()}"
 
 
 def expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
-    """The query for an FTS5 table with the columns ``places`` and ``words``.
+    """Build the MATCH expression for an FTS5 table with the columns ``places`` and ``words``.
 
-    Hidden channels are left out by their numbers: FTS5 would need seconds for an expression with thousands of names.
+    The caller must filter out hidden channels by number, because FTS5 takes seconds for an expression with
+    thousands of names.
 
-    :param phrases: of the query's text; one at least.
+    :param phrases: the phrases of the query; at least one.
     """
-    wanted = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.begins}' for phrase in phrases)
-    words = f"words : ({wanted})"
+    terms = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.is_prefix}' for phrase in phrases)
+    words = f"words : ({terms})"
     if query.channel is not None:
-        return f"{words} AND places : {_channel(query.channel)}"
-    others = f"({_PRIVATE} NOT {_person(query.inbox)})" if query.inbox else _PRIVATE
-    return f"{words} NOT places : {others}"
+        return f"{words} AND places : {_channel_term(query.channel)}"
+    excluded = f"({_PRIVATE_TERM} NOT {_user_term(query.inbox)})" if query.inbox else _PRIVATE_TERM
+    return f"{words} NOT places : {excluded}"
 
 
-def page_of(found: Iterator[Post], query: SearchQuery) -> Page:
-    """Make a page of found posts, newest first."""
-    kept, ended = take(islice(found, query.limit), post_bytes, PAGE_BYTES_MAX)
-    return Page(tuple(kept), ended or next(found, None) is not None)
+def page_of(results: Iterator[Post], query: SearchQuery) -> Page:
+    """Build a page from search results, which come newest first."""
+    kept, truncated = take(islice(results, query.limit), post_bytes, PAGE_BYTES_MAX)
+    return Page(tuple(kept), truncated or next(results, None) is not None)

@@ -1,15 +1,15 @@
 """The result of a command: the answer, the rows to write, the post to publish.
 
-Posts of a stream are in a hash chain.  Each post's hash covers the whole stream up to it::
+Each post's hash covers its whole stream up to that post::
 
     h(0) = SHA-256( [format, "bulletin", kind, name] )
     h(n) = SHA-256( h(n-1)  ‖  heading(n)  ‖  SHA-256( salt ‖ text ) )
     heading = [format, seq, id, user, proof, timestamp, sent, clock, received, uncertainty]
 
-Square brackets are MessagePack arrays with the shortest form of each integer, 64-bit floats, and times in seconds.  The text goes in by its
-*salted* hash.  Text and salt can be deleted later.  The chain still verifies, and its hashes do not reveal short texts.
+Square brackets are MessagePack arrays, with the shortest form of each integer, 64-bit floats, and times in seconds. The text is included by its
+*salted* hash, so text and salt can be deleted later: the chain still verifies, and its hashes do not reveal short texts.
 
-A post's hash does not show whether later posts were cut off; that takes a receipt, or another server.
+The chain cannot show that later posts were cut off. Detecting that takes a receipt or another server.
 """
 
 from enum import IntEnum
@@ -24,28 +24,28 @@ from bulletin.core.board.commands import Proof
 from bulletin.core.value import value
 
 NO_DIGEST: Final = b"\0" * 32
-"""The digest of a board to which nothing was applied."""
+"""The digest before any command has been applied."""
 
 
 class StreamKind(IntEnum):
-    """What a stream is: a channel, a user's inbox, or a file."""
+    """The type of a stream: a channel, a user's inbox, or a file."""
 
     CHANNEL = 1
     INBOX = 2
     FILE = 3
-    """The pieces of a file, in order: see :mod:`bulletin.core.board.state`."""
+    """The pieces of a file, in order (see :mod:`bulletin.core.board.attachments`)."""
 
 
 @value
 class Answer:
-    """The first answer to an operation, which every repetition of its id gets again.
+    """The answer to an operation. A retry with the same id gets the same answer.
 
-    :param code: empty on success, else the code of the refusal (``canal_inexistente``, …).
-    :param id: the operation's id as replies and publications have it.
-    :param existing: whether the user that logs in, or the channel to create, existed before.
-    :param seq: the post's number in its channel or inbox; 0 if there is no post.
-    :param chain: the chain hash of the channel or inbox after the post (32 bytes), or empty.
-    :param clock: the clock that the command took.
+    :param code: the refusal's code (``canal_inexistente``, …), or empty on success.
+    :param id: the operation's id, as it appears in replies and publications.
+    :param existing: whether the user that logs in, or the channel to create, already existed.
+    :param seq: the post's number in its channel or inbox, or 0 if there is no post.
+    :param chain: the stream's chain hash after the post (32 bytes), or empty.
+    :param clock: the Lamport clock assigned to the command.
     """
 
     code: str
@@ -61,11 +61,11 @@ class Answer:
 
 @value
 class File:
-    """A file of a post.
+    """A file attached to a post.
 
-    :param size: in bytes.
-    :param type: its media type, as the sender says.
-    :param width: of a picture, in pixels; 0 if it is none.
+    :param type: the media type, as declared by the sender.
+    :param size: the size in bytes.
+    :param width: the width of an image in pixels, or 0 for other files.
     """
 
     id: str
@@ -77,30 +77,34 @@ class File:
 
 
 Reactions = tuple[tuple[str, tuple[str, ...]], ...]
-"""Each emoji with the users who reacted with it."""
+"""The reactions to a post: each emoji with the users who chose it."""
 
 
 @value
 class Post:
-    """One post of a channel or an inbox, as the history and the publications have it.
+    """A post in a channel or an inbox.
 
-    :param stream: the channel's name, or the receiver's.
-    :param seq: 1, 2, 3, … within the stream.
-    :param position: where in the log it was made.
-    :param user: who sent it (as claimed).
-    :param salt: 16 bytes, hashed with the text.
-    :param timestamp: the sender's time, seconds since the epoch.
-    :param sent: the sender's time as it came, if that was not a float of seconds; else None.
-    :param clock: the board's Lamport clock of this post: unique and rising over the whole board.
-    :param received: the board's time, seconds since the epoch; never lower than that of the stream's previous post.
-    :param uncertainty: error bound of ``received`` in seconds, or None while the clock was never synchronised.
-    :param chain: the stream's chain hash after this post, 32 bytes; see :mod:`bulletin.core.board.outcome`.
-    :param proof: how the sender's name was proven.
-    :param reply: the post that it answers: its ``seq`` in a channel, its ``clock`` in a private conversation; 0: none.
-    :param secret: hash of the secret by which its sender can change it for a while; or empty.
-    :param edited: when it was edited last, or None.  This field and the next one come from its :class:`AmendmentRow`.
-    :param deleted: whether it was deleted; then there is no text.
-    :param files: like the reactions, they are stored as settings, not in the post's row.
+    :param stream: the name of the channel or the recipient.
+    :param seq: the post's number in its stream, starting at 1.
+    :param position: the log position of the command that created it.
+    :param user: the name that the sender claimed.
+    :param salt: 16 bytes that are hashed with the text.
+    :param timestamp: the sender's time, in seconds since the epoch.
+    :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
+    :param clock: the post's Lamport clock, which is unique and increasing across the whole board.
+    :param received: the board's time, in seconds since the epoch. It never decreases within a stream.
+    :param uncertainty: the error bound of ``received`` in seconds, or None if the clock was never
+        synchronised.
+    :param chain: the stream's chain hash after this post, 32 bytes (see
+        :mod:`bulletin.core.board.hash_chain`).
+    :param proof: how the sender was authenticated.
+    :param reply: the post that this one replies to: its ``seq`` in a channel, its ``clock`` in a private
+        conversation; or 0.
+    :param secret: the hash of the secret that lets the sender edit the post for a while, or empty.
+    :param edited: the time of the last edit, or None. Like ``deleted``, it comes from the post's
+        :class:`AmendmentRow`.
+    :param deleted: whether the post was deleted, in which case it has no text.
+    :param files: the attachments. Like the reactions, they are stored as settings, not in the post's row.
     """
 
     kind: StreamKind
@@ -128,9 +132,9 @@ class Post:
 
 @value
 class StreamRow:
-    """A new stream.
+    """A newly created stream.
 
-    :param number: 1, 2, 3, … over all kinds, in the order of the log: the row's key.
+    :param number: the primary key. Streams of all kinds are numbered from 1 in log order.
     """
 
     number: int
@@ -141,7 +145,7 @@ class StreamRow:
 
 @value
 class PostRow:
-    """A post to be written, with the number of its stream."""
+    """A new post, with the number of its stream."""
 
     number: int
     post: Post
@@ -149,12 +153,12 @@ class PostRow:
 
 @value
 class OperationRow:
-    """A remembered operation, packed: see :mod:`bulletin.core.board.dedup`.
+    """An operation in the deduplication window (see :mod:`bulletin.core.board.dedup`).
 
-    :param ordinal: 1, 2, 3, … without gaps over all operations of the log that were not repetitions of an id (those
-        write no row).  Operations up to the newest ``ordinal - OPERATIONS_REMEMBERED`` are forgotten.
-    :param key: 16 bytes of scope, user and id.
-    :param record: a hash of the request, and the first answer.
+    :param ordinal: counts all operations from 1 without gaps, except duplicates, which write no row.
+        Operations up to the newest ``ordinal - OPERATIONS_REMEMBERED`` are evicted.
+    :param key: a 16-byte hash of scope, user and id.
+    :param record: a hash of the request, and the original answer.
     """
 
     ordinal: int
@@ -164,12 +168,12 @@ class OperationRow:
 
 @value
 class OperationBlock:
-    """Remembered operations with consecutive ordinals, as they stand in a row of the tables.
+    """Consecutive operations of the deduplication window, packed into one database row.
 
-    :param number: 1, 2, 3, …; the first one holds the ordinals from 1 on.
-    :param keys: one after the other.
-    :param ends: where each record ends: two bytes each, big-endian.
-    :param records: one after the other.
+    :param number: the block's number, starting at 1.
+    :param keys: the concatenated keys.
+    :param ends: the end offset of each record, as two big-endian bytes.
+    :param records: the concatenated records.
     """
 
     number: int
@@ -180,7 +184,7 @@ class OperationBlock:
 
 @value
 class SessionsRow:
-    """What is remembered of a user's sessions, packed: see :class:`bulletin.core.board.dedup.Sessions`."""
+    """The packed client sessions of one user (see :class:`bulletin.core.board.dedup.Sessions`)."""
 
     user: str
     packed: bytes
@@ -188,9 +192,9 @@ class SessionsRow:
 
 @value
 class SettingRow:
-    """A setting: see :mod:`bulletin.core.board.settings`.
+    """One value of a setting (see :mod:`bulletin.core.board.settings`).
 
-    :param value: None if the setting was removed.
+    :param value: the new value, or None if the setting was removed.
     """
 
     what: str
@@ -201,10 +205,10 @@ class SettingRow:
 
 @value
 class AmendmentRow:
-    """An edited or deleted post.  A deleted one stays deleted, whatever comes later.
+    """An edit or deletion of a post. A deletion is final: later edits have no effect.
 
-    :param number: of its stream.
-    :param message: the new text; empty: the post is deleted.
+    :param number: the number of the post's stream.
+    :param message: the new text, or empty for a deletion.
     """
 
     number: int
@@ -216,7 +220,7 @@ class AmendmentRow:
 
 @value
 class GoneRow:
-    """The oldest posts of a stream are removed, up to ``seq``."""
+    """A purge of a stream's oldest posts, up to and including ``seq``."""
 
     number: int
     seq: int
@@ -227,7 +231,7 @@ Row = StreamRow | PostRow | OperationRow | SessionsRow | SettingRow | AmendmentR
 
 @value
 class Amended:
-    """An existing post that was edited or deleted, or whose reactions changed."""
+    """A reference to a post that was edited or deleted, or whose reactions changed."""
 
     kind: StreamKind
     stream: str
@@ -236,12 +240,13 @@ class Amended:
 
 @value
 class Outcome:
-    """The result of one command.
+    """The result of applying one command.
 
-    :param position: of the command.
-    :param answer: for the sender of the request.
-    :param duplicate: the id was seen before: the answer is the first one, and nothing else happened.
-    :param rows: to be written, in order.
+    :param position: the command's position in the log.
+    :param answer: the answer for the client.
+    :param duplicate: whether the command was a retry. If so, ``answer`` is the original answer and nothing
+        changed.
+    :param rows: the rows to write, in order.
     :param amended: the existing post that the command changed, or None.
     """
 
@@ -255,11 +260,12 @@ class Outcome:
 
 @attrs.define
 class StreamState:
-    """A stream's head.
+    """The head of a stream: its identity, and what the next post needs from the last one.
 
-    :param seq: of the last post; 0 while there is none.
-    :param chain: the chain hash after that post.  It is not used before the first post, since it follows from kind and name then.
-    :param received: ``recebido`` of the last post.
+    :param seq: the number of the last post, or 0 if there is none.
+    :param chain: the chain hash after that post. It is unused before the first post, when the hash follows
+        from kind and name.
+    :param received: the board's time of the last post.
     """
 
     number: int
@@ -273,14 +279,16 @@ class StreamState:
 
 @value
 class Marks:
-    """The values of the state that belong to no stream, operation or setting.
+    """The state machine's counters and digest after a log entry.
 
-    :param applied: the last log index applied.
-    :param clock: the last Lamport clock given.
-    :param ordinal: operations remembered so far, evicted ones included.
-    :param digest: running digest of everything applied, 32 bytes.
-    :param roster: the latest applied roster (:mod:`bulletin.core.log.membership`), which the board only stores; empty: the first one.
-    :param erased: the last entry that removed or replaced a text, or 0.  The log must not keep earlier entries for long.
+    :param applied: the index of the last applied log entry.
+    :param clock: the last Lamport clock assigned.
+    :param ordinal: the number of operations ever added to the deduplication window.
+    :param digest: the running digest of everything applied, 32 bytes.
+    :param roster: the last applied membership (:mod:`bulletin.core.log.membership`), which the state machine
+        only stores; empty for the initial one.
+    :param erased: the index of the last entry that deleted or replaced a text, or 0. Earlier entries must be
+        trimmed from the log soon.
     """
 
     applied: int
@@ -293,7 +301,7 @@ class Marks:
 
 @value
 class Applied:
-    """The rows of consecutive entries, to be written in one transaction together with the marks after them."""
+    """The rows of consecutive log entries and the resulting applied state, to be written in one transaction."""
 
     rows: tuple[Row, ...]
     marks: Marks
@@ -301,12 +309,12 @@ class Applied:
 
 @value
 class RestoredBoard:
-    """Everything that the board's state is rebuilt from at a start.
+    """The stored data from which the state machine is rebuilt at startup.
 
-    :param streams: in the order of their numbers.
-    :param operations: in the order of their numbers; may include older ones than the board remembers.
-    :param sessions: in any order.
-    :param settings: in any order.
+    :param streams: the stream heads, sorted by number.
+    :param operations: the blocks of the deduplication window, sorted by number; may include evicted ones.
+    :param sessions: the users' client sessions, in any order.
+    :param settings: the values of all settings, in any order.
     """
 
     marks: Marks
@@ -322,35 +330,35 @@ class RestoredBoard:
         return cls(Marks(0, 0, 0, NO_DIGEST), users_max, channels_max, (), (), ())
 
 
-FORMAT: Final = 1
+CHAIN_FORMAT: Final = 1
 HASH_BYTES: Final = 32
 
 _pack: Final = msgpack.Packer().pack
 
 
 def chain_start(kind: StreamKind, name: str) -> bytes:
-    """The hash before a stream's first post, 32 bytes: no two streams of a board share it."""
-    return sha256(_pack((FORMAT, "bulletin", kind, name))).digest()
+    """Return the 32-byte hash before a stream's first post. It is different for every stream of a board."""
+    return sha256(_pack((CHAIN_FORMAT, "bulletin", kind, name))).digest()
 
 
 def text_hash(salt: bytes, text: str) -> bytes:
-    """The hash of a text in the chain, 32 bytes.  Salts have a fixed length, so salt and text cannot be confused."""
+    """Return the 32-byte salted hash of a text. Salts have a fixed length, so the concatenation is unambiguous."""
     return sha256(salt + text.encode()).digest()
 
 
-def hash_of(post: Post) -> bytes:
-    """The hash of a post's first text, as in the chain.  If the text was changed or deleted, this hash is in place of the salt."""
+def original_text_hash(post: Post) -> bytes:
+    """Return the hash of a post's original text. After an edit or deletion, it is stored in place of the salt."""
     return post.salt if len(post.salt) == HASH_BYTES else text_hash(post.salt, post.message)
 
 
 def chain_post(previous: bytes, heading: tuple[Any, ...], text: bytes) -> bytes:
-    """The hash of a stream after one more post, 32 bytes.
+    """Return a stream's 32-byte chain hash after one more post.
 
-    :param previous: the hash before it.
-    :param heading: see above, without the format.
-    :param text: :func:`text_hash` of its text.
+    :param previous: the chain hash before the post.
+    :param heading: the post's fields as listed in the module docstring, without the format.
+    :param text: the :func:`text_hash` of the post's text.
     """
-    return sha256(previous + _pack((FORMAT, *heading)) + text).digest()
+    return sha256(previous + _pack((CHAIN_FORMAT, *heading)) + text).digest()
 
 
 _heading_of: Final = attrgetter(
@@ -359,5 +367,5 @@ _heading_of: Final = attrgetter(
 
 
 def chain_after(previous: bytes, post: Post) -> bytes:
-    """The value that ``post.chain`` must have after the hash ``previous``."""
-    return chain_post(previous, _heading_of(post), hash_of(post))
+    """Return the chain hash that a post must have if it follows the hash ``previous``."""
+    return chain_post(previous, _heading_of(post), original_text_hash(post))

@@ -1,7 +1,8 @@
-"""Who may do what, according to the settings.  The answers depend on the log alone; even the time is that of the command.
+"""Permission checks. They depend only on the log: even the current time comes from the command.
 
-Anybody can claim a name without a password.  On an open board, such a name may write where everybody may, and no more.  Only proven
-names can be recognised as a post's author, own a channel, or read a private one.  A webhook can post to its channel, and do nothing else.
+Anybody can claim a name that has no password. On an open board, such a user may write wherever everybody may,
+and nothing more. Only authenticated users can be recognised as a post's author, own a channel, or read a
+private one. A webhook can only post to its channel.
 """
 
 from typing import Final
@@ -25,81 +26,83 @@ from bulletin.core.board.state import Settings
 from bulletin.core.errors import Code
 
 _ADMINISTRATOR: Final = Proof.ADMINISTRATOR
-_UNPROVEN: Final = Proof.OPEN
-_ENDED: Final = Proof.ENDED
+_UNAUTHENTICATED: Final = Proof.OPEN
+_INVALID_TOKEN: Final = Proof.ENDED
 _WEBHOOK: Final = Proof.WEBHOOK
-_ALSO_WHEN_MUTED: Final = frozenset(map(int, (Kind.LOGIN, Kind.SET, Kind.CANCEL_UPLOAD, Kind.WEBHOOK)))
-_IN_A_CHANNEL: Final = frozenset(map(int, (Kind.PUBLISH, Kind.AMEND, Kind.REACT)))
+_ALLOWED_WHEN_MUTED: Final = frozenset(map(int, (Kind.LOGIN, Kind.SET, Kind.CANCEL_UPLOAD, Kind.WEBHOOK)))
+_CHANNEL_COMMANDS: Final = frozenset(map(int, (Kind.PUBLISH, Kind.AMEND, Kind.REACT)))
 _CHANNEL: Final = StreamKind.CHANNEL
-# These are used for each post, and members of enumerations are slow to look up: see board.py.
+# These aliases are used for every post: a global is much faster to look up than an enum member.
 
 
-def administers(settings: Settings, user: str, proof: Proof) -> bool:
-    """Whether somebody may do everything."""
-    if proof is _ADMINISTRATOR:
+def administers(settings: Settings, user: str, auth: Proof) -> bool:
+    """Return whether a user is an administrator, who has all permissions."""
+    if auth is _ADMINISTRATOR:
         return True
-    return proof is not _UNPROVEN and settings.get(ADMINISTRATOR, "", user) is not None
+    return auth is not _UNAUTHENTICATED and settings.get(ADMINISTRATOR, "", user) is not None
 
 
-def role_of(settings: Settings, user: str, proof: Proof, channel: str) -> str | None:
-    if administers(settings, user, proof):
+def role_of(settings: Settings, user: str, auth: Proof, channel: str) -> str | None:
+    if administers(settings, user, auth):
         return OWNER
-    return None if proof is _UNPROVEN else settings.get(ROLE, channel, user)
+    return None if auth is _UNAUTHENTICATED else settings.get(ROLE, channel, user)
 
 
-def refusal(settings: Settings, kind: int, user: str, proof: Proof, target: str, time: float) -> Code | None:
-    """Why somebody may not log in, or write, as this name; None: they may.
+def refusal(settings: Settings, kind: int, user: str, auth: Proof, target: str, time: float) -> Code | None:
+    """Return the code with which a user's login or write must be refused, or None if it is permitted.
 
-    :param time: of the command.
+    :param time: the command's time.
     """
-    if proof is _ADMINISTRATOR:
+    if auth is _ADMINISTRATOR:
         return None
-    if proof is _ENDED or (proof is _UNPROVEN and (settings.protected(user) or settings.policy != OPEN)):
+    if auth is _INVALID_TOKEN or (
+        auth is _UNAUTHENTICATED and (settings.protected(user) or settings.policy != OPEN)
+    ):
         return Code.NOT_AUTHORIZED
-    if proof is _UNPROVEN and settings.is_webhook_name(user):
+    if auth is _UNAUTHENTICATED and settings.is_webhook_name(user):
         return Code.NAME_IN_USE
-    if kind in _ALSO_WHEN_MUTED:
+    if kind in _ALLOWED_WHEN_MUTED:
         return None
-    channel = target if kind in _IN_A_CHANNEL else ""
+    channel = target if kind in _CHANNEL_COMMANDS else ""
     if settings.muted(user, channel, time):
         return Code.MUTED
     if channel and settings.archived(channel):
         return Code.FORBIDDEN
     if (
         is_private(settings, channel)
-        and proof is not _WEBHOOK
-        and role_of(settings, user, proof, channel) is None
+        and auth is not _WEBHOOK
+        and role_of(settings, user, auth, channel) is None
     ):
         return Code.FORBIDDEN
     return None
 
 
 def may_amend(
-    settings: Settings, user: str, proof: Proof, channel: str, author: str, *, deletes: bool, owned: bool
+    settings: Settings, user: str, auth: Proof, channel: str, author: str, *, deletes: bool, owned: bool
 ) -> bool:
-    """Whether somebody may edit or delete a post.  Moderators can delete the posts of others, but not rewrite them.
+    """Return whether a user may edit or delete a post. Moderators can delete others' posts, but not edit them.
 
-    :param channel: empty for a private message.
-    :param owned: see :class:`~bulletin.core.board.commands.Amendment`.
+    :param channel: the post's channel, or empty for a private message.
+    :param owned: whether the request had the post's secret and came in time.
     """
-    if proof is _UNPROVEN:
+    if auth is _UNAUTHENTICATED:
         return owned and user == author  # anybody could claim to have written it
     if user == author:
         return True
-    return deletes and channel != "" and role_of(settings, user, proof, channel) in (OWNER, MODERATOR)
+    return deletes and channel != "" and role_of(settings, user, auth, channel) in (OWNER, MODERATOR)
 
 
-def may_change(settings: Settings, user: str, proof: Proof, change: Change) -> bool:
+def may_change(settings: Settings, user: str, auth: Proof, change: Change) -> bool:
     rule = RULES[change.what]
-    if administers(settings, user, proof):
+    if administers(settings, user, auth):
         return True
     if rule.level is Level.SELF:
-        return proof is not _UNPROVEN and change.whose == user
+        return auth is not _UNAUTHENTICATED and change.whose == user
     if rule.level is Level.ADMINISTRATOR or not change.whose:
         return False
     if change.what == ROLE and change.which == user and change.value is None:
-        return proof is not _UNPROVEN  # everybody may leave
-    role = role_of(settings, user, proof, change.whose)
+        return auth is not _UNAUTHENTICATED  # everybody may leave
+    role = role_of(settings, user, auth, change.whose)
     if change.what == TOPIC and not _has_owner(settings, change.whose):
         return not is_private(settings, change.whose)
     if rule.level is Level.MODERATOR and role == MODERATOR:
@@ -107,9 +110,9 @@ def may_change(settings: Settings, user: str, proof: Proof, change: Change) -> b
     return role == OWNER
 
 
-def may_manage_webhooks(settings: Settings, user: str, proof: Proof, channel: str) -> bool:
-    """Whether somebody may create, list and revoke the webhooks of a channel; without a channel, those of the whole board."""
-    if role_of(settings, user, proof, channel) == OWNER:
+def may_manage_webhooks(settings: Settings, user: str, auth: Proof, channel: str) -> bool:
+    """Return whether a user may create, list and revoke a channel's webhooks, or all webhooks if it is empty."""
+    if role_of(settings, user, auth, channel) == OWNER:
         return True
     return channel != "" and not _has_owner(settings, channel) and not is_private(settings, channel)
 
@@ -119,20 +122,20 @@ def _has_owner(settings: Settings, channel: str) -> bool:
 
 
 def is_private(settings: Settings, channel: str) -> bool:
-    """Whether only its members read a channel."""
+    """Return whether only a channel's members may read it."""
     return channel in settings.places(PRIVATE)
 
 
 def is_secret(settings: Settings, kind: StreamKind, stream: str) -> bool:
-    """Whether only some users may read a channel or an inbox.  Then its posts are not published."""
+    """Return whether only some users may read a stream. The posts of such a stream are not published."""
     if settings.policy == INVITED:
         return True
     return is_private(settings, stream) if kind is _CHANNEL else settings.protected(stream)
 
 
-def may_read(settings: Settings, reader: str, proof: Proof, kind: StreamKind, stream: str) -> bool:
-    """Whether somebody may read a channel or an inbox.  Administrators have to make themselves members first, which others can see."""
-    if proof is _UNPROVEN:
+def may_read(settings: Settings, reader: str, auth: Proof, kind: StreamKind, stream: str) -> bool:
+    """Return whether a user may read a stream. Even administrators must first join a private channel, visibly."""
+    if auth is _UNAUTHENTICATED:
         return not is_secret(settings, kind, stream)
     if kind is StreamKind.INBOX:
         return not settings.protected(stream) or reader == stream

@@ -57,34 +57,35 @@ from bulletin.core.board.validation import look
 from bulletin.core.limits import FILES_MAX, PIECE_BYTES
 
 EMOJIS_MAX: Final = 20
-"""Maximum number of different emojis at a post."""
+"""Maximum number of different emojis on one post."""
 
-_MARK: Final = "\x01"
-"""Begins the names of files' streams.  No other name can have it."""
+_FILE_STREAM_PREFIX: Final = "\x01"
+"""The prefix of the stream names of files. It is a control character, so no other name can have it."""
 
 
 def stream_of(file: str) -> str:
-    """The name of the stream that has a file's pieces."""
-    return _MARK + file
+    """Return the name of the stream that holds a file's pieces."""
+    return _FILE_STREAM_PREFIX + file
 
 
 def pieces_in(size: int) -> int:
-    """How many pieces a file of so many bytes has: one if it is empty."""
+    """Return the number of pieces of a file with ``size`` bytes. An empty file has one piece."""
     return max(1, -(-size // PIECE_BYTES))
 
 
 def place_of(stream: str, seq: int) -> str:
-    """The ``whose`` of a post's reactions in the settings."""
+    """Return the subject (``whose``) under which a post's reactions are stored in the settings."""
     return f"{stream} {seq}"
 
 
 @attrs.frozen
 class Stored:
-    """A file whose upload has begun, and may be complete.
+    """The metadata of a file whose upload has started or finished.
 
-    :param owner: the user; empty for all names without a password.
-    :param stream: the channel or inbox of the post that names the file; empty before there is such a post.
-    :param place: among the files of the post.
+    :param owner: the uploading user; empty for all users without a password.
+    :param stream: the channel or inbox of the post that the file is attached to; empty while it is
+        unattached.
+    :param place: the file's index among the post's attachments.
     """
 
     owner: str
@@ -103,16 +104,16 @@ class Stored:
 
 
 class Files:
-    """Finds files by their posts and owners.  Everything here is derived from the settings."""
+    """An index of files by post and by owner, derived entirely from the settings."""
 
     def __init__(self) -> None:
         self.used: Final[Counter[str]] = Counter()
-        """Bytes by owner."""
+        """The bytes that each owner's files take."""
         self.waiting: Final[dict[str, float]] = {}
-        """Files that no post names yet, with the times at which they were begun."""
+        """The files that are not yet attached to a post, with the start times of their uploads."""
         self.evictable: Final[dict[str, set[str]]] = {}
-        """Those of them that take space, by owner."""
-        self._of_posts: Final[dict[tuple[str, int], list[str]]] = {}
+        """The unattached, non-empty files of each owner."""
+        self._by_post: Final[dict[tuple[str, int], list[str]]] = {}
 
     def put(self, id_: str, old: list[Any] | None, new: list[Any] | None) -> None:
         if old is not None:
@@ -120,34 +121,31 @@ class Files:
             self.used[stored.owner] -= stored.size
             self.waiting.pop(id_, None)
             self.evictable.get(stored.owner, set()).discard(id_)
-            of_post = self._of_posts.get((stored.stream, stored.seq), [])
-            if id_ in of_post:
-                of_post.remove(id_)
-                if not of_post:
-                    del self._of_posts[stored.stream, stored.seq]
+            post_files = self._by_post.get((stored.stream, stored.seq), [])
+            if id_ in post_files:
+                post_files.remove(id_)
+                if not post_files:
+                    del self._by_post[stored.stream, stored.seq]
         if new is not None:
             stored = Stored(*new)
             self.used[stored.owner] += stored.size
             if stored.stream:
-                self._of_posts.setdefault((stored.stream, stored.seq), []).append(id_)
+                self._by_post.setdefault((stored.stream, stored.seq), []).append(id_)
             else:
                 self.waiting[id_] = stored.time
                 if stored.size:
                     self.evictable.setdefault(stored.owner, set()).add(id_)
 
-    def of(self, stream: str, seq: int) -> list[str]:
-        return self._of_posts.get((stream, seq), [])
+    def of_post(self, stream: str, seq: int) -> list[str]:
+        return self._by_post.get((stream, seq), [])
 
     def between(self, stream: str, after: int, last: int) -> list[str]:
-        """The ids of the files of a stream's posts above one number, up to another."""
+        """Return the ids of the files attached to a stream's posts with ``after < seq <= last``."""
         seqs = range(after + 1, last + 1)
-        if len(seqs) <= len(self._of_posts):
-            return [id_ for seq in seqs for id_ in self.of(stream, seq)]
+        if len(seqs) <= len(self._by_post):
+            return [id_ for seq in seqs for id_ in self.of_post(stream, seq)]
         return [
-            id_
-            for (name, seq), ids in self._of_posts.items()
-            if name == stream and seq in seqs
-            for id_ in ids
+            id_ for (name, seq), ids in self._by_post.items() if name == stream and seq in seqs for id_ in ids
         ]
 
 
@@ -161,7 +159,7 @@ def emoji_key(emoji: str) -> str:
 
 
 def gathered(reactions: Mapping[str, int]) -> Reactions:
-    """Group reactions by emoji, in the order of the emojis' first uses.  Of several spellings, the longest is shown: it is in colour."""
+    """Group reactions by emoji, in order of first use. The longest spelling is shown, as it is the coloured one."""
     spellings: dict[str, str] = {}
     users: dict[str, dict[str, None]] = {}
     for which in sorted(reactions, key=lambda which: reactions[which]):
@@ -173,19 +171,19 @@ def gathered(reactions: Mapping[str, int]) -> Reactions:
 
 
 LISTED_OVERHEAD: Final = 3
-"""Bytes that a name in a list takes beside its own, at most: quotes and a comma, or a MessagePack header."""
+"""Maximum encoding overhead of one name in a list: quotes and a comma, or a MessagePack header."""
 
 
 class _Listing:
-    """The streams of one kind in the order of their creation."""
+    """The streams of one kind, in order of creation."""
 
     def __init__(self, streams_max: int) -> None:
         self.streams_max: Final = streams_max
         self.streams: Final[list[StreamState]] = []
         self._ends: Final = array("q")
-        """Total bytes of all names up to each one, so that a page of the list is found without adding them up."""
-        self.capitals: Final[dict[str, str]] = {}
-        """Names with capitals, by their :func:`look` in small letters; the first one if several have the same."""
+        """The cumulative sizes of the names, so that the end of a page can be found by bisection."""
+        self.by_casefold: Final[dict[str, str]] = {}
+        """Maps a case-folded :func:`look` to the first name that differs from it."""
 
     def add(self, stream: StreamState) -> None:
         end = self._ends[-1] if self._ends else 0
@@ -199,17 +197,17 @@ class _Listing:
 
 
 class State:
-    """All streams of a board."""
+    """The heads of all streams, indexed by name and by kind."""
 
     def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamState]) -> None:
-        """Restore the streams from the tables.
+        """Restore the streams from the database.
 
-        :raises ValueError: they are not numbered 1, 2, 3, …, or two have the same name.
+        :raises ValueError: the streams are not numbered 1, 2, 3, …, or two have the same name.
         """
         self.streams: Final[dict[str, StreamState]] = {}
-        """By name, of all kinds; changed by :meth:`create` only."""
-        self._disguised: Final[dict[str, str]] = {}
-        """Names that differ from their :func:`look`, by that look; the first one if several look the same."""
+        """The streams of all kinds, by name. Only :meth:`create` adds to it."""
+        self._by_visible_form: Final[dict[str, str]] = {}
+        """Maps a :func:`look` to the first name that has it but is spelled differently."""
         self._listings: Final = {
             StreamKind.INBOX: _Listing(users_max),
             StreamKind.CHANNEL: _Listing(channels_max),
@@ -223,39 +221,40 @@ class State:
                 stream.seq, stream.chain, stream.received = head.seq, head.chain, head.received
 
     def similar(self, kind: StreamKind, name: str) -> str | None:
-        """Another name that a person may confuse with this one, or None.
+        """Return another existing name that could be confused with ``name``, or None.
 
-        One that looks the same, of either kind; else one of this kind that differs in capitals only.
+        A look-alike of any kind is preferred to a name of the same kind that differs only in case.
         """
-        seen = look(name)
-        for other in (seen, self._disguised.get(seen)):
+        visible = look(name)
+        for other in (visible, self._by_visible_form.get(visible)):
             if other != name and other in self.streams:
                 return other
-        small = seen.casefold()
-        for other in (small, self._listings[kind].capitals.get(small, "")):
+        folded = visible.casefold()
+        for other in (folded, self._listings[kind].by_casefold.get(folded, "")):
             stream = self.streams.get(other)
             if stream is not None and stream.kind is kind and other != name:
                 return other
         return None
 
     def full(self, kind: StreamKind) -> bool:
-        """Whether no more streams of this kind can be created."""
+        """Return whether the limit of streams of this kind is reached."""
         listing = self._listings[kind]
         return len(listing.streams) >= listing.streams_max
 
     def create(self, kind: StreamKind, name: str, position: int) -> StreamRow:
-        """Create a stream, and return its row.  The name must be free, and the kind not :meth:`full`."""
+        """Create a stream, and return its row. The name must be unused, and the limit not reached."""
         assert name not in self.streams
         assert not self.full(kind)
         stream = self._add(kind, name, position)
         return StreamRow(stream.number, kind, name, position)
 
     def names(self, kind: StreamKind, after: str | None, bytes_max: int) -> tuple[tuple[str, ...], bool]:
-        """Names in the order of their creation, and whether more follow.
+        """Return one page of names in order of creation, and whether more follow.
 
-        :param after: list the names after this one; None: from the first.  After an unknown name, the list is empty.
-        :param bytes_max: maximum size of the names, with :data:`LISTED_OVERHEAD` for each.  The list has at least one
-            name if there is any.
+        :param after: the name after which the page starts, or None for the first page. An unknown name gives
+            an empty page.
+        :param bytes_max: the maximum total size, counting :data:`LISTED_OVERHEAD` per name. The page has at
+            least one name if any is left.
         """
         listing = self._listings[kind]
         start = 0
@@ -267,13 +266,13 @@ class State:
         return listing.page(start, bytes_max) if start < len(listing.streams) else ((), False)
 
     def heads(self, kind: StreamKind) -> Iterator[StreamState]:
-        """The heads of one kind, in the order of the streams' creation."""
+        """Iterate over the heads of the streams of one kind, in order of creation."""
         return iter(self._listings[kind].streams)
 
-    def channels_since(self, user: str, most: int) -> list[str]:
-        """The newest channels that were created after a user had registered, at most ``most``."""
+    def channels_since(self, user: str, limit: int) -> list[str]:
+        """Return the newest channels that were created after a user registered, up to ``limit``."""
         number = self.streams[user].number
-        newest = self._listings[StreamKind.CHANNEL].streams[-most:]
+        newest = self._listings[StreamKind.CHANNEL].streams[-limit:]
         return [stream.name for stream in newest if stream.number > number]
 
     def _add(self, kind: StreamKind, name: str, position: int) -> StreamState:
@@ -281,48 +280,48 @@ class State:
         stream = StreamState(len(self.streams) + 1, kind, name, position)
         self.streams[name] = stream
         listing.add(stream)
-        seen = look(name)
-        small = seen.casefold()
-        if seen != name:
-            self._disguised.setdefault(seen, name)
-        if small != name:
-            listing.capitals.setdefault(small, name)
+        visible = look(name)
+        folded = visible.casefold()
+        if visible != name:
+            self._by_visible_form.setdefault(visible, name)
+        if folded != name:
+            listing.by_casefold.setdefault(folded, name)
         return stream
 
 
-_RIGHTS: Final = frozenset(
+_RESTRICTING_SETTINGS: Final = frozenset(
     (ADMINISTRATOR, ARCHIVED, INVITE, MUTED, PASSWORD, POLICY, PRIVATE, ROLE, TOKEN, WEBHOOK)
 )
 
-_NOTHING: Final[Mapping[str, Any]] = {}
+_EMPTY: Final[Mapping[str, Any]] = {}
 
 
 class Settings:
-    """The values of all settings, by ``what``, ``whose`` and ``which``.  Only the log changes them.
+    """The values of all settings, by ``what``, ``whose`` and ``which``. Only commands from the log change them.
 
-    :param settled: the rows of the tables.
-    :param rows: gets the rows of all changes.
+    :param stored: the settings in the database.
+    :param rows: the list to which a row is appended for each change.
     """
 
-    def __init__(self, settled: Iterable[SettingRow], rows: list[Row]) -> None:
+    def __init__(self, stored: Iterable[SettingRow], rows: list[Row]) -> None:
         self._rows = rows
         self._values: Final[dict[str, dict[str, dict[str, Any]]]] = {}
         self.size = 0
-        """How many values there are."""
-        self._holders: Final[dict[str, str]] = {}
-        """Users by the ids of their tokens."""
+        """The number of values of all settings."""
+        self._token_owners: Final[dict[str, str]] = {}
+        """Maps token ids to their users."""
         self.restricts = False
-        """Whether any setting restricts users.  If none does, everybody may do everything, and posts take less time."""
+        """Whether any setting restricts users. If none does, posts skip the permission check."""
         self.files: Final = Files()
-        self._titled: Final[dict[str, str]] = {}
-        """Channels by their titles."""
+        self._channels_by_title: Final[dict[str, str]] = {}
+        """Maps titles to their channels."""
         self._webhook_names: Final[Counter[str]] = Counter()
-        """How many webhooks post under each name."""
-        for row in settled:
+        """The number of webhooks that post under each name."""
+        for row in stored:
             self._put(row)
 
     def set(self, what: str, whose: str, which: str, value: Any) -> None:
-        """Change a setting; None removes it."""
+        """Set a value, or remove it if ``value`` is None."""
         row = SettingRow(what, whose, which, value)
         self._put(row)
         self._rows.append(row)
@@ -333,9 +332,9 @@ class Settings:
         if row.what == FILE:
             self.files.put(row.whose, values.get(""), row.value)
         elif row.what == TITLE:
-            self._titled.pop(values.get("", ""), None)
+            self._channels_by_title.pop(values.get("", ""), None)
             if row.value is not None:
-                self._titled[row.value] = row.whose
+                self._channels_by_title[row.value] = row.whose
         elif row.what == WEBHOOK:
             self._count_webhook(values.get(row.which), -1)
             self._count_webhook(row.value, 1)
@@ -343,18 +342,18 @@ class Settings:
         if row.value is not None:
             self.size += 1
             values[row.which] = row.value
-            self.restricts = self.restricts or row.what in _RIGHTS
+            self.restricts = self.restricts or row.what in _RESTRICTING_SETTINGS
             if row.what == TOKEN:
-                self._holders[row.which] = row.whose
+                self._token_owners[row.which] = row.whose
             return
         values.pop(row.which, None)
         if not values:
             del places[row.whose]
         if not places:
             del self._values[row.what]
-            self.restricts = not _RIGHTS.isdisjoint(self._values)
+            self.restricts = not _RESTRICTING_SETTINGS.isdisjoint(self._values)
         if row.what == TOKEN:
-            self._holders.pop(row.which, None)
+            self._token_owners.pop(row.which, None)
 
     def _count_webhook(self, webhook: list[Any] | None, step: int) -> None:
         if webhook is not None:
@@ -364,79 +363,84 @@ class Settings:
                 del self._webhook_names[name]
 
     def get(self, what: str, whose: str = "", which: str = "") -> Any:
-        return self._values.get(what, _NOTHING).get(whose, _NOTHING).get(which)
+        return self._values.get(what, _EMPTY).get(whose, _EMPTY).get(which)
 
     def all_of(self, what: str, whose: str = "") -> Mapping[str, Any]:
-        """All values of a setting for a channel or a user.  Do not keep the result, since it changes."""
-        return self.places(what).get(whose, _NOTHING)
+        """Return a setting's values for one channel or user. The result is a live view, so do not keep it."""
+        return self.places(what).get(whose, _EMPTY)
 
     def places(self, what: str) -> Mapping[str, Mapping[str, Any]]:
-        """All channels or users that have a setting, with its values.  Do not keep the result, since it changes."""
-        return self._values.get(what, _NOTHING)
+        """Return a setting's values for all channels or users. The result is a live view, so do not keep it."""
+        return self._values.get(what, _EMPTY)
 
     @property
     def policy(self) -> str:
-        rule = self._values.get(POLICY)
-        return OPEN if rule is None else str(rule[""][""])
+        policy = self._values.get(POLICY)
+        return OPEN if policy is None else str(policy[""][""])
 
     def protected(self, user: str) -> bool:
-        return user in self._values.get(PASSWORD, _NOTHING)
+        return user in self._values.get(PASSWORD, _EMPTY)
 
     def known_password(self, user: str) -> bytes:
-        """The value of ``known`` in an :class:`~bulletin.core.board.commands.Entrance` that was checked with the present password."""
+        """Return the hash of a user's current password verifier, or empty bytes if the user has no password."""
         verifier = self.get(PASSWORD, user)
         return b"" if verifier is None else secret_hash(verifier)
 
     def holder(self, token: str, time: float) -> str | None:
-        """The user that a token belongs to, if it has not expired."""
-        user = self._holders.get(token)
+        """Return the user that a token belongs to, or None if the token is unknown or has expired."""
+        user = self._token_owners.get(token)
         return user if user is not None and self.get(TOKEN, user, token)[2] > time else None
 
     def legacy_webhook_user(self, token: str) -> str | None:
-        """The user of a legacy webhook token; None for any other token."""
-        user = self._holders.get(token)
+        """Return the user of a legacy webhook token, or None for any other token."""
+        user = self._token_owners.get(token)
         return user if user is not None and self.get(TOKEN, user, token)[0] == LEGACY_WEBHOOK_DEVICE else None
 
     def webhook_name(self, channel: str, id_: str) -> str | None:
-        """The name under which a webhook posts; None if the channel has no such webhook."""
+        """Return the name under which a webhook posts, or None if the channel has no such webhook."""
         webhook = self.get(WEBHOOK, channel, id_)
         return None if webhook is None else str(webhook[0])
 
     def is_webhook_name(self, name: str) -> bool:
-        """Whether a webhook of any channel posts under this name."""
+        """Return whether any webhook posts under this name."""
         return name in self._webhook_names
 
     def gone(self, channel: str) -> int:
-        """The last post that was removed from a channel, or 0."""
+        """Return the ``seq`` of the last post that was purged from a channel, or 0."""
         value = self.get(GONE, channel)
         return 0 if value is None else int(value[1])
 
     def removed(self, channel: str) -> bool:
-        """Whether a channel was deleted.  Its name is kept, since a new channel of that name continues its numbers."""
-        return channel in self._values.get(REMOVED, _NOTHING)
+        """Return whether a channel was deleted. Its stream is kept, so that a new one of that name continues the numbers."""
+        return channel in self._values.get(REMOVED, _EMPTY)
 
     def archived(self, channel: str) -> bool:
-        return channel in self._values.get(ARCHIVED, _NOTHING)
+        return channel in self._values.get(ARCHIVED, _EMPTY)
 
     def titled(self, title: str) -> str | None:
-        return self._titled.get(title)
+        return self._channels_by_title.get(title)
 
     def file(self, id_: str) -> Stored | None:
         value = self.get(FILE, id_)
         return None if value is None else Stored(*value)
 
     def shown(self, post: Post) -> Post:
-        ids = self.files.of(post.stream, post.seq)
+        """Return a post with its attachments and reactions filled in."""
+        ids = self.files.of_post(post.stream, post.seq)
         reactions = self.all_of(REACTION, place_of(post.stream, post.seq))
         if post.deleted or not (ids or reactions):
             return post
-        known = sorted(((Stored(*self.get(FILE, id_)), id_) for id_ in ids), key=lambda found: found[0].place)
-        files = [File(id_, file.name, file.type, file.size, file.width, file.height) for file, id_ in known]
+        attached = sorted(
+            ((Stored(*self.get(FILE, id_)), id_) for id_ in ids), key=lambda pair: pair[0].place
+        )
+        files = [
+            File(id_, file.name, file.type, file.size, file.width, file.height) for file, id_ in attached
+        ]
         return attrs.evolve(post, files=tuple(files), reactions=gathered(reactions))
 
     def muted(self, user: str, channel: str, time: float) -> bool:
-        """Whether somebody may not write in a channel, or (with an empty one) anywhere."""
+        """Return whether a user is muted on the whole board, or in ``channel`` if that is not empty."""
         mutes = self._values.get(MUTED)
         if mutes is None:
             return False
-        return any(mutes.get(place, _NOTHING).get(user, time) > time for place in ("", channel))
+        return any(mutes.get(place, _EMPTY).get(user, time) > time for place in ("", channel))

@@ -1,7 +1,9 @@
-"""A client of the board without sockets: see `caller` for requests, and `reader` for streams.
+"""The client's protocol logic, without I/O: `caller` sends requests, and `reader` follows streams.
 
-- A refusal such as "no leader" or "overloaded" is worth another attempt; "no such channel" is not.
-- A refusal that depends on the moment is not definite while another attempt of the same request is unanswered.
-- A topic is a prefix: who subscribes to ``geral`` gets ``geral2``, too.
-- Anybody who can publish can invent a ``seq``.  The reader forgets numbers that the history doesn't have.
+Pitfalls:
+
+- Transient refusals such as "no leader" or "overloaded" are retried; "no such channel" is not.
+- A transient refusal is not definite while another attempt of the same request is unanswered.
+- A subscription matches by prefix: a subscriber of ``geral`` also receives ``geral2``.
+- Anybody who can publish can forge a ``seq``. The reader discards numbers that are not in the history.
 """

@@ -1,6 +1,6 @@
-"""Requests to the board: each is sent again, with the same id and the same bytes, until it is answered or its time is up.
+"""Sends requests, and retries each with the same id and bytes until it is answered or times out.
 
-So a request takes effect once, and its outcome is known unless no broker could be reached.
+A request thus takes effect at most once, and its outcome is known unless no broker could be reached.
 """
 
 from collections.abc import Callable
@@ -14,19 +14,19 @@ from bulletin.core.wire import replies, requests
 from bulletin.core.wire.requests import BY_NAME, Query, Write
 
 TICK_SECONDS: Final = 0.05
-"""How often to call :meth:`Caller.tick`."""
+"""The interval at which :meth:`Caller.tick` must be called."""
 
-RESEND: Final = 1.2
-"""Seconds of silence after which a request is sent again, to the next broker: more than an election takes."""
+RESEND_TIMEOUT_SECONDS: Final = 1.2
+"""Time without a reply after which a request is resent to the next broker. It is longer than an election."""
 
-PATIENCE_GROWTH: Final = 1.5
-"""Factor by which that grows once every broker was asked, up to 9 s: more work does not help a board that is overloaded."""
+RESEND_BACKOFF_FACTOR: Final = 1.5
+"""Growth of the resend timeout after each round of all brokers, up to 9 s, to spare an overloaded board."""
 
-PAUSE_MIN: Final = 0.1
-"""Seconds at least between two refused attempts at the same broker."""
+RETRY_DELAY_MIN_SECONDS: Final = 0.1
+"""Minimum delay before a refused request is retried at the same broker."""
 
 CALLS_MAX: Final = 1024
-"""Requests under way at most; more are refused here, as a broker would."""
+"""Maximum number of requests in flight. Further requests are refused locally, as a broker would refuse them."""
 
 
 @attrs.frozen
@@ -39,10 +39,10 @@ Outcome = replies.Result | Refusal | Unreachable
 
 @attrs.frozen
 class Finished:
-    """The outcome of a request.
+    """The final result of a request.
 
-    :param outcome: a refusal is definite only if no attempt can still take effect.
-    :param sentence: the board's own sentence for a refusal; else empty.
+    :param outcome: the result or refusal. A refusal is definite only if no attempt can still take effect.
+    :param sentence: the server's error message for a refusal; otherwise empty.
     """
 
     outcome: Outcome
@@ -51,21 +51,21 @@ class Finished:
 
 @attrs.define(eq=False)
 class _Call:
-    """A request under way.
+    """A request in flight.
 
-    :param deadline: monotonic seconds, as is ``due``.
-    :param broker: where the next attempt goes.
-    :param due: when.
-    :param unanswered: attempts without a reply.
-    :param in_doubt: a reply said that the outcome is unknown.
-    :param refused: the last refusal that another attempt may overcome.
-    :param refusals: how many of those came since the last pause.
+    :param deadline: when the request times out, in monotonic seconds.
+    :param broker: the broker for the next attempt.
+    :param due: when the next attempt is due, in monotonic seconds.
+    :param unanswered: the number of attempts without a reply.
+    :param in_doubt: whether a reply said that the outcome is unknown.
+    :param refused: the last transient refusal.
+    :param refusals: the number of transient refusals since the last pause.
     """
 
     id: str
     request: Write | Query
     body: bytes
-    then: Callable[[Finished], object]
+    callback: Callable[[Finished], object]
     deadline: float
     broker: int
     due: float = 0.0
@@ -77,13 +77,14 @@ class _Call:
 
 
 class Caller:
-    """Makes requests through several brokers.
+    """Sends requests through several brokers, with retries and failover.
 
-    :param session: 1 to 32 hexadecimal digits that no other client's session has; a part of each request's id.
-    :param brokers: how many there are.
-    :param timeout: seconds until a request has an outcome.
-    :param now: the process's clocks.
-    :param send: sends a body to a broker, which has a number from 0.  What gets lost is sent again.
+    :param session: 1 to 32 hexadecimal digits that are unique to this client; the prefix of each request's
+        id.
+    :param brokers: the number of brokers.
+    :param timeout: the seconds after which a request is given up.
+    :param now: returns the current time.
+    :param send: sends a body to the broker with the given index. It may drop the body, which is then resent.
     """
 
     def __init__(
@@ -97,9 +98,9 @@ class Caller:
         self.clock = LamportClock()
         """The process's Lamport clock."""
         self.token: str | None = None
-        """Proves the user's name; it goes with each request."""
+        """The user's authentication token, which is sent with each request."""
         self.resent = 0
-        """How often a request was sent again."""
+        """The total number of retries."""
         self.closed = False
         self._session = session
         self._brokers = brokers
@@ -114,48 +115,51 @@ class Caller:
         return len(self._calls)
 
     def close(self) -> None:
-        """Forget all requests, and send no more."""
+        """Drop all pending requests without calling their callbacks, and send no more."""
         self.closed = True
         self._calls.clear()
 
     def next_id(self) -> str:
-        """A new id, for a request that a later process may have to send again."""
+        """Allocate a request id. A caller can save it, so that a later process can retry the request."""
         self._number += 1
         return f"{self._session}:{self._number}"
 
     def call(
         self,
         request: Write | Query,
-        then: Callable[[Finished], object],
+        callback: Callable[[Finished], object],
         *,
-        id: str | None = None,  # noqa: A002 - the wire's own word
+        id: str | None = None,  # noqa: A002 - the field's name on the wire
         token: str | None = None,
     ) -> None:
-        """Make a request.
+        """Send a request.
 
-        :param then: gets the outcome; at once if the request breaks a rule of the board.
-        :param id: of an earlier request whose outcome is unknown, or chosen by the user.  None: a new one.
-        :param token: of the user for whom this request is made, in place of :attr:`token`.
-        :raises ValueError: a text in it has lone surrogates.
+        :param callback: called with the outcome; immediately if the request fails validation.
+        :param id: an id chosen by the user, or that of an earlier request with an unknown outcome; None for a
+            new id.
+        :param token: a token to send instead of :attr:`token`, for a request on behalf of another user.
+        :raises ValueError: a text in the request contains lone surrogates.
         """
         if self.closed:
             return
-        refusal = None if id is None else self._refusal_of(id)
+        refusal = None if id is None else self._check_id(id)
         id_ = self.next_id() if id is None else id
         token = self.token if token is None else token
         now = self._now()
         body = requests.write(request, clock=self.clock.tick(), timestamp=now.wall, id=id_, token=token)
         if refusal is None and len(self._calls) >= CALLS_MAX:
             refusal = Refusal(Code.OVERLOADED)
-        read = refusal or requests.read(body).request
-        if isinstance(read, Refusal):
-            then(Finished(read))
+        validated = refusal or requests.read(body).request
+        if isinstance(validated, Refusal):
+            callback(Finished(validated))
             return
-        call = self._calls[id_] = _Call(id_, request, body, then, now.monotonic + self._timeout, self._broker)
+        call = self._calls[id_] = _Call(
+            id_, request, body, callback, now.monotonic + self._timeout, self._broker
+        )
         self._attempt(call, now)
 
     def receive(self, broker: int, parts: list[bytes]) -> None:
-        """A message came from a broker."""
+        """Handle a message from a broker."""
         if len(parts) != 1:
             return
         try:
@@ -166,64 +170,63 @@ class Caller:
         if call is None:
             self.clock.receive(reply.clock)
             return
-        self.clock.join(reply.clock)  # however far ahead: the board has gone on without this process
+        self.clock.join(reply.clock)  # accept any jump: the board may have run for long without this process
         outcome = reply.result
         if not isinstance(outcome, Refusal):
             if BY_NAME.get(reply.heading.name) is not requests.operation_of(call.request):
                 return
         elif outcome.retry_after is not None:
             call.in_doubt |= not outcome.definite
-            if call.unanswered:  # a network that doubles replies must not double the attempts
+            if call.unanswered:  # duplicated replies must not multiply the attempts
                 self._broker = broker
                 call.unanswered -= 1
                 call.refused = Finished(outcome, reply.sentence)
-                self._try_again(call, outcome.retry_after)
+                self._retry(call, outcome.retry_after)
             return
         self._broker = broker
         self._finish(call, Finished(outcome, reply.sentence))
 
     def tick(self) -> None:
-        """Send again what was not answered, and give up what is too late."""
+        """Resend the requests that are due, and give up those that have timed out."""
         now = self._now()
         for call in list(self._calls.values()):
             if call.deadline <= now.monotonic:
                 self._give_up(call)
             elif call.due <= now.monotonic:
                 if call.unanswered:
-                    self._broker = (
-                        call.broker
-                    )  # the one before is silent, so new requests begin elsewhere, too
+                    # The previous broker is silent, so new requests should avoid it too.
+                    self._broker = call.broker
                 self._attempt(call, now)
 
-    def _refusal_of(self, id_: str) -> Refusal | None:
-        """Why a request can't have this id at the moment, or None."""
+    def _check_id(self, id_: str) -> Refusal | None:
+        """Return a refusal if a new request cannot use this id now, or None."""
         if id_ in self._calls:
-            return Refusal(Code.TIMED_OUT)  # the same id, sent again later, tells the outcome
+            return Refusal(Code.TIMED_OUT)  # a later retry with the same id returns the outcome
         session, _, number = id_.partition(":")
         if session == self._session and number.isdecimal() and int(number) > self._number:
-            # The board would take a later request of this client for a repetition of this one.
+            # The board would mistake a later request of this client for a retry of this one.
             return Refusal(Code.ID_REUSED)
         return None
 
     def _attempt(self, call: _Call, now: Instant) -> None:
         """Send a request to the next broker."""
         rounds = min(call.attempts // self._brokers, 5)
-        call.due = now.monotonic + RESEND * PATIENCE_GROWTH**rounds
+        call.due = now.monotonic + RESEND_TIMEOUT_SECONDS * RESEND_BACKOFF_FACTOR**rounds
         self.resent += call.attempts > 0
         call.attempts += 1
         call.unanswered += 1
         broker, call.broker = call.broker, (call.broker + 1) % self._brokers
         self._send(broker, call.body)
 
-    def _try_again(self, call: _Call, pause: float) -> None:
-        """Try another broker at once, or all of them again after a pause."""
+    def _retry(self, call: _Call, pause: float) -> None:
+        """Retry at the next broker immediately, or after a pause once all brokers have refused."""
         now = self._now()
         call.refusals += 1
         if call.refusals < self._brokers:
             self._attempt(call, now)
             return
         call.refusals = 0
-        call.due = now.monotonic + max(PAUSE_MIN, pause)
+        call.due = now.monotonic + max(RETRY_DELAY_MIN_SECONDS, pause)
         if call.due >= call.deadline and not call.unanswered:
             self._give_up(call)
 
@@ -235,5 +238,5 @@ class Caller:
         self._finish(call, finished)
 
     def _finish(self, call: _Call, finished: Finished) -> None:
-        if self._calls.pop(call.id, None) is not None:  # else closed meanwhile
-            call.then(finished)
+        if self._calls.pop(call.id, None) is not None:  # None if the caller was closed in the meantime
+            call.callback(finished)

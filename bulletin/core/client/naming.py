@@ -1,4 +1,4 @@
-"""Names as people type and paste them."""
+"""Normalisation of names that users type or paste."""
 
 import re
 import unicodedata
@@ -6,9 +6,9 @@ from typing import Final
 
 from bulletin.core.board.validation import UNSEEN
 
-_AROUND: Final = re.compile(rf"\A[{UNSEEN}]+|[{UNSEEN}]+\Z")
+_SURROUNDING_BLANKS: Final = re.compile(rf"\A[{UNSEEN}]+|[{UNSEEN}]+\Z")
 
 
 def tidy(name: str) -> str:
-    """A typed name as our clients send it: composed characters (NFC), no blanks or invisible characters around it."""
-    return _AROUND.sub("", unicodedata.normalize("NFC", name))
+    """Normalise a typed name to NFC, and strip surrounding whitespace and invisible characters."""
+    return _SURROUNDING_BLANKS.sub("", unicodedata.normalize("NFC", name))

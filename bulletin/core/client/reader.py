@@ -1,7 +1,8 @@
-"""Streams without gaps: every post of a channel or an inbox comes out once and in order.
+"""Follows streams, and delivers every post of a channel or an inbox exactly once and in order.
 
-Publications are hints, and the history is the truth.  A post that is the next one comes out at once.  What is missing is read from the
-history.  Each page begins with the last post that was read: if the board has another post in its place, or none, it was set up anew.
+Publications are only hints; the history is authoritative. A published post is delivered immediately if it is
+the next one, and missing posts are fetched from the history. Each fetched page starts with the last delivered
+post. If the board has a different post there, or none, it has been reset.
 """
 
 from collections import deque
@@ -23,26 +24,26 @@ from bulletin.core.wire.publications import Changes, Heads, Publication, Publish
 from bulletin.core.wire.replies import PublishedPage
 from bulletin.core.wire.requests import History, ReadLevel
 
-GAP: Final = 0.15
-"""Seconds that a gap may take to close by itself: posts of one channel come from several servers, a little out of order."""
+GAP_TIMEOUT_SECONDS: Final = 0.15
+"""Time to wait for a gap to close before fetching. Posts come from several servers, slightly out of order."""
 
 QUIET: Final = 10.0
-"""Seconds without news of a stream after which the history is read: publications may be lost."""
+"""Time without news of a stream after which its history is polled, in case publications were lost."""
 
-PAUSE: Final = 1.0
-"""Seconds until the history is read again after it did not have what was missing."""
+REFETCH_DELAY_SECONDS: Final = 1.0
+"""Delay before fetching again when the history did not have the missing posts."""
 
-BACK_OFF_MIN: Final = 0.5
-BACK_OFF_MAX: Final = 5.0
-"""Seconds between two attempts to read a page, from and to."""
+BACKOFF_MIN_SECONDS: Final = 0.5
+BACKOFF_MAX_SECONDS: Final = 5.0
+"""The bounds of the exponential backoff between failed attempts to fetch a page."""
 
 WAITING_MAX: Final = 100
-"""Limit of posts that wait for an earlier one.  Further ones are read from the history."""
+"""Maximum number of out-of-order posts buffered per stream. Further posts are fetched from the history."""
 
 
 @attrs.frozen
 class Delivered:
-    """The next post of a stream."""
+    """The next post of a stream has arrived."""
 
     stream: Stream
     post: Published
@@ -50,17 +51,17 @@ class Delivered:
 
 @attrs.frozen
 class Caught:
-    """All posts that existed at the beginning have come out."""
+    """The reader has caught up: all posts that existed when it started following have been delivered."""
 
     stream: Stream
 
 
 @attrs.frozen
 class WasReset:
-    """The board was set up anew: it has fewer posts than were read, or others.  It is read from its start.
+    """The board was reset: it has fewer or different posts than were delivered. The stream restarts from post 1.
 
-    :param cursor: the ``seq`` up to which the old board was read.
-    :param head: that of the new board's last post.
+    :param cursor: the ``seq`` of the last post delivered from the old board.
+    :param head: the ``seq`` of the new board's last post.
     """
 
     stream: Stream
@@ -70,7 +71,10 @@ class WasReset:
 
 @attrs.frozen
 class Failed:
-    """A page could not be read.  The reader tries again; it tells this once, and once more if the board refuses the page for good."""
+    """A page could not be fetched, and the reader keeps retrying.
+
+    The event is emitted for the first failure, and once more if the refusal becomes permanent.
+    """
 
     stream: Stream
     why: Refusal | Unreachable
@@ -78,9 +82,9 @@ class Failed:
 
 @attrs.frozen
 class Revised:
-    """A post that had come out was edited or deleted.  This event may get lost.
+    """A post that was already delivered has been edited or deleted. This event is best effort, and may be lost.
 
-    :param post: as it is now.
+    :param post: the post's current state.
     """
 
     stream: Stream
@@ -92,213 +96,222 @@ Event = Delivered | Caught | WasReset | Failed | Revised
 
 @attrs.define(eq=False)
 class Progress:
-    """How far a stream was read.
+    """The reader's state for one stream.
 
-    :param next: the ``seq`` of the next post; None before the first page.
-    :param last: how many of the newest posts to begin with, if there is no ``next``.
-    :param due: when to read a page, in monotonic seconds.
-    :param reading: a page is under way.
-    :param id: of the post before the next one, or empty.
-    :param waiting: posts that came too early, by ``seq``.
-    :param head: the largest ``seq`` that was heard of since the last page was asked for.
-    :param replaced: how far the old board was read, until the new board's last post is known.
-    :param failures: pages in a row that could not be read.
-    :param refused: the last one was refused for good.
+    :param next: the ``seq`` of the next post to deliver; None before the first page.
+    :param last: the number of recent posts to start with, if ``next`` is None.
+    :param due: when to fetch the next page, in monotonic seconds.
+    :param fetching: whether a page request is in flight.
+    :param id: the id of the post before ``next``, or empty.
+    :param waiting: the posts that arrived out of order, by ``seq``.
+    :param head: the highest ``seq`` announced since the last page was requested.
+    :param reset_at: after a reset, the last ``seq`` delivered from the old board, until the new head is
+        known.
+    :param failures: the number of consecutive failed fetches.
+    :param refused: whether the last fetch was refused permanently.
     """
 
     next: int | None
     last: int
     due: float = 0.0
-    reading: bool = False
+    fetching: bool = False
     id: str = ""
     waiting: dict[int, Published] = attrs.Factory(dict)
     head: int = 0
-    replaced: int | None = None
-    caught: bool = False
+    reset_at: int | None = None
+    caught_up: bool = False
     failures: int = 0
     refused: bool = False
 
 
 class Reader:
-    """Follows streams.  Before :meth:`follow`, subscribe to the stream's topic and to ``HEADS_TOPIC``.
+    """Follows streams. Subscribe to a stream's topic and to ``HEADS_TOPIC`` before calling :meth:`follow`.
 
-    :param caller: asks for pages.
-    :param now: the process's clocks.
-    :param heard: gets the events.
+    :param caller: sends the requests for pages.
+    :param now: returns the current time.
+    :param on_event: called with each event.
     """
 
-    def __init__(self, caller: Caller, now: Callable[[], Instant], heard: Callable[[Event], object]) -> None:
+    def __init__(
+        self, caller: Caller, now: Callable[[], Instant], on_event: Callable[[Event], object]
+    ) -> None:
         self.healed = 0
-        """Posts that came from the history instead of a publication."""
+        """The number of posts that came from the history instead of a publication."""
         self._caller = caller
         self._now = now
-        self._heard = heard
+        self._on_event = on_event
         self.streams: dict[Stream, Progress] = {}
-        """Those that are followed."""
+        """The streams that are being followed."""
         self._events: deque[Event] = deque()
         self._due = float("inf")
-        """When the first of them is due, so that thousands of quiet streams cost no time."""
+        """The earliest due time of all streams, so that a tick need not scan thousands of idle ones."""
 
     def follow(
         self, stream: Stream, *, since: int | None = None, last: int = 0, newest: bool = False
     ) -> None:
-        """Begin with a stream.
+        """Start following a stream.
 
-        :param since: the ``seq`` of the last post that was read before; 0: begin with the first post.
-        :param last: without ``since``: how many of the newest posts to begin with.
-        :param newest: ``since`` is the newest post, so there is nothing to read yet.
+        :param since: the ``seq`` of the last post that the client already has; 0 to start with the first
+            post.
+        :param last: the number of recent posts to start with, if ``since`` is None.
+        :param newest: whether ``since`` is known to be the newest post, so that nothing has to be fetched
+            yet.
         """
         progress = self.streams[stream] = Progress(None if since is None else since + 1, last)
         if newest:
-            progress.caught = True
-            self._wait(progress, QUIET)
+            progress.caught_up = True
+            self._schedule_fetch(progress, QUIET)
         else:
-            self._read(stream, progress)
+            self._fetch(stream, progress)
 
     def leave(self, stream: Stream) -> None:
-        """Forget a stream."""
+        """Stop following a stream."""
         del self.streams[stream]
 
     def last(self, stream: Stream) -> int | None:
-        """The ``seq`` of the last post that came out; None before the first page."""
+        """Return the ``seq`` of the last delivered post, or None before the first page."""
         progress = self.streams.get(stream)
         return None if progress is None or progress.next is None else progress.next - 1
 
     def publication(self, topic: bytes, body: bytes) -> None:
-        """A publication came."""
-        with suppress(Refusal):  # from a newer version
+        """Decode and handle a publication."""
+        with suppress(Refusal):  # it may come from a newer version
             self.take(publications.read(topic, body))
 
     def take(self, publication: Publication) -> None:
-        """Take the news of the followed streams from a publication."""
+        """Handle a decoded publication. Streams that are not followed are ignored."""
         match publication:
             case Published(kind, name):
                 stream = Stream(kind, name)
                 if stream in self.streams:
-                    self._post(stream, self.streams[stream], publication)
+                    self._on_post(stream, self.streams[stream], publication)
             case Heads(heads):
                 for head in heads:
                     self.exists(Stream(head.kind, head.stream), head.seq)
             case Changes(heads):
                 for head in heads:
-                    self._changed(Stream(head.kind, head.stream), head.seq)
-        self._tell()
+                    self._on_change(Stream(head.kind, head.stream), head.seq)
+        self._emit_events()
 
     def exists(self, stream: Stream, seq: int) -> None:
-        """A stream has a post with this number.  If its publication does not come, it is read from the history."""
+        """Note that a stream has a post with this number, and fetch it unless its publication arrives soon."""
         progress = self.streams.get(stream)
-        # A smaller number may be late, or that of a new board, which the next page will show.
+        # A lower number is either late or from a reset board, which the next page will reveal.
         if progress is not None and (progress.next is None or seq >= progress.next - 1):
             progress.head = max(progress.head, seq)
-            self._plan(stream, progress, GAP)
+            self._plan_fetch(stream, progress, GAP_TIMEOUT_SECONDS)
 
     def tick(self) -> None:
-        """Read the pages that are due."""
+        """Fetch the pages that are due."""
         now = self._now().monotonic
         if now < self._due:
             return
         self._due = float("inf")
         for stream, progress in list(self.streams.items()):
-            if progress.due <= now and not progress.reading:
-                self._read(stream, progress)
-            elif not progress.reading:
+            if progress.due <= now and not progress.fetching:
+                self._fetch(stream, progress)
+            elif not progress.fetching:
                 self._due = min(self._due, progress.due)
 
-    def _tell(self) -> None:
+    def _emit_events(self) -> None:
         while self._events and not self._caller.closed:
-            self._heard(self._events.popleft())
+            self._on_event(self._events.popleft())
 
-    def _post(self, stream: Stream, progress: Progress, post: Published) -> None:
+    def _on_post(self, stream: Stream, progress: Progress, post: Published) -> None:
         if progress.next is not None and post.seq < progress.next:
             return
         progress.head = max(progress.head, post.seq)
         if post.message is not None and len(progress.waiting) < WAITING_MAX:
             progress.waiting[post.seq] = post
-        self._release(stream, progress)
-        self._plan(stream, progress, 0.0 if post.message is None else GAP)
+        self._deliver_buffered(stream, progress)
+        self._plan_fetch(stream, progress, 0.0 if post.message is None else GAP_TIMEOUT_SECONDS)
 
-    def _changed(self, stream: Stream, seq: int) -> None:
+    def _on_change(self, stream: Stream, seq: int) -> None:
         progress = self.streams.get(stream)
         if progress is None or progress.next is None or seq >= progress.next:
             return
 
-        def read(finished: Finished) -> None:
+        def on_page(finished: Finished) -> None:
             if isinstance(finished.outcome, PublishedPage) and finished.outcome.posts:
                 self._events.append(Revised(stream, finished.outcome.posts[0]))
-                self._tell()
+                self._emit_events()
 
-        self._ask(stream, seq - 1, 1, read)
+        self._request_page(stream, seq - 1, 1, on_page)
 
-    def _ask(self, stream: Stream, since: int | None, limit: int, then: Callable[[Finished], object]) -> None:
+    def _request_page(
+        self, stream: Stream, since: int | None, limit: int, callback: Callable[[Finished], object]
+    ) -> None:
         query = PageQuery(stream.kind, stream.name, None, since, None, limit)
-        self._caller.call(History(ReadLevel.LINEARIZABLE, query), then)
+        self._caller.call(History(ReadLevel.LINEARIZABLE, query), callback)
 
-    def _plan(self, stream: Stream, progress: Progress, seconds: float) -> None:
-        """Read the next page soon if a post is missing, else after a silence."""
+    def _plan_fetch(self, stream: Stream, progress: Progress, seconds: float) -> None:
+        """Schedule the next fetch: within ``seconds`` if a post is missing, otherwise after the idle interval."""
         if progress.next is not None and progress.head >= progress.next:
             left = progress.due - self._now().monotonic
-            self._wait(progress, min(left, seconds))
-            if min(left, seconds) <= 0 and not progress.reading:
-                self._read(stream, progress)
-        elif progress.caught and not progress.failures:
-            self._wait(progress, QUIET)
+            self._schedule_fetch(progress, min(left, seconds))
+            if min(left, seconds) <= 0 and not progress.fetching:
+                self._fetch(stream, progress)
+        elif progress.caught_up and not progress.failures:
+            self._schedule_fetch(progress, QUIET)
 
-    def _wait(self, progress: Progress, seconds: float) -> None:
-        """Read the next page after a time."""
+    def _schedule_fetch(self, progress: Progress, seconds: float) -> None:
+        """Schedule the next fetch in ``seconds``."""
         progress.due = self._now().monotonic + seconds
         self._due = min(self._due, progress.due)
 
-    def _read(self, stream: Stream, progress: Progress) -> None:
-        """Read the next page.  It has everything that was heard of until now, unless there are further pages."""
-        progress.reading = True
+    def _fetch(self, stream: Stream, progress: Progress) -> None:
+        """Request the next page. It will cover all posts announced so far, unless further pages follow."""
+        progress.fetching = True
         progress.head = 0
         progress.waiting.clear()
-        since, limit, before = None, 1, (0, "")
+        since, limit, anchor = None, 1, (0, "")
         if progress.next is None:
             limit = min(max(1, progress.last), PAGE_POSTS_MAX)
-        elif progress.replaced is None:
-            since, limit, before = max(0, progress.next - 2), PAGE_POSTS_MAX, (progress.next - 1, progress.id)
-        self._ask(stream, since, limit, partial(self._page, stream, progress, before))
+        elif progress.reset_at is None:
+            since, limit, anchor = max(0, progress.next - 2), PAGE_POSTS_MAX, (progress.next - 1, progress.id)
+        self._request_page(stream, since, limit, partial(self._on_page, stream, progress, anchor))
 
-    def _page(self, stream: Stream, progress: Progress, before: tuple[int, str], finished: Finished) -> None:
-        """A page came, or the reason why not.
+    def _on_page(
+        self, stream: Stream, progress: Progress, anchor: tuple[int, str], finished: Finished
+    ) -> None:
+        """Handle the outcome of a page request.
 
-        :param before: number and id of the post with which it should begin; 0: any.
+        :param anchor: the ``seq`` and id of the post that the page should start with; ``seq`` 0 for any.
         """
         if self.streams.get(stream) is not progress:
             return
-        progress.reading = False
+        progress.fetching = False
         page = finished.outcome
         if not isinstance(page, PublishedPage):
             assert isinstance(page, Refusal | Unreachable), "a page was asked for"
-            self._failed(stream, progress, page)
+            self._on_failure(stream, progress, page)
         else:
             progress.failures, progress.refused = 0, False
-            self._wait(progress, QUIET)
-            if progress.replaced is not None:
+            self._schedule_fetch(progress, QUIET)
+            if progress.reset_at is not None:
                 head = page.posts[-1].seq if page.posts else page.gone
-                self._events.append(WasReset(stream, progress.replaced, head))
-                progress.replaced, progress.next, progress.id = None, 1, ""
-                self._read(stream, progress)
-            elif progress.next is not None and _replaced(before, page):
-                progress.replaced = before[0]
-                self._read(stream, progress)
+                self._events.append(WasReset(stream, progress.reset_at, head))
+                progress.reset_at, progress.next, progress.id = None, 1, ""
+                self._fetch(stream, progress)
+            elif progress.next is not None and _is_reset(anchor, page):
+                progress.reset_at = anchor[0]
+                self._fetch(stream, progress)
             else:
-                self._take(stream, progress, page)
-        self._tell()
+                self._deliver_page(stream, progress, page)
+        self._emit_events()
 
-    def _failed(self, stream: Stream, progress: Progress, why: Refusal | Unreachable) -> None:
-        for_good = isinstance(why, Refusal) and why.retry_after is None
-        if not progress.failures or (for_good and not progress.refused):
+    def _on_failure(self, stream: Stream, progress: Progress, why: Refusal | Unreachable) -> None:
+        is_permanent = isinstance(why, Refusal) and why.retry_after is None
+        if not progress.failures or (is_permanent and not progress.refused):
             self._events.append(Failed(stream, why))
-        progress.refused = for_good
-        pause = min(BACK_OFF_MAX, BACK_OFF_MIN * 2 ** min(progress.failures, 10))
+        progress.refused = is_permanent
+        pause = min(BACKOFF_MAX_SECONDS, BACKOFF_MIN_SECONDS * 2 ** min(progress.failures, 10))
         progress.failures += 1
-        self._wait(progress, pause)
+        self._schedule_fetch(progress, pause)
 
-    def _take(self, stream: Stream, progress: Progress, page: PublishedPage) -> None:
+    def _deliver_page(self, stream: Stream, progress: Progress, page: PublishedPage) -> None:
         """Deliver the posts of a page."""
-        before = progress.next or 0
+        previous_next = progress.next or 0
         if progress.next is None:
             if progress.last and page.posts:
                 progress.next = page.posts[0].seq
@@ -314,15 +327,15 @@ class Reader:
                 progress.id = post.id
         if page.more:
             progress.head = max(progress.head, progress.next)
-        self._release(stream, progress)
-        if progress.head < progress.next and not progress.caught:
-            progress.caught = True
+        self._deliver_buffered(stream, progress)
+        if progress.head < progress.next and not progress.caught_up:
+            progress.caught_up = True
             self._events.append(Caught(stream))
-        self._plan(stream, progress, 0.0 if progress.next > before else PAUSE)
+        self._plan_fetch(stream, progress, 0.0 if progress.next > previous_next else REFETCH_DELAY_SECONDS)
 
-    def _release(self, stream: Stream, progress: Progress) -> None:
-        """Deliver what was waiting and is next."""
-        while progress.replaced is None and progress.next in progress.waiting:
+    def _deliver_buffered(self, stream: Stream, progress: Progress) -> None:
+        """Deliver the buffered posts that are now in sequence."""
+        while progress.reset_at is None and progress.next in progress.waiting:
             self._deliver(stream, progress, progress.waiting.pop(progress.next))
 
     def _deliver(self, stream: Stream, progress: Progress, post: Published) -> None:
@@ -331,10 +344,10 @@ class Reader:
         self._events.append(Delivered(stream, post))
 
 
-def _replaced(before: tuple[int, str], page: PublishedPage) -> bool:
-    """Whether a page without the post with which it should begin comes from another board."""
-    seq, id_ = before
+def _is_reset(anchor: tuple[int, str], page: PublishedPage) -> bool:
+    """Return whether a page shows that the board was reset, because its anchor post is missing or different."""
+    seq, id_ = anchor
     if not page.posts:
         return seq > page.gone
-    # If the page begins later, the post was too old to be kept.
+    # If the page starts later, the anchor post has been purged.
     return page.posts[0].seq == seq and id_ not in {"", page.posts[0].id}

@@ -1,4 +1,4 @@
-"""The name of what a client follows."""
+"""The identifier of a stream that a client follows."""
 
 import attrs
 
@@ -7,10 +7,10 @@ from bulletin.core.board.outcome import StreamKind
 
 @attrs.frozen
 class Stream:
-    """What is followed.
+    """A channel or an inbox.
 
-    :param kind: a channel or an inbox.
-    :param name: the channel's, or the inbox's owner's.
+    :param kind: whether it is a channel or an inbox.
+    :param name: the name of the channel, or of the inbox's owner.
     """
 
     kind: StreamKind

@@ -1,4 +1,4 @@
-"""The messages on the sockets: encodes and decodes them, with one module per conversation.
+"""Encoding and decoding of all messages on the sockets, with one module per protocol.
 
 ::
 
@@ -8,21 +8,21 @@
 
 * :mod:`~bulletin.core.wire.envelope`: the two dialects and the two encodings of clients' requests and replies.
 * :mod:`~bulletin.core.wire.requests`: the table of operations, with their names and fields; :mod:`~bulletin.core.wire.replies`:
-  their results.  Both encode and decode, for the server and for our own client.
-* :mod:`~bulletin.core.wire.fields`: how attributes are encoded; :mod:`~bulletin.core.wire.texts`: line breaks and times of clients.
-* :mod:`~bulletin.core.wire.publications`: posts, bells, head beacons, elections.
-* :mod:`~bulletin.core.wire.broker`, :mod:`~bulletin.core.wire.peers`, :mod:`~bulletin.core.wire.reference`: between the roles.
+  their results. Both modules encode and decode, for the server and for our own client.
+* :mod:`~bulletin.core.wire.fields`: declarative encoding and validation of attributes.
+* :mod:`~bulletin.core.wire.texts`, :mod:`~bulletin.core.wire.timestamps`: the line breaks and timestamps that clients send.
+* :mod:`~bulletin.core.wire.publications`: posts, bells (posts without their text), head beacons and elections.
+* :mod:`~bulletin.core.wire.broker`, :mod:`~bulletin.core.wire.peers`, :mod:`~bulletin.core.wire.reference`: messages between the roles.
 
-Whatever the bytes are, every decoder returns a value or raises a :class:`~bulletin.core.errors.Refusal`, and checks
-sizes before it builds anything (:mod:`bulletin.core.codec`).  ``requests.read`` does not even raise: it returns
-refusals, with the heading that the reply needs.
+For any input, a decoder either returns a value or raises a :class:`~bulletin.core.errors.Refusal`, and it checks sizes
+before it allocates (:mod:`bulletin.core.codec`). ``requests.read`` never raises: it returns the refusal, together with
+the header that the reply needs.
 
-Traps:
+Pitfalls:
 
-* Strings of a client's body come out of ``envelope`` unchecked: bytes that are no UTF-8 are lone surrogates in them,
-  so that the refusal can name the field.  Only what went through :mod:`bulletin.core.board.validation` may be stored or
-  repeated.
-* ``bool`` is an ``int`` in Python and no number on the wire: ask ``type(value) is int``.
-* Clients search replies for words (``erro``, ``sucesso``, ``OK``): see :mod:`~bulletin.core.wire.replies` before
-  a field, a sentence or a code is added.
+* ``envelope`` does not validate strings: invalid UTF-8 becomes lone surrogates, so that the refusal can name the field.
+  Only strings that passed :mod:`bulletin.core.board.validation` may be stored or echoed.
+* ``bool`` is an ``int`` in Python, but not a number on the wire. Test with ``type(value) is int``.
+* Some clients search replies for the words ``erro``, ``sucesso`` and ``OK``. Read :mod:`~bulletin.core.wire.replies` before
+  you add a field, a message or an error code.
 """

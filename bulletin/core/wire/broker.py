@@ -1,4 +1,4 @@
-"""The messages between brokers and servers.  One frame has all requests or replies of one turn of the reactor."""
+"""The messages between brokers and servers. One frame carries all requests or replies of one reactor turn."""
 
 from collections.abc import Iterable, Iterator
 from typing import Annotated, Any, Final, NamedTuple, Protocol as Shape, TypeVar
@@ -21,28 +21,28 @@ from bulletin.core.wire.fields import (
 )
 
 BEAT: Final = 0.4
-"""Seconds between two heartbeats."""
+"""The interval between heartbeats."""
 
 SILENCE: Final = 1.0
-"""A broker gives up a server that is silent for this many seconds.  A server that stood still for as long begins a new session."""
+"""Silence after which a broker considers a server dead. A server that stalls this long starts a new session."""
 
 ID_BYTES: Final = 16
 BROKER_BYTES: Final = 8
-"""A request's id begins with this many random bytes, which a broker chooses at its start."""
+"""Length of the random prefix of request ids, which a broker chooses at startup."""
 
 SESSION_MAX: Final = 2**53
 ATTEMPT_MAX: Final = 2**31 - 1
 MILLISECONDS_MAX: Final = 2**31 - 1
 
 SUCCESS, REFUSAL, LATER = range(3)
-"""Results of a request.  ``LATER`` asks the broker to try another server; its body is the client's answer if there is none."""
+"""The results of a request. ``LATER`` asks the broker to try another server, and to send the body if none is left."""
 
 
 class Request(NamedTuple):
-    """A client's request.
+    """A client's request, as a broker forwards it to a server.
 
-    :param attempt: 1, 2, 3, …: how often the broker has given it to a server.
-    :param milliseconds_left: until the broker answers the client itself.
+    :param attempt: how many times the broker has forwarded it, starting at 1.
+    :param milliseconds_left: the time until the broker gives up and answers the client itself.
     """
 
     id: bytes
@@ -52,9 +52,9 @@ class Request(NamedTuple):
 
 
 class Reply(NamedTuple):
-    """A server's reply to one attempt.  It need not come from the server that was asked.
+    """A server's reply to one attempt. It may come from another server than the one that got the request.
 
-    :param body: the client's reply, in its envelope and encoding.
+    :param body: the reply for the client, in the client's envelope and encoding.
     """
 
     id: bytes
@@ -65,23 +65,23 @@ class Reply(NamedTuple):
 
 @attrs.frozen
 class Arrays:
-    """Reads requests or replies.  Each is a plain array, for speed: there are hundreds in a frame.
+    """A validator for lists of requests or replies. Each is a plain array for speed, as a frame has hundreds.
 
-    :param third_max: the largest third value.
+    :param third_max: the maximum of the third element: a request's time left, or a reply's result.
     """
 
-    made: type[Any]
+    cls: type[Any]
     third_max: int
 
-    def __call__(self, given: object, field: str) -> tuple[Any, ...]:
-        if type(given) is not list:
+    def __call__(self, raw: object, field: str) -> tuple[Any, ...]:
+        if type(raw) is not list:
             raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-        for row in given:
+        for row in raw:
             if type(row) is not list or [*map(type, row)] != [bytes, int, int, bytes]:
                 raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
             if len(row[0]) != ID_BYTES or not (1 <= row[1] <= ATTEMPT_MAX and 0 <= row[2] <= self.third_max):
                 raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-        return tuple(map(self.made._make, given))
+        return tuple(map(self.cls._make, raw))
 
 
 class _Sized(Shape):
@@ -93,17 +93,17 @@ Row = TypeVar("Row", bound=_Sized)
 
 
 def batches(rows: Iterable[Row]) -> Iterator[tuple[Row, ...]]:
-    """Divide requests or replies into parts that fit into a frame each."""
-    part: list[Row] = []
+    """Split requests or replies into batches that each fit into one frame."""
+    batch: list[Row] = []
     size = 0
     for row in rows:
         size += len(row.body)
-        if part and (size > BATCH_BYTES_MAX or len(part) >= ITEMS_MAX // 6):
-            yield tuple(part)
-            part, size = [], len(row.body)
-        part.append(row)
-    if part:
-        yield tuple(part)
+        if batch and (size > BATCH_BYTES_MAX or len(batch) >= ITEMS_MAX // 6):
+            yield tuple(batch)
+            batch, size = [], len(row.body)
+        batch.append(row)
+    if batch:
+        yield tuple(batch)
 
 
 _SESSION: Final = Field("sessao", Integer(1, SESSION_MAX))
@@ -111,10 +111,10 @@ _SESSION: Final = Field("sessao", Integer(1, SESSION_MAX))
 
 @value
 class ServerHeartbeat:
-    """The server is alive.
+    """A server's heartbeat to a broker.
 
-    :param session: a new number if the server has forgotten the requests that it had.
-    :param term: the term that it leads, or 0.
+    :param session: changes whenever the server has dropped its pending requests.
+    :param term: the term in which the server is the leader, or 0.
     """
 
     name: Annotated[str, Field("user", Text(NAME_BYTES_MAX))]
@@ -127,7 +127,7 @@ class ServerHeartbeat:
 
 @value
 class Replies:
-    """A server's replies."""
+    """A batch of replies from a server."""
 
     replies: Annotated[tuple[Reply, ...], Field("respostas", Arrays(Reply, LATER))]
     clock: Annotated[int, CLOCK]
@@ -136,9 +136,9 @@ class Replies:
 
 @value
 class BrokerHeartbeat:
-    """The broker is alive, and knows the server.
+    """A broker's heartbeat to a server that it knows.
 
-    :param broker: the bytes with which the ids of its requests begin.
+    :param broker: the prefix of the broker's request ids.
     """
 
     broker: Annotated[bytes, Field("broker", Octets(BROKER_BYTES, BROKER_BYTES))]
@@ -148,7 +148,7 @@ class BrokerHeartbeat:
 
 @value
 class Requests:
-    """Requests for a server, in its session."""
+    """A batch of requests for one session of a server."""
 
     session: Annotated[int, _SESSION]
     requests: Annotated[tuple[Request, ...], Field("pedidos", Arrays(Request, MILLISECONDS_MAX))]

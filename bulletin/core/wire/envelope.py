@@ -1,8 +1,8 @@
-"""The two envelopes in two encodings, detected from the bytes: every body of a client's request or reply.
+"""The envelope around clients' requests and replies, in two dialects and two encodings.
 
-An envelope is one map that has the operation's name under one key, an inner map under another, and ``timestamp`` and
-``clock`` in the inner map and beside it.  Dialect and encoding are independent of each other; a reply takes both from
-its request.
+An envelope is a map with the operation's name under one key and an inner map under another. ``timestamp`` and
+``clock`` appear in both the inner and the outer map. Dialect and encoding are independent of each other, and
+are detected from the bytes. A reply uses those of its request.
 """
 
 from collections.abc import Mapping
@@ -15,22 +15,22 @@ from bulletin.core.limits import CLOCK_MAX, ITEMS_MAX, NAME_BYTES_MAX, NESTING_M
 from bulletin.core.value import value
 
 UNREADABLE: Final = "error"
-"""What a reply calls an operation whose name could not be read, or is not safe to repeat."""
+"""The operation name in a reply if the request's name is unreadable or unsafe to echo."""
 
 _JSON_START: Final = b"{"
-_JSON_BLANKS: Final = b" \t\r\n\xef\xbb\xbf"
-"""White space and the byte order mark: as MessagePack they are small integers, which no body begins with."""
+_JSON_WHITESPACE: Final = b" \t\r\n\xef\xbb\xbf"
+"""Whitespace and the byte order mark. In MessagePack these bytes are integers, so no valid body starts with them."""
 
 
 class Dialect(Enum):
-    """Which keys an envelope has; the value is (operation's key, inner map's key)."""
+    """The key names of an envelope. Each value is (key of the operation, key of the inner map)."""
 
     NATIVE = ("opcao", "dados")
     SERVICE = ("service", "data")
 
 
 class Encoding(Enum):
-    """How a body is encoded."""
+    """The serialisation format of a body."""
 
     MSGPACK = "msgpack"
     JSON = "json"
@@ -41,19 +41,17 @@ _MSGPACK: Final = Encoding.MSGPACK
 _NATIVE: Final = Dialect.NATIVE
 _SERVICE: Final = Dialect.SERVICE
 _KEYS: Final = {dialect: dialect.value for dialect in Dialect}
-# In Python 3.11, a global name is looked up ten times as fast as a member of an enumeration.
+# In Python 3.11, a global is ten times as fast to look up as an enum member.
 
 _DIALECT_BY_KEY: Final = tuple((dialect.value[place], dialect) for place in (0, 1) for dialect in Dialect)
 
 
 @value
 class Heading:
-    """The data of a request that its reply needs.
+    """The properties of a request that its reply echoes.
 
-    :param dialect: the reply has the same.
-    :param encoding: the reply has the same.
-    :param name: the operation's name as it came; ``error`` if none could be read.
-    :param id: the request's own ``id``, or None; every reply to it has it.
+    :param name: the operation's name as the client sent it, or ``error`` if it was unreadable.
+    :param id: the ``id`` that the client chose, or None.
     """
 
     dialect: Dialect
@@ -64,11 +62,11 @@ class Heading:
 
 @value
 class Envelope:
-    """A decoded body, whose fields are not checked yet.
+    """A decoded body whose fields have not been validated yet.
 
     :param name: the value under the operation's key, of any type.
-    :param inner: the inner map; None if there is something else in its place.
-    :param outer: the whole map, for fields that may be beside the inner one.
+    :param inner: the inner map, or None if that value is not a map.
+    :param outer: the whole map, since some fields may be outside the inner map.
     """
 
     dialect: Dialect
@@ -84,24 +82,26 @@ class Envelope:
 
 
 def encoding_of(body: bytes) -> Encoding:
-    """The encoding of a body: JSON if it begins with ``{`` (after any blanks), else MessagePack."""
+    """Detect a body's encoding: JSON if it starts with ``{`` after any whitespace, otherwise MessagePack."""
     first = body[:1]
-    if first == _JSON_START or (first in _JSON_BLANKS and body[:64].lstrip(_JSON_BLANKS)[:1] == _JSON_START):
+    if first == _JSON_START or (
+        first in _JSON_WHITESPACE and body[:64].lstrip(_JSON_WHITESPACE)[:1] == _JSON_START
+    ):
         return _JSON
     return _MSGPACK
 
 
 def unreadable(body: bytes) -> Heading:
-    """The heading of the reply to a body that cannot be decoded, or is too large to be."""
+    """Return the header for the reply to a body that is undecodable or too large."""
     encoding = Encoding.JSON if body[:1] == _JSON_START else Encoding.MSGPACK
     return Heading(Dialect.SERVICE, encoding, UNREADABLE)
 
 
-def _dialect(outer: dict[str, Any]) -> Dialect:
-    """The dialect of a decoded body.
+def _detect_dialect(outer: dict[str, Any]) -> Dialect:
+    """Detect the dialect of a decoded body.
 
-    The operation's key decides, ``opcao`` before ``service``; one that is null or empty counts only if there is no
-    other.  Without any, the inner map's key decides.
+    The operation's key decides, and ``opcao`` takes precedence over ``service``. A null or empty operation
+    counts only if there is no other. If both keys are missing, the inner map's key decides.
     """
     if outer.get("opcao"):
         return _NATIVE
@@ -120,23 +120,24 @@ def open_envelope(
     nesting_max: int = NESTING_MAX,
     items_max: int = ITEMS_MAX,
 ) -> Envelope:
-    """Decode a body within the bounds, and tell its dialect and encoding.
+    """Decode a body within the given limits, and detect its dialect and encoding.
 
-    Strings that are no valid Unicode come through with lone surrogates in them, so that the refusal can name the
-    field; whoever stores or repeats a string must check it.  MessagePack's timestamps come as floats of seconds.
+    Invalid Unicode is passed on as lone surrogates, so that the refusal can name the field. The caller must
+    validate a string before storing or echoing it. MessagePack timestamps are converted to floats of seconds.
 
-    :raises Refusal: the body cannot be decoded, is over a bound, or is not a map.
+    :raises Refusal: the body is undecodable, exceeds a limit, or is not a map.
     """
     encoding = encoding_of(body)
     decode = unpack if encoding is _MSGPACK else unpack_json
     outer = decode(body, bytes_max=bytes_max, nesting_max=nesting_max, items_max=items_max, lenient=True)
     if type(outer) is not dict:
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_A_MAP)
-    dialect = _dialect(outer)
+    dialect = _detect_dialect(outer)
     name_key, inner_key = _KEYS[dialect]
     inner = outer.get(inner_key)
     if not inner and (inner is None or inner == ""):
-        # The body mixes the keys of both envelopes.  Our clients never do that, but the meaning is clear.
+        # Accept a body that mixes the keys of both dialects. Our clients never send one, but the meaning is
+        # clear.
         other = Dialect.SERVICE if dialect is Dialect.NATIVE else Dialect.NATIVE
         inner = outer.get(other.value[1])
         if inner is None or inner == "":
@@ -149,38 +150,38 @@ def seal(
     inner: dict[str, Any],
     clock: int | None,
     timestamp: float | None,
-    beside: Mapping[str, Any] | None = None,
+    outer_fields: Mapping[str, Any] | None = None,
 ) -> bytes:
-    """Encode a message, with ``clock`` and ``timestamp`` in the inner map, which is changed, and beside it.
+    """Encode an envelope. ``clock`` and ``timestamp`` are added to ``inner`` (in place) and to the outer map.
 
-    :param beside: further fields beside the inner map.
+    :param outer_fields: further fields for the outer map.
     """
     inner["timestamp"] = timestamp
     inner["clock"] = clock
     name_key, inner_key = _KEYS[heading.dialect]
     outer = {name_key: heading.name, inner_key: inner, "timestamp": timestamp, "clock": clock}
-    if beside is not None:
-        outer.update(beside)
+    if outer_fields is not None:
+        outer.update(outer_fields)
     return pack(outer) if heading.encoding is _MSGPACK else pack_json(outer)
 
 
-def clock_of(given: object) -> int | None:
-    """The Lamport clock that a field holds; None if it is no integer.
+def clock_of(raw: object) -> int | None:
+    """Return a field's value as a Lamport clock, or None if it is not an integer.
 
-    :raises Refusal: ``INVALID_CLOCK``: an integer out of range.
+    :raises Refusal: ``INVALID_CLOCK`` if the integer is out of range.
     """
-    if type(given) is not int:
+    if type(raw) is not int:
         return None
-    if not 0 <= given <= CLOCK_MAX:
+    if not 0 <= raw <= CLOCK_MAX:
         raise Refusal(Code.INVALID_CLOCK, "clock", Reason.OUT_OF_RANGE)
-    return given
+    return raw
 
 
 def repeatable(name: object) -> str:
-    """The operation's name as a reply may repeat it.
+    """Return an operation's name if a reply can safely echo it, otherwise ``error``.
 
-    Some clients search a reply for words.  So an unknown name is not repeated if it is long, not printable, or contains
-    a word that only a reply of success may have.
+    Some clients search a reply for certain words. So a name is not echoed if it is long, is not printable, or
+    contains a word that only a success reply may have.
     """
     if (
         isinstance(name, str)

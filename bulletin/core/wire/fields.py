@@ -1,4 +1,4 @@
-"""Messages as classes.  The annotation of each attribute says how it is encoded, decoded and checked.
+"""Declarative message classes: each attribute's annotation says how it is encoded, decoded and validated.
 
 ::
 
@@ -29,15 +29,19 @@ _REQUIRED: Final = object()
 
 
 class Field:
-    """A field of a message.
+    """The wire format of one attribute of a message.
 
-    :param names: separated by blanks.  The first one that is neither null nor empty counts.  Without a name, the value's own
-        fields stand beside the others (:class:`Beside`).
-    :param check: called with the sent value and the field's name; returns the checked value, or raises a refusal.
-    :param absent: the value if the field is missing; it is not sent.  Without one, the field is required.
-    :param pack: converts the value to what is sent, if that is not the value itself.
-    :param number: whether it holds a number, which a form or a query string has as text.
-    :param always: whether it is sent although it has the value ``absent``.
+    :param names: the field's name and aliases, separated by spaces. The first one that is neither null nor
+        empty is used. If there is no name, the value's own fields are inlined into the message
+        (:class:`Beside`).
+    :param check: called with the raw value and the field's name; returns the validated value, or raises a
+        refusal.
+    :param absent: the default for a missing field, which is omitted when encoding. Without a default, the
+        field is required.
+    :param pack: converts the value to its wire form, if that differs.
+    :param number: whether the field holds a number, so that text from a form or query string must be
+        converted.
+    :param always: whether the field is sent even if it has its default value.
     """
 
     def __init__(
@@ -60,18 +64,18 @@ class Field:
         self.always = always or self.required
 
     def read(self, fields: Fields) -> Any:
-        """Read the field's value.
+        """Read and validate the field's value.
 
-        :raises Refusal: it is missing or invalid.
+        :raises Refusal: the field is missing or invalid.
         """
         for name in self.names:
-            given = fields.get(name)
-            if given or (given is not None and given != ""):
-                return self.check(given, name)
+            raw = fields.get(name)
+            if raw or (raw is not None and raw != ""):
+                return self.check(raw, name)
         return self.missing(fields) if self.required else self.absent
 
     def missing(self, fields: Fields) -> Any:
-        """Refuse a request without this field."""
+        """Raise the refusal for a request in which this field is missing or empty."""
         for name in self.names:
             if fields.get(name) == "":
                 raise Refusal(Code.INVALID_FIELD, name, Reason.EMPTY)
@@ -79,139 +83,141 @@ class Field:
 
 
 class Beside(Field):
-    """An object whose fields stand beside those of the message, or None if one of them is missing or invalid."""
+    """An optional object whose fields are inlined into the enclosing message."""
 
-    def __init__(self, made: type) -> None:
-        super().__init__("", lambda _given, _field: None, None, pack=sent)
-        self.made = made
+    def __init__(self, cls: type) -> None:
+        super().__init__("", lambda _raw, _field: None, None, pack=sent)
+        self.cls = cls
 
     def read(self, fields: Fields) -> Any:
-        """The object, or None."""
+        """Return the object, or None if one of its fields is missing or invalid."""
         try:
-            return make(self.made, fields)
+            return make(self.cls, fields)
         except Refusal:
             return None
 
 
-def of_type(kind: type[T], given: object, field: str) -> T:
-    """What was sent, if it is of this type."""
-    if type(given) is not kind:
+def of_type(kind: type[T], raw: object, field: str) -> T:
+    """Return a raw value if it has exactly the type ``kind``, and refuse it otherwise."""
+    if type(raw) is not kind:
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-    return given
+    return raw
 
 
 string: Final = partial(of_type, str)
-"""The check of a field that may hold any text."""
+"""A validator that accepts any string."""
 
 
 Row = tuple[tuple[str, Field], ...]
-"""The attributes of a class that are fields."""
+"""The wire fields of a class, as pairs of attribute name and field."""
 
-_ROWS: Final[dict[type, Row]] = {}
-
-
-def fields_of(made: type) -> Row:
-    """See :data:`Row`."""
-    row = _ROWS.get(made)
-    if row is None:
-        annotated = ((given.name, getattr(given.type, "__metadata__", ())) for given in attrs.fields(made))
-        row = _ROWS[made] = tuple((name, about[0]) for name, about in annotated if about)
-    return row
+_SCHEMAS: Final[dict[type, Row]] = {}
 
 
-def make(made: type[T], fields: Fields) -> T:
-    """An object from its fields.
+def fields_of(cls: type) -> Row:
+    """Return the wire fields that a class declares in its annotations. The result is cached."""
+    schema = _SCHEMAS.get(cls)
+    if schema is None:
+        annotated = (
+            (attribute.name, getattr(attribute.type, "__metadata__", ())) for attribute in attrs.fields(cls)
+        )
+        schema = _SCHEMAS[cls] = tuple((name, metadata[0]) for name, metadata in annotated if metadata)
+    return schema
 
-    :raises Refusal: the first field that is missing or invalid.
+
+def make(cls: type[T], fields: Fields) -> T:
+    """Build an instance of ``cls`` from decoded fields.
+
+    :raises Refusal: for the first field that is missing or invalid.
     """
     values = []
-    for _, field in fields_of(made):
-        # The same as `Field.read`, without a call for each field of each request.
+    for _, field in fields_of(cls):
+        # `Field.read` is inlined here to save a call for each field of each request.
         for name in field.names:
-            given = fields.get(name)
-            if given or (given is not None and given != ""):
-                values.append(field.check(given, name))
+            raw = fields.get(name)
+            if raw or (raw is not None and raw != ""):
+                values.append(field.check(raw, name))
                 break
         else:
             values.append(field.read(fields) if field.required or not field.name else field.absent)
-    return made(*values)
+    return cls(*values)
 
 
-def sent(value: object, row: Row | None = None, *, aliases: bool = False) -> dict[str, Any]:
-    """The fields to send for an object.
+def sent(value: object, schema: Row | None = None, *, aliases: bool = False) -> dict[str, Any]:
+    """Return the map of wire fields for an object.
 
-    :param row: its fields, if they are not those of its class.
-    :param aliases: under all names of each field, not only under the first.
+    :param schema: the fields to encode, if not those of the object's class.
+    :param aliases: whether to repeat each value under all aliases of its field.
     """
     fields: dict[str, Any] = {}
-    for attribute, field in row or fields_of(type(value)):
-        given = getattr(value, attribute)
-        if field.always or given != field.absent:
+    for attribute, field in schema or fields_of(type(value)):
+        attribute_value = getattr(value, attribute)
+        if field.always or attribute_value != field.absent:
             if field.pack is not None:
-                given = field.pack(given)
+                attribute_value = field.pack(attribute_value)
             if not field.name:
-                fields |= given
+                fields |= attribute_value
                 continue
-            fields[field.name] = given
+            fields[field.name] = attribute_value
             if aliases:
                 for name in field.aliases:
-                    fields[name] = given
+                    fields[name] = attribute_value
     return fields
 
 
 Message = TypeVar("Message")
 
 ITEMS_MAX: Final = 16 * KIB
-"""Values in a frame of a :class:`Protocol`."""
+"""Maximum number of values in one frame of a :class:`Protocol`."""
 
 
-# The kinds of fields: each checks a sent value, and returns it.
+# Validators: each checks a raw value, and returns the validated one.
 
 
 @attrs.frozen
 class Integer:
-    """Whole numbers from ``low`` to ``high``."""
+    """A validator for integers from ``low`` to ``high``."""
 
     low: int
     high: int
 
-    def __call__(self, given: object, field: str) -> int:
-        if type(given) is not int:
+    def __call__(self, raw: object, field: str) -> int:
+        if type(raw) is not int:
             raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-        if not self.low <= given <= self.high:
+        if not self.low <= raw <= self.high:
             raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-        return given
+        return raw
 
 
 @attrs.frozen
 class Real:
-    """Finite numbers from ``low`` to ``high``, as floats."""
+    """A validator for finite numbers from ``low`` to ``high``, which converts them to floats."""
 
     low: float
     high: float
 
-    def __call__(self, given: object, field: str) -> float:
-        if type(given) is not float and type(given) is not int:
+    def __call__(self, raw: object, field: str) -> float:
+        if type(raw) is not float and type(raw) is not int:
             raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-        if not self.low <= given <= self.high:  # NaN is out of any range
+        if not self.low <= raw <= self.high:  # NaN is out of any range
             raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-        return float(given)
+        return float(raw)
 
 
 @attrs.frozen
 class Octets:
-    """From ``low`` to ``high`` bytes.  Hexadecimal digits are accepted, too, since JSON has no bytes."""
+    """A validator for ``low`` to ``high`` bytes. It also accepts hexadecimal strings, since JSON has no bytes."""
 
     low: int
     high: int
 
-    def __call__(self, given: object, field: str) -> bytes:
-        if isinstance(given, str):
+    def __call__(self, raw: object, field: str) -> bytes:
+        if isinstance(raw, str):
             try:
-                given = bytes.fromhex(given)
+                raw = bytes.fromhex(raw)
             except ValueError:
                 raise Refusal(Code.INVALID_FIELD, field, Reason.NOT_DECODABLE) from None
-        octets = of_type(bytes, given, field)
+        octets = of_type(bytes, raw, field)
         if not self.low <= len(octets) <= self.high:
             raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
         return octets
@@ -219,13 +225,13 @@ class Octets:
 
 @attrs.frozen
 class OneOf:
-    """The members of an enumeration of strings, or the values of a tuple."""
+    """A validator that accepts the members of a string enum, or the values of a tuple."""
 
     values: type[Enum] | tuple[object, ...]
 
-    def __call__(self, given: object, field: str) -> Any:
+    def __call__(self, raw: object, field: str) -> Any:
         for value in self.values:
-            if type(given) in (str, bool) and given == value:
+            if type(raw) in (str, bool) and raw == value:
                 return value
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
 
@@ -233,40 +239,42 @@ class OneOf:
 FLAG: Final = OneOf((False, True))
 
 
-def each(check: Callable[[Any, str], T], most: int | None = None) -> Callable[[object, str], tuple[T, ...]]:
-    """The check of a list; ``check`` is that of its items.
+def each(
+    check: Callable[[Any, str], T], items_max: int | None = None
+) -> Callable[[object, str], tuple[T, ...]]:
+    """Return a validator for a list whose items pass ``check``.
 
-    :param most: the maximum number of items.
+    :param items_max: the maximum number of items.
     """
 
-    def check_all(given: object, field: str) -> tuple[T, ...]:
-        items = of_type(list, given, field)
-        if most is not None and len(items) > most:
+    def check_all(raw: object, field: str) -> tuple[T, ...]:
+        items = of_type(list, raw, field)
+        if items_max is not None and len(items) > items_max:
             raise Refusal(Code.INVALID_FIELD, field, Reason.TOO_MANY_ITEMS)
         return tuple([check(item, field) for item in items])
 
     return check_all
 
 
-def fields_in(made: type[T]) -> Callable[[object, str], T]:
-    """The check of a map that has the fields of a class."""
-    return lambda given, field: make(made, of_type(dict, given, field))
+def fields_in(cls: type[T]) -> Callable[[object, str], T]:
+    """Return a validator that builds an instance of ``cls`` from a map."""
+    return lambda raw, field: make(cls, of_type(dict, raw, field))
 
 
 @attrs.frozen
 class Rows:
-    """A list of at most ``most`` objects of a class.  Use :func:`rows`, which also packs them."""
+    """A validator for a list of up to ``items_max`` objects. Use it through :func:`rows`, which also encodes."""
 
-    made: type
-    most: int
+    cls: type
+    items_max: int
 
-    def __call__(self, given: object, field: str) -> tuple[Any, ...]:
-        return each(fields_in(self.made), self.most)(given, field)
+    def __call__(self, raw: object, field: str) -> tuple[Any, ...]:
+        return each(fields_in(self.cls), self.items_max)(raw, field)
 
 
-def rows(name: str, made: type, most: int, **absent: Any) -> Field:
-    """A field of objects; see :class:`Rows`."""
-    return Field(name, Rows(made, most), pack=lambda values: list(map(sent, values)), **absent)
+def rows(name: str, cls: type, items_max: int, **options: Any) -> Field:
+    """Return a field that holds a list of up to ``items_max`` instances of ``cls``."""
+    return Field(name, Rows(cls, items_max), pack=lambda values: list(map(sent, values)), **options)
 
 
 CLOCK: Final = Field("clock", Integer(0, CLOCK_MAX))
@@ -277,38 +285,40 @@ TIMESTAMP: Final = Field("timestamp", Real(-1e12, 1e12))
 
 
 class Protocol(Generic[Message]):
-    """The messages in one direction between two roles.  Each is sent as an array: its name, then its fields in order.
+    """A codec for the messages in one direction between two roles.
+
+    Each message is sent as an array: its name, then its fields in order.
 
     :param messages: the classes by their names on the wire.
     """
 
     def __init__(self, messages: Mapping[str, type[Message]], *, bytes_max: int = FRAME_BYTES_MAX) -> None:
         self.messages: Final = messages
-        self._names: Final = {made: name for name, made in messages.items()}
+        self._names: Final = {cls: name for name, cls in messages.items()}
         self._bytes_max: Final = bytes_max
 
     def encode(self, message: Message) -> bytes:
-        made = type(message)
-        parts: list[Any] = [self._names[made]]
-        for name, field in fields_of(made):
+        cls = type(message)
+        parts: list[Any] = [self._names[cls]]
+        for name, field in fields_of(cls):
             value = getattr(message, name)
             parts.append(value if field.pack is None else field.pack(value))
         return codec.pack(parts)
 
     def decode(self, frame: bytes) -> Message:
-        """The message in a frame.
+        """Decode the message in a frame.
 
-        :raises Refusal: the frame has none of these messages.
+        :raises Refusal: the frame is not a valid message of this protocol.
         """
         parts = codec.unpack(
             frame, bytes_max=self._bytes_max, nesting_max=NESTING_INTERNAL_MAX, items_max=ITEMS_MAX
         )
-        made = (
-            self.messages.get(parts[0]) if type(parts) is list and parts and type(parts[0]) is str else None
-        )
-        if made is None:
+        cls = self.messages.get(parts[0]) if type(parts) is list and parts and type(parts[0]) is str else None
+        if cls is None:
             raise Refusal(Code.UNKNOWN_OPERATION)
-        row = fields_of(made)
-        if len(parts) != len(row) + 1:
+        schema = fields_of(cls)
+        if len(parts) != len(schema) + 1:
             raise Refusal(Code.MALFORMED)
-        return made(*[field.check(part, field.name) for (_, field), part in zip(row, parts[1:], strict=True)])
+        return cls(
+            *[field.check(part, field.name) for (_, field), part in zip(schema, parts[1:], strict=True)]
+        )

@@ -1,6 +1,6 @@
-"""The messages between servers.  One frame has all messages of one turn for one server.
+"""The messages between servers. One frame carries all messages of one turn for one peer.
 
-A message is a tuple of its kind, and the fields in :data:`KINDS`.
+A message is a tuple of its kind and the fields listed in :data:`KINDS`.
 """
 
 from typing import Any, Final
@@ -17,35 +17,35 @@ NUMBER_MAX: Final = 2**63 - 1
 Message = tuple[Any, ...]
 
 KINDS: Final[dict[str, tuple[type, ...]]] = {
-    # The log.  The first field is the sender's term.
-    "canvass": (int, int, int),  # Pre-vote request: the sender's last entry, and its term
+    # Raft. The first field is always the sender's term.
+    "canvass": (int, int, int),  # Pre-vote request: the index and term of the sender's last entry
     "support": (int,),  # Pre-vote granted
-    "candidate": (int, int, int),  # Vote request: the sender's last entry, and its term
+    "candidate": (int, int, int),  # Vote request: the index and term of the sender's last entry
     "vote": (int,),  # Vote granted
     "append": (int, int, int, int, int, int, list),
-    # The entry before the new ones, its term; the last committed one; the receiver's last acknowledged one; the last one that no server
-    # needs; the new entries, as records
-    "appended": (int, int),  # The sender's disk has the leader's log up to this entry
-    "refused": (int, int),  # The sender lacks the entry before. The last entry that may match
-    "far": (
-        int,
-        int,
-        int,
-    ),  # The entry after which the leader's log begins, and its term. Lacking it takes a snapshot
-    "lead": (int,),  # The receiver shall become the leader
+    # AppendEntries: the index and term of the preceding entry; the commit index; the receiver's last
+    # acknowledged index; the last index that no server needs any more; the new entries, as records
+    "appended": (int, int),  # The sender has the leader's log on disk up to this index
+    "refused": (int, int),  # The sender lacks the preceding entry: the last index that may match
+    # The index and term after which the leader's log starts. A receiver without that entry needs a snapshot
+    "far": (int, int, int),
+    "lead": (int,),  # Leadership transfer to the receiver
     "outdated": (int,),  # The receiver's term is outdated
-    "question": (int, int),  # Up to which entry must a read that begins now see? A number for the answer
-    "confirm": (int, int),  # Does the receiver still follow this leader? A number for the answer
-    "confirmed": (int, int),  # It does. The number
-    "answer": (int, int, int),  # The question's number, and the last committed entry
-    # Requests for the leader: each the broker's id, the attempt, milliseconds left, and the client's bytes
+    "question": (int, int),  # ReadIndex request: a request number
+    "confirm": (int, int),  # Leadership check for reads: a round number
+    "confirmed": (int, int),  # The sender still follows this leader: the round number
+    "answer": (int, int, int),  # ReadIndex reply: the request number, and the commit index
+    # Requests forwarded to the leader, each with the broker's id, the attempt, the milliseconds left and the
+    # client's body
     "requests": (list,),
-    # Replies to them, if the leader does not hear the broker: each the broker's id, the attempt, the result, and the bytes for the client
+    # Their replies, if the leader cannot reach the broker, each with the broker's id, the attempt, the result
+    # and the body
     "replies": (list,),
-    # Snapshots: the offset of the piece that is wanted, and an entry that the snapshot must contain; a piece
+    # Snapshot transfer: a request (the offset of the next chunk, and an index that the snapshot must cover),
+    # and a chunk
     "copy": (int, int),
     "piece": (bytes,),
-    # Administrators' questions about the servers, and their requests, for the leader: a number, and the question or the answer
+    # Administration: a membership query or change for the leader, and its answer, each with a request number
     "asked": (int, bytes),
     "ordered": (int, bytes),
     "told": (int, bytes),
@@ -56,11 +56,11 @@ _REQUEST: Final = [bytes, int, int, bytes]
 
 @value
 class Frame:
-    """All messages of a turn from one server to another.
+    """All messages of one turn from one server to another.
 
-    :param unfit: whether another server than the sender should lead.
-    :param entry: an entry at which all servers compare their data, or 0.
-    :param digest: of the sender's data at that entry.
+    :param unfit: whether the sender should not be the leader.
+    :param entry: the index at which all servers compare their digests, or 0.
+    :param digest: the sender's digest at that index.
     """
 
     cluster: bytes
@@ -90,9 +90,9 @@ def encode(frame: Frame) -> bytes:
 
 
 def decode(data: bytes) -> Frame:
-    """A frame from its bytes.
+    """Decode a frame.
 
-    :raises ValueError: the bytes are no valid frame.
+    :raises ValueError: the bytes are not a valid frame.
     """
     try:
         fields = msgpack.unpackb(data, max_map_len=0, max_ext_len=0)

@@ -1,13 +1,14 @@
-"""The publications of the servers: topic and body of posts, bells, head beacons and elections.
+"""The topics and bodies that servers publish: posts, bells, head beacons, changes, presence and elections.
 
-The body of a post has its fields twice, since readers were written for either form: flat, and again under ``service``
-and ``data``.  Items of a history have the flat form only.  A *bell* is a post without its text: the reader fetches it
-by ``seq``.
+The body of a post has its fields twice, because existing clients read either form: flat, and again under
+``service`` and ``data``. History items have only the flat form. A *bell* is a post without its text, which
+the reader fetches by ``seq``.
 
-All other publications have a topic that begins with a zero byte, which no name can have, except for the announcement
-of a new leader, whose topic readers know.  A *head beacon* has the last ``seq`` of each stream that changed lately, so
-that readers notice if they missed its last post.  It is sent in chunks under one topic, so that neither many quiet
-streams nor many busy ones make a large frame.
+The topics of all other publications start with a zero byte, which no name can contain. The exception is the
+announcement of a new leader, whose topic existing clients rely on.
+
+A *head beacon* lists the last ``seq`` of each recently changed stream, so that readers notice if they missed
+its last post. It is sent in chunks under one topic, which keeps frames small however many streams there are.
 """
 
 from collections.abc import Iterator, Sequence
@@ -49,34 +50,34 @@ PRESENCE_TOPIC: Final = b"\0present"
 ELECTION_TOPIC: Final = b"servers"
 
 DELETED_TEXT: Final = "(mensagem apagada)"
-"""The text of a deleted post.  Some clients refuse a page with an empty text."""
+"""The placeholder text of a deleted post. Some clients reject a page that has an empty text."""
 
 Frames = tuple[bytes, bytes]
-"""Topic and body."""
+"""The two frames of a publication: topic and body."""
 
 
-# The kinds of fields.
+# Field validators.
 
 
-def _clock(given: object, field: str) -> int:
-    clock = clock_of(given)
+def _clock(raw: object, field: str) -> int:
+    clock = clock_of(raw)
     if clock is None:
         raise Refusal(Code.INVALID_FIELD, field, Reason.MISSING)
     return clock
 
 
-def _sent(given: object, _field: str) -> object:
-    return None if seconds_of(given) is None else given
+def _original_timestamp(raw: object, _field: str) -> object:
+    return None if seconds_of(raw) is None else raw
 
 
-def _file(given: object, field: str) -> File:
-    file = of_type(dict, given, field)
+def _file(raw: object, field: str) -> File:
+    file = of_type(dict, raw, field)
     return File(*(part.read(file) for _, part in _FILE))
 
 
-def _reactions(given: object, field: str) -> Reactions:
+def _reactions(raw: object, field: str) -> Reactions:
     read = each(validation.name)
-    return tuple((emoji, read(users, field)) for emoji, users in of_type(dict, given, field).items())
+    return tuple((emoji, read(users, field)) for emoji, users in of_type(dict, raw, field).items())
 
 
 _COUNT: Final = Integer(1, CLOCK_MAX)
@@ -94,11 +95,11 @@ _FILE: Final = (
 )
 
 
-class _Heads(Field):
-    """Streams and their numbers, in two maps."""
+class _HeadsField(Field):
+    """A field that encodes stream heads as two maps from name to ``seq``: one for channels, one for inboxes."""
 
     def __init__(self) -> None:
-        super().__init__("", lambda given, _: given, pack=self._pack)
+        super().__init__("", lambda raw, _: raw, pack=self._pack)
 
     @staticmethod
     def _pack(heads: tuple["Head", ...]) -> dict[str, dict[str, int]]:
@@ -122,10 +123,10 @@ class _Heads(Field):
 
 @value
 class Published:
-    """A post as a reader gets it; the fields are those of :class:`~bulletin.core.board.outcome.Post`.
+    """A post as a client receives it. :class:`~bulletin.core.board.model.Post` describes the fields.
 
-    :param message: None if the reader has to fetch the post by its number.
-    :param deleted: whether it was deleted; then the text says so.
+    :param message: the text, or None if the client has to fetch the post by its ``seq``.
+    :param deleted: whether the post was deleted, in which case the text is a placeholder.
     """
 
     kind: StreamKind
@@ -135,22 +136,22 @@ class Published:
     user: str
     message: Annotated[str | None, Field("message", validation.message, None)]
     timestamp: Annotated[float, _TIMESTAMP]
-    sent: Annotated[int | float | str | None, Field("enviado", _sent, None)]
+    sent: Annotated[int | float | str | None, Field("enviado", _original_timestamp, None)]
     clock: Annotated[int, _CLOCK]
     received: Annotated[float, Field("recebido", _TIME)]
     uncertainty: Annotated[float | None, Field("incerteza", _TIME, None, always=True)]
     edited: Annotated[float | None, Field("editada edited", _TIME, None)] = None
-    deleted: Annotated[bool, Field("removida deleted", lambda given, _: given is True, absent=False)] = False
+    deleted: Annotated[bool, Field("removida deleted", lambda raw, _: raw is True, absent=False)] = False
     reply: Annotated[int, Field("responde", _COUNT, 0)] = 0
     files: Annotated[
-        tuple[File, ...], Field("arquivos", each(_file), (), pack=lambda files: list(map(_packed, files)))
+        tuple[File, ...], Field("arquivos", each(_file), (), pack=lambda files: list(map(_pack_file, files)))
     ] = ()
     reactions: Annotated[Reactions, Field("reacoes", _reactions, (), pack=dict)] = ()
 
 
 @value
 class Head:
-    """The last ``seq`` of one stream."""
+    """The ``seq`` of a stream's last post."""
 
     kind: StreamKind
     stream: str
@@ -159,16 +160,16 @@ class Head:
 
 @value
 class Heads:
-    """A head beacon, or one chunk of it."""
+    """A head beacon, or one chunk of it: the last ``seq`` of each recently changed stream."""
 
-    heads: Annotated[tuple[Head, ...], _Heads()]
+    heads: Annotated[tuple[Head, ...], _HeadsField()]
     clock: Annotated[int, _CLOCK]
     timestamp: Annotated[float, _TIMESTAMP]
 
 
 @value
 class Election:
-    """The servers' leader changed."""
+    """The announcement of a new leader."""
 
     coordinator: Annotated[str, Field("coordinator", validation.name)]
     clock: Annotated[int, _CLOCK]
@@ -177,13 +178,13 @@ class Election:
 
 @value
 class Changes:
-    """A post was edited or deleted, or a channel's settings have changed: readers should fetch them again.
+    """A notification that posts or channel settings have changed, so that readers fetch them again.
 
-    :param heads: the post, by its ``seq``.
-    :param settings: the channel.
+    :param heads: the edited or deleted posts, by stream and ``seq``.
+    :param settings: the channels whose settings have changed.
     """
 
-    heads: Annotated[tuple[Head, ...], _Heads()]
+    heads: Annotated[tuple[Head, ...], _HeadsField()]
     clock: Annotated[int, _CLOCK]
     timestamp: Annotated[float, _TIMESTAMP]
     settings: Annotated[tuple[str, ...], Field("settings", each(validation.name), ())] = ()
@@ -191,7 +192,7 @@ class Changes:
 
 @value
 class Presence:
-    """A user is present.  The client repeats this from time to time."""
+    """A notification that a user is online. The client repeats it periodically."""
 
     user: Annotated[str, Field("user", validation.name)]
     clock: Annotated[int, _CLOCK]
@@ -206,19 +207,19 @@ _EVENTS: Final[dict[bytes, tuple[str, type[Publication]]]] = {
     PRESENCE_TOPIC: ("present", Presence),
     ELECTION_TOPIC: ("election", Election),
 }
-"""All publications but posts, by their topics."""
+"""The service name and class of every publication other than a post, by topic."""
 
-_TOPICS: Final = {made: (topic, service) for topic, (service, made) in _EVENTS.items()}
+_TOPICS: Final = {cls: (topic, service) for topic, (service, cls) in _EVENTS.items()}
 
-_OFTEN: Final = tuple(
+_COMMON_FIELDS: Final = tuple(
     (name, field) for name, field in fields_of(Published) if field.always or name == "message"
 )
-_RARE: Final = tuple(row for row in fields_of(Published) if row not in _OFTEN)
-"""Fields that most posts do not have."""
+_RARE_FIELDS: Final = tuple(row for row in fields_of(Published) if row not in _COMMON_FIELDS)
+"""The fields that most posts do not have."""
 
-_rare_values: Final = attrgetter(*(name for name, _ in _RARE))
-_WITHOUT_RARE: Final = {name: field.absent for name, field in _RARE}
-_NONE_RARE: Final = tuple(_WITHOUT_RARE.values())
+_rare_values: Final = attrgetter(*(name for name, _ in _RARE_FIELDS))
+_RARE_DEFAULTS: Final = {name: field.absent for name, field in _RARE_FIELDS}
+_RARE_DEFAULT_VALUES: Final = tuple(_RARE_DEFAULTS.values())
 
 
 def topic_of(stream: str) -> bytes:
@@ -226,7 +227,7 @@ def topic_of(stream: str) -> bytes:
 
 
 def flat(post: Post | Published) -> dict[str, Any]:
-    """The flat form of a post: an item of a history, and the first half of a publication."""
+    """Return the flat form of a post, which is a history item and the first half of a publication."""
     stream, user = post.stream, post.user
     fields: dict[str, Any]
     if post.kind is _CHANNEL:
@@ -248,15 +249,15 @@ def flat(post: Post | Published) -> dict[str, Any]:
     elif post.message is None:
         del fields["message"]
     rare = _rare_values(post)
-    if rare != _NONE_RARE:
-        for (_, field), given in zip(_RARE, rare, strict=True):
-            if given != field.absent:
-                packed = given if field.pack is None else field.pack(given)
+    if rare != _RARE_DEFAULT_VALUES:
+        for (_, field), rare_value in zip(_RARE_FIELDS, rare, strict=True):
+            if rare_value != field.absent:
+                packed = rare_value if field.pack is None else field.pack(rare_value)
                 fields |= dict.fromkeys(field.names, packed)
     return fields
 
 
-def _packed(file: File) -> dict[str, Any]:
+def _pack_file(file: File) -> dict[str, Any]:
     fields: dict[str, Any] = {"id": file.id, "nome": file.name, "tipo": file.type, "tamanho": file.size}
     if file.width and file.height:
         fields["largura"], fields["altura"] = file.width, file.height
@@ -268,10 +269,10 @@ _DATA_OF_USER: Final = ("src", "user", "dst", "message", "timestamp", "clock")
 
 
 def write_post(post: Post | Published, *, flat_only: bool = False, bell: bool = False) -> Frames:
-    """A post's two frames.
+    """Encode a post as a publication.
 
-    :param flat_only: leave ``service`` and ``data`` out (``--publications flat``).
-    :param bell: leave the text out.
+    :param flat_only: whether to omit ``service`` and ``data`` (``--publications flat``).
+    :param bell: whether to omit the text.
     """
     fields = flat(post)
     if bell:
@@ -285,46 +286,46 @@ def write_post(post: Post | Published, *, flat_only: bool = False, bell: bool = 
 
 
 def write(event: Heads | Changes | Presence | Election) -> Frames:
-    """The two frames of a publication that is no post."""
+    """Encode a publication other than a post."""
     topic, service = _TOPICS[type(event)]
-    beside = {"timestamp": event.timestamp, "clock": event.clock}
-    return topic, pack({"service": service, "data": sent(event), **beside})
+    outer_fields = {"timestamp": event.timestamp, "clock": event.clock}
+    return topic, pack({"service": service, "data": sent(event), **outer_fields})
 
 
 def write_heads(heads: Sequence[Head], clock: int, timestamp: float) -> Iterator[Frames]:
-    """A head beacon, in chunks of at most :data:`~bulletin.core.limits.HEADS_PER_FRAME_MAX` streams."""
+    """Encode a head beacon, in chunks of at most :data:`~bulletin.core.limits.HEADS_PER_FRAME_MAX` streams."""
     for start in range(0, len(heads), HEADS_PER_FRAME_MAX):
         yield write(Heads(tuple(heads[start : start + HEADS_PER_FRAME_MAX]), clock, timestamp))
 
 
 def read_flat(fields: object) -> Published:
-    """A post from its flat form, in a publication or a history; unknown fields are ignored.
+    """Decode the flat form of a post. Unknown fields are ignored.
 
-    :raises Refusal: :func:`flat` cannot have made these fields.
+    :raises Refusal: the fields are not a valid post.
     """
     if not isinstance(fields, dict):
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_A_MAP)
-    places = _PLACES.get(fields.get("type"))
-    if places is None:
+    post_type = _POST_TYPES.get(fields.get("type"))
+    if post_type is None:
         raise Refusal(Code.INVALID_FIELD, "type", Reason.UNKNOWN_VALUE)
-    kind, sender, stream = places
+    kind, sender, stream = post_type
     name, user = validation.name(fields.get(stream), stream), validation.name(fields.get(sender), sender)
-    values = _WITHOUT_RARE | {name: field.read(fields) for name, field in _OFTEN}
-    values |= {name: field.read(fields) for name, field in _RARE if field.name in fields}
+    values = _RARE_DEFAULTS | {name: field.read(fields) for name, field in _COMMON_FIELDS}
+    values |= {name: field.read(fields) for name, field in _RARE_FIELDS if field.name in fields}
     return Published(kind=kind, stream=name, user=user, **values)
 
 
-_PLACES: Final[dict[object, tuple[StreamKind, str, str]]] = {
+_POST_TYPES: Final[dict[object, tuple[StreamKind, str, str]]] = {
     "channel": (StreamKind.CHANNEL, "user", "channel"),
     "user": (StreamKind.INBOX, "src", "dst"),
 }
-"""By the type of a post: the fields of its sender and its stream."""
+"""For each post type, the stream kind and the names of the sender's and the stream's fields."""
 
 
 def read(topic: bytes, body: bytes) -> Publication:
-    """A publication from its two frames; the inverse of the ``write`` functions.
+    """Decode a publication. This is the inverse of the ``write`` functions.
 
-    :raises Refusal: those functions cannot have made the frames, or the post is under another stream's topic.
+    :raises Refusal: the frames are not a valid publication, or the post is under another stream's topic.
     """
     fields = unpack(
         body, bytes_max=PUBLICATION_BYTES_MAX, nesting_max=NESTING_MAX, items_max=PUBLICATION_ITEMS_MAX
@@ -333,10 +334,10 @@ def read(topic: bytes, body: bytes) -> Publication:
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_A_MAP)
     event = _EVENTS.get(topic)
     if event is not None:
-        service, made = event
+        service, cls = event
         if fields.get("service") != service:
             raise Refusal(Code.INVALID_FIELD, "service", Reason.UNKNOWN_VALUE)
-        return make(made, of_type(dict, fields.get("data"), "data"))
+        return make(cls, of_type(dict, fields.get("data"), "data"))
     post = read_flat(fields)
     if topic_of(post.stream) != topic:
         raise Refusal(Code.INVALID_FIELD, "topic", Reason.UNKNOWN_VALUE)

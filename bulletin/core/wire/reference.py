@@ -1,7 +1,7 @@
 """The requests to the reference, and its replies.
 
-Servers of other teams use these messages, too (``docs/protocol.md``).  Requests may use both envelopes in both encodings, and
-the reply uses the same.  In JSON, bytes are hexadecimal.
+Third-party servers use these messages too (``docs/protocol.md``). A request may use either dialect and either
+encoding, and its reply uses the same. In JSON, bytes are sent as hexadecimal strings.
 """
 
 from typing import Annotated, Any, Final
@@ -39,30 +39,30 @@ from bulletin.core.wire.replies import fields_of_refusal, read_refusal
 from bulletin.core.wire.texts import seconds_of
 
 INTERVAL: Final = 1.0
-"""Seconds between two heartbeats of a server."""
+"""The interval between a server's heartbeats."""
 
 SILENCE: Final = 3 * INTERVAL
-"""Seconds without a message after which either side counts as gone."""
+"""Silence after which a server or the reference considers the other dead."""
 
 REQUEST_BYTES_MAX: Final = 128 * KIB
-"""Enough for a founding document of 64 members in hexadecimal."""
+"""Maximum size of a request: enough for a bootstrap document of 64 members in hexadecimal."""
 
 REPLY_BYTES_MAX: Final = 512 * KIB
-"""Enough for a list of 1024 servers."""
+"""Maximum size of a reply: enough for a list of 1024 servers."""
 
 DOCUMENT_BYTES_MAX: Final = 48 * KIB
 SERVERS_MAX: Final = 2048
 COUNT_MAX: Final = 2**63 - 1
 ROUND_MAX: Final = 2**53
 PROBES_MAX: Final = 64
-SENTENCE_BYTES_MAX: Final = 1024
+PROBLEM_BYTES_MAX: Final = 1024
 
 NO_BROKER: Final = N_("No broker answers. Start one, or check --broker.")
-"""The problem of a server without a broker."""
+"""The problem that a server reports while it cannot reach a broker."""
 
 _COUNT: Final = Integer(0, COUNT_MAX)
 _SECONDS: Final = Real(-SECONDS_MAX, SECONDS_MAX)
-_LENGTH: Final = Real(0.0, SECONDS_MAX)
+_DURATION: Final = Real(0.0, SECONDS_MAX)
 _ID: Final = Octets(ID_BYTES, ID_BYTES)
 _NAME: Final = Text(NAME_BYTES_MAX)
 
@@ -78,22 +78,22 @@ _STATE: Final = Field("estado", OneOf(State))
 _NONCE: Final = Field("pedido", _COUNT, None)
 
 
-def known(given: object, field: str) -> bool:
-    """Whether a status is ``OK``, not ``unknown``."""
-    return bool(OneOf(("OK", "unknown"))(given, field) == "OK")
+def is_status_ok(raw: object, field: str) -> bool:
+    """Validate a status, and return True for ``OK`` or False for ``unknown``."""
+    return bool(OneOf(("OK", "unknown"))(raw, field) == "OK")
 
 
-_KNOWN: Final = Field("status", known, pack=lambda is_known: "OK" if is_known else "unknown")
+_KNOWN: Final = Field("status", is_status_ok, pack=lambda is_known: "OK" if is_known else "unknown")
 
 
 class ReferenceRequest:
-    """A request to the reference, or an answer to its probe."""
+    """Base class of the messages to the reference: requests, and answers to its probes."""
 
     __slots__ = ()
 
 
 class ReferenceReply:
-    """A reply of the reference, or another message that it sends."""
+    """Base class of the messages from the reference: replies, probes and adjustments."""
 
     __slots__ = ()
 
@@ -103,9 +103,9 @@ class ReferenceReply:
 
 @value
 class LogState:
-    """A server's log, as the server itself sees it.
+    """The state of a server's log, as the server reports it.
 
-    :param leader: the leader's name, or None if the server knows none.
+    :param leader: the leader's name, or None if the server knows of none.
     """
 
     term: Annotated[int, Field("termo", _COUNT)]
@@ -114,33 +114,33 @@ class LogState:
     leader: Annotated[str | None, Field("coordinator", _NAME, None)] = None
 
 
-def _shortened(sentence: str) -> str:
-    return sentence.encode(errors="replace")[:SENTENCE_BYTES_MAX].decode(errors="ignore")
+def _truncate(message: str) -> str:
+    return message.encode(errors="replace")[:PROBLEM_BYTES_MAX].decode(errors="ignore")
 
 
 @value
 class Condition:
-    """What a server says about itself.
+    """A server's version, health and disk usage, as the server reports them.
 
-    :param problem: why it doesn't do all of its work, in one sentence; None if it does.
-    :param free: free bytes on its disk.
-    :param used: bytes of its directory.
+    :param problem: a one-sentence description of what impairs the server, or None if it is healthy.
+    :param free: the free bytes on its disk.
+    :param used: the size of its data directory, in bytes.
     """
 
     version: Annotated[str, Field("versao", Text(64))]
-    problem: Annotated[str | None, Field("problema", Text(SENTENCE_BYTES_MAX), None, pack=_shortened)] = None
+    problem: Annotated[str | None, Field("problema", Text(PROBLEM_BYTES_MAX), None, pack=_truncate)] = None
     free: Annotated[int | None, Field("livres", _COUNT, None)] = None
     used: Annotated[int | None, Field("ocupados", _COUNT, None)] = None
 
 
 @value
 class RankRequest(ReferenceRequest):
-    """Register, and get the rank.  Old clients send only their name.
+    """A request to register a server and get its rank. Old clients send only their name.
 
-    :param endpoint: where other servers reach this one.
-    :param member: the random id of its directory.
-    :param document: the founding document if it has one, so that a reference that lost its disk learns it.
-    :param expect: how many servers found a new cluster.
+    :param endpoint: the address at which peers reach the server.
+    :param member: the random id of its data directory.
+    :param document: its bootstrap document, if any, so that a reference that lost its disk can recover it.
+    :param expect: the number of servers that bootstrap a new cluster.
     """
 
     user: Annotated[str, _USER]
@@ -152,7 +152,7 @@ class RankRequest(ReferenceRequest):
 
 @value
 class RankReply(ReferenceReply):
-    """The rank, and the founding document if there is one."""
+    """The server's rank, and the bootstrap document if there is one."""
 
     rank: Annotated[int, _RANK]
     document: Annotated[bytes | None, _DOCUMENT]
@@ -160,12 +160,12 @@ class RankReply(ReferenceReply):
 
 @value
 class ListRequest(ReferenceRequest):
-    """Asks for the servers that are alive."""
+    """A request for the list of live servers."""
 
 
 @value
 class ListedServer:
-    """A server in a list.  Only members of the cluster get ``member`` and ``alive``."""
+    """One server in a list. ``member`` and ``alive`` are sent only to members of the cluster."""
 
     name: Annotated[str, Field("name", _NAME)]
     rank: Annotated[int, _RANK]
@@ -176,17 +176,17 @@ class ListedServer:
 
 @value
 class ListReply(ReferenceReply):
-    """The servers that are alive, by rank."""
+    """The live servers, sorted by rank."""
 
     servers: Annotated[tuple[ListedServer, ...], rows("list", ListedServer, SERVERS_MAX)]
 
 
 @value
 class HeartbeatRequest(ReferenceRequest):
-    """The server is alive.
+    """A server's heartbeat to the reference.
 
-    :param cluster: the cluster's id, or None if the server is empty.
-    :param roster: all servers of the board (:class:`bulletin.core.log.membership.Roster`); the leader sends it.
+    :param cluster: the cluster's id, or None if the server has no data yet.
+    :param roster: the encoded :class:`~bulletin.core.log.membership.Roster`. Only the leader sends it.
     """
 
     user: Annotated[str, _USER]
@@ -199,10 +199,11 @@ class HeartbeatRequest(ReferenceRequest):
 
 @value
 class HeartbeatReply(ReferenceReply):
-    """The answer to a heartbeat.
+    """The reply to a heartbeat.
 
-    :param known: if not, the server has to ask for its rank again.
-    :param members: for a server with data: the servers of its cluster that have registered, and those that want to join.
+    :param known: whether the server is registered. If not, it must request its rank again.
+    :param members: the registered servers of its cluster and those that want to join. Only a server with data
+        gets them.
     """
 
     known: Annotated[bool, _KNOWN]
@@ -212,21 +213,21 @@ class HeartbeatReply(ReferenceReply):
 
 @value
 class MembersRequest(ReferenceRequest):
-    """Asks for the state of the servers."""
+    """A request for the status of the cluster's members."""
 
 
 @value
 class MemberRow:
-    """A server, as the reference knows it.
+    """The status of one server, as the reference knows it.
 
-    :param age: seconds since its last heartbeat, or None if there was none since the reference started.
-    :param beats: its heartbeats since then.
+    :param age: the seconds since its last heartbeat, or None if there was none since the reference started.
+    :param beats: the number of its heartbeats since the reference started.
     """
 
     name: Annotated[str, Field("name", _NAME)]
     rank: Annotated[int, _RANK]
     alive: Annotated[bool, Field("vivo", FLAG)]
-    age: Annotated[float | None, Field("idade", _LENGTH, None)] = None
+    age: Annotated[float | None, Field("idade", _DURATION, None)] = None
     beats: Annotated[int, Field("batidas", _COUNT, 0, always=True)] = 0
     log: Annotated[LogState | None, Beside(LogState)] = None
     condition: Annotated[Condition | None, Beside(Condition)] = None
@@ -234,7 +235,7 @@ class MemberRow:
 
 @value
 class MembersReply(ReferenceReply):
-    """The members of the cluster, alive or not; before there is one, the servers that are alive.  By rank."""
+    """The cluster's members, alive or not, sorted by rank. Before bootstrap, it lists the live servers instead."""
 
     members: Annotated[tuple[MemberRow, ...], rows("members", MemberRow, MEMBERS_MAX)]
 
@@ -244,7 +245,7 @@ class MembersReply(ReferenceReply):
 
 @value
 class ClockRequest(ReferenceRequest):
-    """Asks for the board's time."""
+    """A request for the board's time."""
 
 
 @value
@@ -256,10 +257,10 @@ class ClockReply(ReferenceReply):
 
 @value
 class Probe(ReferenceReply):
-    """The reference asks what a server's clock shows.
+    """The reference's request for a reading of a server's clock.
 
-    :param round: no other round has this number, not even one of an earlier start.
-    :param number: from 1 in each round.
+    :param round: the id of the synchronisation round, which is unique even across restarts.
+    :param number: the probe's number within the round, starting at 1.
     """
 
     round: Annotated[int, _ROUND]
@@ -270,17 +271,17 @@ class Probe(ReferenceReply):
 class ProbeAnswer(ReferenceRequest):
     """A server's answer to a :class:`Probe`.
 
-    :param time: the time of its corrected clock.
-    :param bound: the largest error of that, or None if the clock was never set.
-    :param left: seconds that it still has to correct.
-    :param machine: the time of the machine's own clock.  Servers of other teams don't send it.
+    :param time: the reading of its corrected clock.
+    :param bound: the error bound of that reading, or None if the clock was never synchronised.
+    :param left: the seconds of correction that are still to be applied.
+    :param machine: the reading of the machine's own clock. Third-party servers don't send it.
     """
 
     user: Annotated[str, _USER]
     round: Annotated[int, _ROUND]
     number: Annotated[int, _PROBE]
     time: Annotated[float, Field("hora", _SECONDS)]
-    bound: Annotated[float | None, Field("incerteza", _LENGTH, None)]
+    bound: Annotated[float | None, Field("incerteza", _DURATION, None)]
     left: Annotated[float, _LEFT]
     ppm: Annotated[float, _RATE]
     state: Annotated[State, _STATE]
@@ -289,66 +290,67 @@ class ProbeAnswer(ReferenceRequest):
 
 @value
 class Adjustment(ReferenceReply):
-    """How far a server's clock is off.  It names the time that it refers to, so it is still right if it comes late.
+    """A correction for a server's clock. It names the reading that it refers to, so it stays valid if delayed.
 
-    :param shown: the time in one of the server's answers.
+    :param shown: the clock reading from one of the server's answers.
     :param difference: the board's time at that moment, minus ``shown``.
-    :param error: the largest error of that.
-    :param source: changes if the reference's clock has jumped or was started anew.
+    :param error: the error bound of ``difference``.
+    :param source: changes whenever the reference's clock has jumped or restarted.
     """
 
     shown: Annotated[float, Field("hora", _SECONDS)]
     difference: Annotated[float, Field("ajuste", _SECONDS)]
-    error: Annotated[float, Field("incerteza", _LENGTH)]
+    error: Annotated[float, Field("incerteza", _DURATION)]
     source: Annotated[int, Field("fonte", Integer(0, ROUND_MAX))]
 
 
 @value
 class RoundRequest(ReferenceRequest):
-    """A server asks for a round of the clocks."""
+    """A server's request for a clock synchronisation round."""
 
     user: Annotated[str, _USER]
 
 
 @value
 class RoundReply(ReferenceReply):
-    """Whether the reference knows the server by this connection, and so holds a round soon."""
+    """The reply to a :class:`RoundRequest`. A round follows soon if the server is ``known`` on this connection."""
 
     known: Annotated[bool, _KNOWN]
 
 
 @value
 class ClocksRequest(ReferenceRequest):
-    """Asks for the state of all clocks."""
+    """A request for the status of all clocks."""
 
 
 @value
 class ClockRow:
-    """A clock in the latest round.
+    """The status of one clock in the latest round.
 
-    :param rank: the server's; 0 is the reference.
-    :param offset: how far the clock was ahead of the board's time; ``error`` is the largest error of that.
-    :param bound: the clock's largest error by its server's own account.
-    :param trip: the shortest round trip.
-    :param age: seconds since the measurement.
+    :param rank: the server's rank, or 0 for the reference.
+    :param offset: how far the clock was ahead of the board's time.
+    :param error: the error bound of ``offset``.
+    :param bound: the error bound that the server reports for its own clock.
+    :param trip: the shortest round-trip time.
+    :param age: the seconds since the measurement.
     """
 
     name: Annotated[str, Field("name", _NAME)]
     rank: Annotated[int, Field("rank", Integer(0, RANK_MAX))]
     offset: Annotated[float | None, Field("offset", _SECONDS, None, always=True)] = None
-    error: Annotated[float | None, Field("margem", _LENGTH, None, always=True)] = None
-    bound: Annotated[float | None, Field("incerteza", _LENGTH, None, always=True)] = None
+    error: Annotated[float | None, Field("margem", _DURATION, None, always=True)] = None
+    bound: Annotated[float | None, Field("incerteza", _DURATION, None, always=True)] = None
     left: Annotated[float, _LEFT] = 0.0
     ppm: Annotated[float, _RATE] = 0.0
-    trip: Annotated[float | None, Field("ida_e_volta", _LENGTH, None, always=True)] = None
-    age: Annotated[float | None, Field("idade", _LENGTH, None, always=True)] = None
+    trip: Annotated[float | None, Field("ida_e_volta", _DURATION, None, always=True)] = None
+    age: Annotated[float | None, Field("idade", _DURATION, None, always=True)] = None
     state: Annotated[State, _STATE] = State.NEVER
     standing: Annotated[Standing | None, Field("rodada", OneOf(Standing), None, always=True)] = None
 
 
 @value
 class ClocksReply(ReferenceReply):
-    """All clocks: the reference's first, then by rank."""
+    """The status of all clocks: the reference's first, then the servers' by rank."""
 
     time: Annotated[float, Field("time", _SECONDS)]
     rounds: Annotated[int, Field("rodadas", Integer(0, ROUND_MAX))]
@@ -377,17 +379,18 @@ REPLIES: Final[dict[object, type[ReferenceReply]]] = {
     "clocks": ClocksReply,
 }
 _NAMES: Final[dict[type, str]] = {
-    made: str(name) for table in (REQUESTS, REPLIES) for name, made in table.items()
+    cls: str(name) for table in (REQUESTS, REPLIES) for name, cls in table.items()
 }
 
 
 @value
 class Addressed:
-    """A request or a reply, with the data of its envelope.
+    """A request or reply together with the metadata of its envelope.
 
-    :param body: if a request is not valid, the refusal to reply with; in a reply, it may be the reference's refusal.
-    :param nonce: the request's number, which its reply repeats; old clients send none.
-    :param name: the operation's name, which a refusal does not have.
+    :param body: the message, or a refusal: the one to send for an invalid request, or the one that the
+        reference sent.
+    :param nonce: the request's number, which its reply echoes. Old clients send none.
+    :param name: the operation's name, which is needed to encode a refusal.
     """
 
     body: ReferenceRequest | ReferenceReply | Refusal
@@ -406,8 +409,8 @@ def encode(message: Addressed) -> bytes:
         fields = fields_of_refusal(heading, body, body.sentence(ENGLISH))
         fields["msg"] = fields["message"]
     else:
-        answers = isinstance(body, ReferenceReply) and not isinstance(body, Probe | Adjustment)
-        fields = ({"status": "sucesso"} if answers else {}) | sent(body)
+        is_reply = isinstance(body, ReferenceReply) and not isinstance(body, Probe | Adjustment)
+        fields = ({"status": "sucesso"} if is_reply else {}) | sent(body)
     if message.nonce is not None:
         fields["pedido"] = message.nonce
     if message.encoding is Encoding.JSON:
@@ -416,7 +419,7 @@ def encode(message: Addressed) -> bytes:
 
 
 def _with_hex(value: Any) -> Any:
-    """The same value with hexadecimal digits in place of bytes."""
+    """Return a copy of a value with all bytes replaced by hexadecimal strings."""
     if isinstance(value, bytes):
         return value.hex()
     if isinstance(value, dict):
@@ -427,36 +430,36 @@ def _with_hex(value: Any) -> Any:
 
 
 def read_request(frame: bytes) -> Addressed:
-    """The request in a frame.  If it can't be read, its body is the refusal to answer with."""
+    """Decode a request. If it is invalid, the result's body is the refusal to reply with."""
     heading = unreadable(frame)
     try:
         envelope = _open(frame, REQUEST_BYTES_MAX)
     except Refusal as refusal:
         return Addressed(refusal, heading.dialect, None, None, None, heading.encoding, heading.name)
-    made = REQUESTS.get(envelope.name) if isinstance(envelope.name, str) else None
-    name = heading.name if made is None else str(envelope.name)
+    cls = REQUESTS.get(envelope.name) if isinstance(envelope.name, str) else None
+    name = heading.name if cls is None else str(envelope.name)
     clock = nonce = None
     body: ReferenceRequest | Refusal
     try:
-        fields = _fields_in(envelope)
+        fields = _inner_map(envelope)
         nonce = _NONCE.read(fields)
-        clock = clock_of(_beside(envelope, "clock"))
-        if made is None:
+        clock = clock_of(_inner_or_outer(envelope, "clock"))
+        if cls is None:
             raise Refusal(Code.UNKNOWN_OPERATION)
-        body = make(made, fields)
+        body = make(cls, fields)
     except Refusal as refusal:
         body = refusal
-    timestamp = seconds_of(_beside(envelope, "timestamp"))
+    timestamp = seconds_of(_inner_or_outer(envelope, "timestamp"))
     return Addressed(body, envelope.dialect, clock, timestamp, nonce, envelope.encoding, name)
 
 
 def decode_reply(frame: bytes) -> Addressed:
-    """The reply in a frame.
+    """Decode a reply.
 
-    :raises Refusal: the frame has no valid reply.
+    :raises Refusal: the frame is not a valid reply.
     """
     envelope = _open(frame, REPLY_BYTES_MAX)
-    fields = _fields_in(envelope)
+    fields = _inner_map(envelope)
     name = envelope.name if isinstance(envelope.name, str) else ""
     body: ReferenceReply | Refusal
     if fields.get("status") == "erro":
@@ -465,7 +468,10 @@ def decode_reply(frame: bytes) -> Addressed:
         body = make(REPLIES[name], fields)
     else:
         raise Refusal(Code.UNKNOWN_OPERATION)
-    clock, timestamp = clock_of(_beside(envelope, "clock")), seconds_of(_beside(envelope, "timestamp"))
+    clock, timestamp = (
+        clock_of(_inner_or_outer(envelope, "clock")),
+        seconds_of(_inner_or_outer(envelope, "timestamp")),
+    )
     return Addressed(body, envelope.dialect, clock, timestamp, _NONCE.read(fields), envelope.encoding, name)
 
 
@@ -473,13 +479,13 @@ def _open(frame: bytes, bytes_max: int) -> Envelope:
     return open_envelope(frame, bytes_max=bytes_max, nesting_max=4, items_max=16 * KIB)
 
 
-def _fields_in(envelope: Envelope) -> dict[str, Any]:
+def _inner_map(envelope: Envelope) -> dict[str, Any]:
     if envelope.inner is None:
         raise Refusal(Code.MALFORMED, envelope.inner_key, Reason.NOT_A_MAP)
     return envelope.inner
 
 
-def _beside(envelope: Envelope, name: str) -> Any:
-    """A field of the inner map, or, without it, of the outer one."""
+def _inner_or_outer(envelope: Envelope, name: str) -> Any:
+    """Return a field from the inner map, falling back to the outer map."""
     value = None if envelope.inner is None else envelope.inner.get(name)
     return envelope.outer.get(name) if value is None else value

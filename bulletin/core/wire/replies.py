@@ -1,12 +1,13 @@
-"""Encodes replies in the dialect and encoding of the request, and decodes them for our own client.
+"""Encodes replies in the dialect and encoding of their request, and decodes them for our own client.
 
-In the ``service`` envelope, ``success``, short lists and an error's ``message`` are also beside ``data``, since old clients read them
-there.  That adds some 10 bytes to a reply without a list, and 8 KiB to a page of 50 short posts.
+In the ``service`` dialect, ``success``, short lists and an error's ``message`` are repeated outside ``data``,
+because old clients read them there. That adds about 10 bytes to a reply without a list, and 8 KiB to a page
+of 50 short posts.
 
-Some clients search the bytes of a JSON reply for words.  So the board's own words in a reply of success never contain ``erro``,
-and those in a reply of error never contain ``OK`` or ``sucesso``.  A reply repeats nothing that the client sent, except for the
-request's ``id``, the operation's name, and names and texts in lists and histories.  A refusal may suggest an existing name, but
-in JSON only if that has none of these words.
+Some clients search the bytes of a JSON reply for certain words. So the board's own text never contains
+``erro`` in a success reply, or ``OK`` or ``sucesso`` in an error reply. A reply echoes nothing that the
+client sent, except the request's ``id``, the operation's name, and the names and texts in lists and
+histories. A refusal may suggest an existing name, but in JSON only if the name contains none of these words.
 """
 
 from typing import Annotated, Any, Final
@@ -54,33 +55,33 @@ from bulletin.core.wire.texts import seconds_of
 _NATIVE: Final = Dialect.NATIVE
 
 _OLD_HISTORY: Final = "history_channel"
-"""Some clients that use this name read ``messages`` beside ``data``, others ``publications``."""
+"""A legacy name of the history operation. Its clients read either ``messages`` or ``publications`` outside ``data``."""
 
 _SHORT_SUCCESS: Final = frozenset({"publish", "message", "listar", "listarCanal", "cadastrarCanal"})
-"""Names whose replies in the ``service`` envelope say ``OK``: clients compare with exactly that."""
+"""The operations whose success status is ``OK`` in the ``service`` dialect, because clients expect exactly that."""
 
 SUCCESS: Final = "sucesso"
 SUCCESS_SHORT: Final = "OK"
 ERROR: Final = "erro"
 
-TOKEN_MARK: Final = "bib_"  # noqa: S105 - no token
-"""Prefix of tokens.  Clients of other boards send fields of the same name, which mean nothing here."""
+TOKEN_MARK: Final = "bib_"  # noqa: S105 - a prefix, not a token
+"""The prefix of our tokens. It distinguishes them from what clients of other boards send in the same fields."""
 
 
-# The kinds of fields.
+# Field validators.
 
 
-def _text(given: object, field: str) -> str:
-    text = string(given, field)
+def _text(raw: object, field: str) -> str:
+    text = string(raw, field)
     try:
         text.encode()
-    except UnicodeEncodeError:  # the reply's bytes are no UTF-8 there
+    except UnicodeEncodeError:  # the field held invalid UTF-8
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE) from None
     return text
 
 
-def _settings(given: object, field: str) -> dict[str, Any]:
-    settings = of_type(dict, given, field)
+def _settings(raw: object, field: str) -> dict[str, Any]:
+    settings = of_type(dict, raw, field)
     try:
         pack(settings)
     except (ValueError, OverflowError):  # a lone surrogate, or a number beyond 64 bits, at any depth
@@ -88,10 +89,10 @@ def _settings(given: object, field: str) -> dict[str, Any]:
     return settings
 
 
-def _token(given: object, field: str) -> str:
-    if not (isinstance(given, str) and given.startswith(TOKEN_MARK) and given.isascii()):
+def _token(raw: object, field: str) -> str:
+    if not (isinstance(raw, str) and raw.startswith(TOKEN_MARK) and raw.isascii()):
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-    return given
+    return raw
 
 
 _COUNT: Final = Integer(0, CLOCK_MAX)
@@ -107,19 +108,19 @@ _SEQS: Final = each(lambda seq, field: None if seq is None else _COUNT(seq, fiel
 
 @value
 class Reply:
-    """The result of a request that was not refused."""
+    """Base class of the results of successful requests."""
 
 
 RESULTS: Final[dict[str, type[Reply]]] = {}
-"""The class of the result, by the operation's name.  The table in :mod:`bulletin.core.wire.requests` fills it."""
+"""The result class of each operation name. The table in :mod:`bulletin.core.wire.requests` fills it."""
 
 
 @value
 class LoggedIn(Reply):
-    """Reply to a login.
+    """The result of a login.
 
-    :param existing: whether the user was registered before.
-    :param token: proves the user's name from now on; empty if the login had no password.
+    :param existing: whether the user was already registered.
+    :param token: the authentication token for later requests; empty for a login without a password.
     """
 
     existing: Annotated[bool, _EXISTING]
@@ -128,18 +129,18 @@ class LoggedIn(Reply):
 
 @value
 class ChannelCreated(Reply):
-    """Reply to a channel's creation: ``existing`` tells whether the channel existed before."""
+    """The result of creating a channel. ``existing`` says whether the channel already existed."""
 
     existing: Annotated[bool, _EXISTING]
 
 
 @value
 class UserNames(Reply):
-    """Users in the order in which they registered.
+    """One page of user names, in order of registration.
 
-    :param more: whether the list goes on after the last of them.
-    :param accounts: the users that have a password, if an administrator asks.
-    :param administrators: likewise.
+    :param more: whether more names follow.
+    :param accounts: the users that have a password; sent only to administrators.
+    :param administrators: the users that are administrators; sent only to administrators.
     """
 
     names: Annotated[tuple[str, ...], Field("users lista", _NAMES)]
@@ -150,10 +151,12 @@ class UserNames(Reply):
 
 @value
 class ChannelNames(Reply):
-    """Channels in the order in which they were created; ``more`` as in :class:`UserNames`.
+    """One page of channel names, in order of creation.
 
-    :param seqs: the number of each channel's last post; None if the client may not read it.  An older board sends no numbers.
-    :param titles: of the channels that have one.
+    :param more: whether more names follow.
+    :param seqs: the number of each channel's last post, or None if the client may not read it. Older servers
+        send no numbers.
+    :param titles: the titles of the channels that have one.
     :param archived: the channels that are read-only.
     """
 
@@ -166,11 +169,11 @@ class ChannelNames(Reply):
 
 @value
 class Receipt:
-    """Proves later that the board has accepted a post (``recibo``).
+    """Evidence that the board accepted a post (``recibo``), which can be verified later.
 
-    :param index: of the post's entry in the log.
-    :param term: of that entry.
-    :param chain: the chain hash of the channel or inbox after this post, 32 bytes.
+    :param index: the index of the post's log entry.
+    :param term: the term of that entry.
+    :param chain: the stream's chain hash after this post, 32 bytes.
     """
 
     index: Annotated[int, Field("indice", _COUNT)]
@@ -180,7 +183,7 @@ class Receipt:
 
 @value
 class Posted(Reply):
-    """Reply to a post or a private message.
+    """The result of publishing a post or sending a private message.
 
     :param seq: the post's number in its channel or inbox.
     """
@@ -192,7 +195,7 @@ class Posted(Reply):
 
 @value
 class PublishedPage(Reply):
-    """A page of history as a client gets it: a :class:`~bulletin.core.board.history.Page` without internal fields."""
+    """A page of history as a client receives it: a :class:`~bulletin.core.board.history.Page` without internal fields."""
 
     posts: Annotated[
         tuple[Published, ...],
@@ -203,20 +206,20 @@ class PublishedPage(Reply):
 
     @property
     def head(self) -> int:
-        """The number of the stream's last post, even if that was removed.  Only for a page of the newest posts."""
+        """The number of the stream's last post, even if it was purged. It is valid only for the newest page."""
         return self.posts[-1].seq if self.posts else self.gone
 
 
 @value
 class PieceStored(Reply):
-    """Reply to a piece of a file: how many pieces the board has."""
+    """The result of uploading a piece: the number of the file's pieces that are now stored."""
 
     pieces: Annotated[int, Field("partes parts", _COUNT)]
 
 
 @value
 class FileRead(Reply):
-    """Pieces of a file, in base64; ``more`` says that others follow."""
+    """Consecutive pieces of a file, in base64. ``more`` says whether further pieces follow."""
 
     name: Annotated[str, Field("nome", _text)]
     type: Annotated[str, Field("tipo type", _text, "", always=True)]
@@ -227,38 +230,38 @@ class FileRead(Reply):
 
 @value
 class Amended(Reply):
-    """Reply to an edit, a deletion or a reaction: the post's number."""
+    """The result of an edit, a deletion or a reaction: the post's number."""
 
     seq: Annotated[int, _SEQ]
 
 
 @value
 class Noted(Reply):
-    """Reply without data, such as to the change of a setting."""
+    """The result of a request that returns no data, such as a change of a setting."""
 
 
 @value
 class SettingsShown(Reply):
-    """Settings by their names.  If a setting has a value for each user, this is a map of values by users."""
+    """The values of settings, by name. A per-user setting is a map from user names to values."""
 
     settings: Annotated[dict[str, Any], Field("ajustes settings", _settings)]
 
 
 @value
 class WebhookCreated(Reply):
-    """Reply to a webhook's creation: the id by which it is listed and revoked."""
+    """The result of creating a webhook: the id by which it is listed and revoked."""
 
     id: Annotated[str, Field("gancho webhook", _text)]
 
 
 @value
 class Webhook:
-    """A webhook in a list.  Its key is not stored, so no list has it.
+    """One webhook in a list. Its key is not stored, so it cannot be listed.
 
-    :param channel: empty for a legacy token, which posts wherever its name may.
-    :param name: under which it posts.
-    :param creator: empty if that is unknown.
-    :param created: in seconds since the epoch.
+    :param channel: the webhook's channel; empty for a legacy token, which can post wherever its user may.
+    :param name: the name under which it posts.
+    :param creator: the user who created it, or empty if unknown.
+    :param created: the creation time, in seconds since the epoch.
     """
 
     id: Annotated[str, Field("id", _text)]
@@ -270,7 +273,7 @@ class Webhook:
 
 @value
 class WebhookList(Reply):
-    """Webhooks, the oldest first; ``more`` says that the list was cut off."""
+    """A list of webhooks, oldest first. ``more`` says whether the list was truncated."""
 
     webhooks: Annotated[
         tuple[Webhook, ...],
@@ -284,7 +287,7 @@ class WebhookList(Reply):
 
 
 Result = Reply | Page
-"""The result of a request at a server."""
+"""The result of a successful request, as a server produces it."""
 
 _CONFIRMATIONS: Final[dict[type, str]] = {
     LoggedIn: "Login feito.",
@@ -299,11 +302,11 @@ _CONFIRMATIONS: Final[dict[type, str]] = {
     WebhookCreated: "O webhook está pronto.",
     WebhookList: "Estes são os webhooks.",
 }
-"""``msg`` of a reply of success in the native envelope, if it is not "Anotado."."""
+"""The ``msg`` of a success reply in the native dialect, by result class. The default is "Anotado."."""
 
 
 def fields_of_result(heading: Heading, result: Result) -> dict[str, Any]:
-    """The inner map of a reply of success, without clock and timestamp."""
+    """Return the inner map of a success reply, without clock and timestamp."""
     short = heading.name in _SHORT_SUCCESS and heading.dialect is Dialect.SERVICE
     inner: dict[str, Any] = {"status": SUCCESS_SHORT if short else SUCCESS}
     if heading.id is not None:
@@ -312,41 +315,42 @@ def fields_of_result(heading: Heading, result: Result) -> dict[str, Any]:
     if heading.name.startswith("history_"):
         inner["publications"] = inner["messages"]
     elif isinstance(result, ChannelNames):
-        inner["seqs"] = result.seqs  # also if the list is empty: older boards send no field
+        inner["seqs"] = result.seqs  # sent even if empty: a missing field means an older server
     elif "contas" in inner:
         inner.setdefault("administradores", ())
     return inner
 
 
 def write(heading: Heading, result: Result, clock: int, timestamp: float) -> bytes:
-    """The body of a reply of success.
+    """Encode a success reply.
 
-    :param clock: the sender's Lamport clock, ticked for this send.
-    :param timestamp: the sender's time, seconds since the epoch.
+    :param clock: the sender's Lamport clock, already ticked for this send.
+    :param timestamp: the sender's time, in seconds since the epoch.
     """
     inner = fields_of_result(heading, result)
     if heading.dialect is _NATIVE:
         inner["msg"] = _CONFIRMATIONS.get(type(result), "Anotado.")
         return seal(heading, inner, clock, timestamp)
-    beside: dict[str, Any] = {"success": True}
+    outer_fields: dict[str, Any] = {"success": True}
     lists = [key for key in ("channels", "users", "messages", "publications") if key in inner]
-    # Clients that search the text of a JSON reply would find each post twice.  The other lists have always been there twice.
-    once = heading.encoding is Encoding.JSON and lists == ["messages"]
-    if lists and not once and len(inner[lists[0]]) <= BESIDE_ITEMS_MAX:
-        beside |= {key: inner[key] for key in (lists if heading.name == _OLD_HISTORY else lists[:1])}
-    return seal(heading, inner, clock, timestamp, beside)
+    # Don't repeat posts in JSON: clients that search the raw text would find each twice. Other lists are
+    # repeated for compatibility.
+    skip_repeat = heading.encoding is Encoding.JSON and lists == ["messages"]
+    if lists and not skip_repeat and len(inner[lists[0]]) <= BESIDE_ITEMS_MAX:
+        outer_fields |= {key: inner[key] for key in (lists if heading.name == _OLD_HISTORY else lists[:1])}
+    return seal(heading, inner, clock, timestamp, outer_fields)
 
 
-def fields_of_refusal(heading: Heading, refusal: Refusal, sentence: str) -> dict[str, Any]:
-    """The inner map of a reply of error, without clock and timestamp.
+def fields_of_refusal(heading: Heading, refusal: Refusal, message: str) -> dict[str, Any]:
+    """Return the inner map of an error reply, without clock and timestamp.
 
-    :param sentence: the message for a person.
+    :param message: the error message for users.
     """
     inner: dict[str, Any] = {
         "status": ERROR,
         "erro": refusal.word,
-        "description": sentence,
-        "message": sentence,
+        "description": message,
+        "message": message,
         "definitivo": refusal.definite,
     }
     if refusal.retry_after is not None:
@@ -358,29 +362,31 @@ def fields_of_refusal(heading: Heading, refusal: Refusal, sentence: str) -> dict
     if refusal.similar is not None:
         inner["parecido"] = refusal.similar
     if heading.dialect is Dialect.NATIVE:
-        inner["msg"] = sentence
+        inner["msg"] = message
     if heading.id is not None:
         inner["id"] = heading.id
     return inner
 
 
 def refuse(heading: Heading, refusal: Refusal, clock: int, timestamp: float) -> bytes:
-    """The body of a reply of error; the arguments are those of :func:`write`."""
+    """Encode an error reply. The arguments are those of :func:`write`."""
     similar = refusal.similar
     if similar is not None and heading.encoding is Encoding.JSON and repeatable(similar) != similar:
         refusal = attrs.evolve(refusal, similar=None)
     inner = fields_of_refusal(heading, refusal, refusal.sentence())
-    beside = {} if heading.dialect is Dialect.NATIVE else {"success": False, "message": inner["message"]}
-    return seal(heading, inner, clock, timestamp, beside)
+    outer_fields = (
+        {} if heading.dialect is Dialect.NATIVE else {"success": False, "message": inner["message"]}
+    )
+    return seal(heading, inner, clock, timestamp, outer_fields)
 
 
 @value
 class Received:
     """A decoded reply.
 
-    :param heading: dialect, encoding, the operation's name and the request's id, as the reply has them.
-    :param result: of the request, or why it was refused.
-    :param sentence: of a refusal, the board's own sentence for a person; else empty.
+    :param heading: the dialect, encoding, operation name and request id of the reply.
+    :param result: the result, or the refusal.
+    :param sentence: the server's error message for a refusal; otherwise empty.
     """
 
     heading: Heading
@@ -390,36 +396,36 @@ class Received:
     sentence: str = ""
 
 
-def _shown(fields: dict[str, Any], name: str) -> str:
-    """A text that is only shown to a person; empty if it is missing, or could control a terminal."""
-    given = fields.get(name)
-    return given if isinstance(given, str) and given.isprintable() else ""
+def _printable_text(fields: dict[str, Any], name: str) -> str:
+    """Return a text field for display, or an empty string if it is missing or could control a terminal."""
+    raw = fields.get(name)
+    return raw if isinstance(raw, str) and raw.isprintable() else ""
 
 
-def _similar(given: object) -> str | None:
-    """A name that a refusal proposes, if it can be one."""
+def _suggested_name(raw: object) -> str | None:
+    """Return the name that a refusal suggests, or None if it is not a valid name."""
     try:
-        return validation.name(given, "parecido")
+        return validation.name(raw, "parecido")
     except Refusal:
         return None
 
 
 def read_refusal(fields: dict[str, Any]) -> Refusal:
-    """A refusal from its reply.  Even if a newer board's code is unknown here, the refusal says whether it is definite."""
+    """Decode a refusal. An unknown code from a newer server still keeps its ``definite`` flag."""
     word, reason = fields.get("erro"), fields.get("motivo")
     return Refusal(
         BY_WORD.get(word, Code.UNSPECIFIED) if isinstance(word, str) else Code.UNSPECIFIED,
-        _shown(fields, "campo") or None,
+        _printable_text(fields, "campo") or None,
         REASON_BY_WORD.get(reason) if isinstance(reason, str) else None,
         FLAG(fields.get("definitivo"), "definitivo"),
-        _similar(fields.get("parecido")),
+        _suggested_name(fields.get("parecido")),
     )
 
 
 def read(body: bytes) -> Received:
     """Decode a reply.
 
-    :raises Refusal: the body is no reply.  There are no other exceptions.
+    :raises Refusal: the body is not a valid reply. No other exception is raised.
     """
     envelope = open_envelope(
         body, bytes_max=FRAME_BYTES_MAX, nesting_max=NESTING_INTERNAL_MAX, items_max=ITEMS_INTERNAL_MAX
@@ -435,15 +441,17 @@ def read(body: bytes) -> Received:
     clock, timestamp = clock_of(fields.get("clock")), seconds_of(fields.get("timestamp"))
     status = fields.get("status")
     if status == ERROR:
-        return Received(heading, clock, timestamp, read_refusal(fields), _shown(fields, "description"))
+        return Received(
+            heading, clock, timestamp, read_refusal(fields), _printable_text(fields, "description")
+        )
     if status not in (SUCCESS, SUCCESS_SHORT):
         raise Refusal(
             Code.INVALID_FIELD, "status", Reason.MISSING if status is None else Reason.UNKNOWN_VALUE
         )
-    row = RESULTS.get(heading.name)
-    if row is None:
+    cls = RESULTS.get(heading.name)
+    if cls is None:
         raise Refusal(Code.UNKNOWN_OPERATION)
-    result = make(row, fields)
+    result = make(cls, fields)
     if isinstance(result, ChannelNames) and len(result.seqs) not in {0, len(result.names)}:
         raise Refusal(Code.INVALID_FIELD, "seqs", Reason.OUT_OF_RANGE)
     return Received(heading, clock, timestamp, result)

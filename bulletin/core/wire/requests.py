@@ -1,9 +1,11 @@
-"""Decodes clients' requests: ``read`` turns any bytes into one, or into the refusal to reply with.
+"""The requests of clients. ``read`` turns any bytes into a request, or into the refusal to reply with.
 
-The classes with ``@operation`` are the table of operations.  A new operation is one more of them, and the code that does it.
+The classes decorated with ``@operation`` form the table of operations. A new operation needs one more such
+class, and a handler.
 
-Requests are read liberally where that does no harm: every name of every operation and field counts in both envelopes, and unknown
-fields are ignored.  But there are strict rules for everything that is stored: :mod:`bulletin.core.board.validation`.
+Parsing is liberal where that is harmless: all names of operations and fields are valid in both dialects, and
+unknown fields are ignored. Everything that is stored is validated strictly by
+:mod:`bulletin.core.board.validation`.
 """
 
 import re
@@ -78,118 +80,120 @@ from bulletin.core.wire.replies import (
 from bulletin.core.wire.texts import in_one_line, located, understand, with_line_feeds
 
 PRESENT_SECONDS: Final = 20.0
-"""Seconds between two signs of a user's presence.  After three times as long without one, the user is shown as away."""
+"""The interval at which a client announces presence. After three missed intervals, the user is shown as away."""
 
 
 PIXELS_MAX: Final = 1_000_000
-"""The width or height of a picture, as its post says."""
+"""Maximum width or height that a post may declare for an image."""
 
 UNKNOWN_TYPE: Final = "application/octet-stream"
 
 MEDIA_TYPE_BYTES_MAX: Final = 128
-"""A file's media type.  Those of office documents have up to 80."""
+"""Maximum length of a media type. Those of office documents have up to 80 bytes."""
 
 EMOJI_BYTES_MAX: Final = 40
-"""An emoji: a family with its skin tones has 35."""
+"""Maximum length of an emoji. A family emoji with skin tones has 35 bytes."""
 
 
 class ReadLevel(StrEnum):
-    """How fresh a read must be."""
+    """The consistency level of a read."""
 
     LINEARIZABLE = "linearizavel"
     LOCAL = "local"
 
 
-# The kinds of fields.
+# Field validators.
 
 
-def _text(rule: Callable[[object, str], str]) -> Callable[[object, str], str]:
-    """The check of a text that may have several lines."""
-    return lambda given, field: rule(
-        with_line_feeds(given) if isinstance(given, str) and not given.isprintable() else given, field
+def _multiline(rule: Callable[[object, str], str]) -> Callable[[object, str], str]:
+    """Return a validator for multi-line text, which normalises line breaks before it applies ``rule``."""
+    return lambda raw, field: rule(
+        with_line_feeds(raw) if isinstance(raw, str) and not raw.isprintable() else raw, field
     )
 
 
-def _is_true(given: object, _field: str) -> bool:
-    return given is True
+def _is_true(raw: object, _field: str) -> bool:
+    return raw is True
 
 
-def _number(names: str, least: int, most: int, absent: int | None = None, *, required: bool = False) -> Field:
-    """A number; if it is higher than ``most``, it counts as ``most``."""
+def _number(
+    names: str, minimum: int, maximum: int, absent: int | None = None, *, required: bool = False
+) -> Field:
+    """Return an integer field that refuses values below ``minimum`` and clamps those above ``maximum``."""
 
-    def check(given: object, field: str) -> int:
-        if type(given) is float and given.is_integer():
-            given = int(given)  # some languages have no other numbers
-        if type(given) is not int:
+    def check(raw: object, field: str) -> int:
+        if type(raw) is float and raw.is_integer():
+            raw = int(raw)  # some languages have only floats
+        if type(raw) is not int:
             raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-        if given < least:
+        if raw < minimum:
             raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-        return min(given, most)
+        return min(raw, maximum)
 
     return Field(names, check, number=True) if required else Field(names, check, absent, number=True)
 
 
-def _file(given: object, field: str) -> str:
-    if not is_file_id(given):
+def _file(raw: object, field: str) -> str:
+    if not is_file_id(raw):
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
-    return str(given)
+    return str(raw)
 
 
-def _media_type(given: object, field: str) -> str:
-    text = string(given, field)
+def _media_type(raw: object, field: str) -> str:
+    text = string(raw, field)
     if not (text.isascii() and text.isprintable() and len(text) <= MEDIA_TYPE_BYTES_MAX):
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     return text
 
 
-def _emoji(given: object, field: str) -> str:
-    """Check an emoji.  Letters and smileys like ``:-)`` are refused: emojis have higher code points than most scripts."""
-    text = validation.name(given, field)
+def _emoji(raw: object, field: str) -> str:
+    """Validate an emoji. It needs a code point from U+2000 up, which excludes most letters and ``:-)``."""
+    text = validation.name(raw, field)
     if len(text.encode()) > EMOJI_BYTES_MAX or " " in text or not any(char >= "\u2000" for char in text):
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     return text
 
 
-def _files(given: object, field: str) -> tuple["Attached", ...]:
-    if not isinstance(given, list) or len(given) > FILES_PER_POST:
+def _files(raw: object, field: str) -> tuple["Attached", ...]:
+    if not isinstance(raw, list) or len(raw) > FILES_PER_POST:
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-    return each(fields_in(Attached))(given, field)
+    return each(fields_in(Attached))(raw, field)
 
 
 _WEBHOOK_KEY: Final = re.compile(f"{TOKEN_MARK}[A-Za-z0-9_-]{{32,128}}")
 
 
-def _webhook_key(given: object, field: str) -> str:
-    """Check a webhook's secret: it must fit into a URL, and be too long to guess."""
-    key = string(given, field)
+def _webhook_key(raw: object, field: str) -> str:
+    """Validate a webhook's key, which must be URL-safe and too long to guess."""
+    key = string(raw, field)
     if _WEBHOOK_KEY.fullmatch(key) is None:
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     return key
 
 
-def _setting(given: object, field: str) -> str:
-    rule = RULES.get(given) if isinstance(given, str) else None
+def _setting(raw: object, field: str) -> str:
+    rule = RULES.get(raw) if isinstance(raw, str) else None
     if rule is None or rule.level is Level.SERVER:
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
-    return str(given)
+    return str(raw)
 
 
 _LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 _CAREFUL: Final = Field("conferir", _is_true, absent=False)
 _USER: Final = Field("user", validation.own_name)
-_ASKING: Final = Field("user", validation.name, "")
+_OPTIONAL_USER: Final = Field("user", validation.name, "")
 _SENDER: Final = Field("user src from", validation.own_name)
-_AMENDING: Final = Field("user src from", validation.name)
+_EDITING_USER: Final = Field("user src from", validation.name)
 _CHANNEL: Final = Field("canal channel name", validation.own_name)
-_ASKED_CHANNEL: Final = Field("canal channel name", validation.name, "")
+_OPTIONAL_CHANNEL: Final = Field("canal channel name", validation.name, "")
 _RECEIVER: Final = Field("receptor dst to", validation.own_name)
-_ASKED_RECEIVER: Final = Field("receptor dst to", validation.name, "")
+_OPTIONAL_RECEIVER: Final = Field("receptor dst to", validation.name, "")
 _PARTNER: Final = Field("com with", validation.name, None)
-_MESSAGE: Final = Field("message content", _text(validation.new_message))
-# The name after which a list goes on.  Other clients use the field for something else, so only a string counts.
+_MESSAGE: Final = Field("message content", _multiline(validation.new_message))
+# The cursor of a list of names. Other clients use this field for something else, so non-strings are ignored.
 _AFTER: Final = Field(
     "desde since",
-    lambda given, field: validation.name(given, field) if isinstance(given, str) else None,
+    lambda raw, field: validation.name(raw, field) if isinstance(raw, str) else None,
     None,
 )
 _SINCE: Final = _number("desde since", 0, CLOCK_MAX)
@@ -198,12 +202,12 @@ _LIMIT: Final = _number("limite limit", 1, PAGE_POSTS_MAX, PAGE_POSTS_DEFAULT)
 _SEQ: Final = _number("seq", 1, CLOCK_MAX, required=True)
 _SETTING: Final = Field("ajuste setting", _setting)
 _WHICH: Final = Field("qual which", validation.name, "")
-_VALUE: Final = Field("valor value", lambda given, field: (given, field), None)
+_VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
 
 
 @value
 class Attached:
-    """A file that a post names."""
+    """An uploaded file that a request attaches to its post."""
 
     id: Annotated[str, Field("id", _file)]
     name: Annotated[str, Field("nome name", validation.file_name)]
@@ -214,8 +218,9 @@ class Attached:
 
 _REPLY: Final = Field(
     "responde reply",
-    # Earlier versions ignored this field, and other clients may use it for something else.  So only a number counts.
-    lambda given, _: given if type(given) is int and 0 <= given <= CLOCK_MAX else 0,
+    # Earlier versions ignored this field, and other clients may use it for something else, so non-integers
+    # are ignored.
+    lambda raw, _: raw if type(raw) is int and 0 <= raw <= CLOCK_MAX else 0,
     0,
     number=True,
 )
@@ -224,12 +229,12 @@ _FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [sent(fil
 _SECRET: Final = Field("segredo secret", validation.secret, "")
 
 
-# The table.
+# The table of operations.
 
 
 @value
 class Write:
-    """A request that changes the board."""
+    """Base class of the requests that change the board."""
 
     operation: ClassVar["Operation"]
 
@@ -238,7 +243,7 @@ class Write:
 
 @value
 class Query:
-    """A request that changes nothing."""
+    """Base class of the read-only requests."""
 
     operation: ClassVar["Operation"]
 
@@ -249,10 +254,11 @@ class Query:
 class Operation:
     """An operation that clients can request.
 
-    :param names: in the native envelope, in the ``service`` envelope, and others.  All count in both.
-    :param read: makes the request from its fields.
-    :param safe: whether it may be requested with HTTP's GET.
-    :param numbers: the names of fields that hold numbers.
+    :param names: the name in the native dialect, the name in the ``service`` dialect, and any aliases. All
+        are valid in both dialects.
+    :param read: builds the request from its fields.
+    :param safe: whether the operation may be requested with HTTP GET.
+    :param numbers: the names of the fields that hold numbers.
     """
 
     names: tuple[str, ...]
@@ -261,7 +267,7 @@ class Operation:
     numbers: frozenset[str]
 
     def name_in(self, dialect: Dialect) -> str:
-        """The canonical name in an envelope."""
+        """Return the operation's canonical name in a dialect."""
         return self.names[dialect is Dialect.SERVICE]
 
 
@@ -270,8 +276,8 @@ BY_NAME: Final[dict[str, Operation]] = {}
 _QUERIES: Final[set[bytes]] = set()
 """The names of all queries."""
 
-_BEGINNING: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
-"""The beginning of a body in any encoding, up to the operation's name."""
+_OPERATION_PREFIX: Final = re.compile(rb"[^a-z]*(?:opcao|service)[^A-Za-z]*([A-Za-z_ ]+)")
+"""Matches the start of a body in either encoding, and captures the operation's name."""
 
 Request = TypeVar("Request", bound=Write | Query)
 
@@ -281,39 +287,40 @@ def operation(
     result: type[Reply],
     read: Callable[[Fields], Write | Query] | None = None,
     safe: bool | None = None,
-    also: Row = (),
+    extra_fields: Row = (),
 ) -> Callable[[type[Request]], type[Request]]:
-    """Add a request to the table.
+    """Return a class decorator that adds a request to the table of operations.
 
-    :param read: makes the request from its fields, if these depend on each other.
-    :param safe: whether it may be requested with HTTP's GET; by default, each query and no write.
-    :param also: fields that are not attributes of the request.
+    :param read: builds the request from its fields; needed if they depend on each other.
+    :param safe: whether the operation may be requested with HTTP GET; by default, true for queries only.
+    :param extra_fields: fields that are not attributes of the request.
     """
 
-    def add(asked: type[Request]) -> type[Request]:
-        fields = [field for _, field in (*also, *fields_of(asked))]
-        asked.operation = Operation(
+    def add(cls: type[Request]) -> type[Request]:
+        fields = [field for _, field in (*extra_fields, *fields_of(cls))]
+        cls.operation = Operation(
             names,
-            read or partial(make, asked),
-            issubclass(asked, Query) if safe is None else safe,
+            read or partial(make, cls),
+            issubclass(cls, Query) if safe is None else safe,
             frozenset(name for field in fields if field.number for name in field.names),
         )
-        BY_NAME.update(dict.fromkeys(names, asked.operation))
+        BY_NAME.update(dict.fromkeys(names, cls.operation))
         RESULTS.update(dict.fromkeys(names, result))
-        if issubclass(asked, Query):
+        if issubclass(cls, Query):
             _QUERIES.update(name.encode() for name in names)
-        return asked
+        return cls
 
     return add
 
 
 @value
 class Enter(Write):
-    """Log in with a password.  If the name has none yet, this one protects it from now on.
+    """A request to log in with a password. If the user has no password yet, this sets it.
 
-    :param password: the present one.  An administrator of a server's machine doesn't need it: None.
-    :param new: the new password; None: the present one stays.
-    :param device: what the user calls the device that gets the token.
+    :param password: the current password; None for an administrator on a server's machine, who doesn't need
+        it.
+    :param new: the new password, or None to keep the current one.
+    :param device: the user's name for the device that gets the token.
     """
 
     user: Annotated[str, _USER]
@@ -325,17 +332,20 @@ class Enter(Write):
     careful: Annotated[bool, _CAREFUL] = False
 
 
-def _login(fields: Fields) -> Write:
+def _read_login(fields: Fields) -> Write:
     _, password, new, _ = (field.read(fields) for _, field in fields_of(Enter)[:4])
     return make(Login if password is None and new is None else Enter, fields)
 
 
-@operation("login", "login", "register_user", result=LoggedIn, read=_login, also=fields_of(Enter))
+@operation(
+    "login", "login", "register_user", result=LoggedIn, read=_read_login, extra_fields=fields_of(Enter)
+)
 @value
 class Login(Write):
-    """Log in.  The first login registers the user.
+    """A request to log in without a password. The first login registers the user.
 
-    :param careful: in all writes: refuse a new name that differs from another in capitals only.
+    :param careful: whether to refuse a new name that differs from an existing one only in case. Other writes
+        have the same flag.
     """
 
     user: Annotated[str, _USER]
@@ -348,7 +358,7 @@ Enter.operation = Login.operation
 @operation("listar usuarios", "users", "listar", result=UserNames)
 @value
 class ListUsers(Query):
-    """The users, in the order in which they registered, after the name ``after`` (None: from the first)."""
+    """A request for the users in order of registration, starting after the name ``after`` if it is given."""
 
     after: Annotated[str | None, _AFTER] = None
 
@@ -356,9 +366,9 @@ class ListUsers(Query):
 @operation("cadastrar canal", "channel", "cadastrarCanal", result=ChannelCreated)
 @value
 class CreateChannel(Write):
-    """Create a channel; ``user`` is empty if the request names none."""
+    """A request to create a channel. ``user`` is empty if the request names none."""
 
-    user: Annotated[str, _ASKING]
+    user: Annotated[str, _OPTIONAL_USER]
     channel: Annotated[str, _CHANNEL]
     careful: Annotated[bool, _CAREFUL] = False
 
@@ -366,7 +376,7 @@ class CreateChannel(Write):
 @operation("listar canais", "channels", "listarCanal", "list_channels", result=ChannelNames)
 @value
 class ListChannels(Query):
-    """The channels, in the order in which they were created, after the name ``after`` (None: from the first)."""
+    """A request for the channels in order of creation, starting after the name ``after`` if it is given."""
 
     after: Annotated[str | None, _AFTER] = None
 
@@ -374,7 +384,7 @@ class ListChannels(Query):
 @operation("publicar mensagem", "publish", result=Posted)
 @value
 class Publish(Write):
-    """A post to a channel."""
+    """A request to post to a channel."""
 
     user: Annotated[str, _USER]
     channel: Annotated[str, _CHANNEL]
@@ -388,7 +398,7 @@ class Publish(Write):
 @operation("enviar mensagens para um usuario especifico", "message", result=Posted)
 @value
 class Send(Write):
-    """A private message."""
+    """A request to send a private message."""
 
     user: Annotated[str, _SENDER]
     receiver: Annotated[str, _RECEIVER]
@@ -399,25 +409,25 @@ class Send(Write):
     secret: Annotated[str, _SECRET] = ""
 
 
-def _upload(fields: Fields) -> "Upload":
-    """Refuse a piece with the wrong length.  All pieces but the last are full, so that readers can compute where a byte is."""
-    asked = make(Upload, fields)
+def _read_upload(fields: Fields) -> "Upload":
+    """Read an upload, and check the piece's length. All but the last must be full, so that offsets are computable."""
+    request = make(Upload, fields)
     try:
-        length = len(b64decode(asked.data, validate=True))
+        length = len(b64decode(request.data, validate=True))
     except ValueError:
         raise Refusal(Code.INVALID_FIELD, "dados", Reason.WRONG_TYPE) from None
-    if length != min(PIECE_BYTES, asked.size - (asked.number - 1) * PIECE_BYTES):
+    if length != min(PIECE_BYTES, request.size - (request.number - 1) * PIECE_BYTES):
         raise Refusal(Code.INVALID_FIELD, "dados", Reason.OUT_OF_RANGE)
-    return asked
+    return request
 
 
-@operation("guardar arquivo", "upload", result=PieceStored, read=_upload)
+@operation("guardar arquivo", "upload", result=PieceStored, read=_read_upload)
 @value
 class Upload(Write):
-    """A piece of a file: see :mod:`bulletin.core.board.state`.
+    """A request to store one piece of a file (see :mod:`bulletin.core.board.attachments`).
 
-    :param number: from 1.
-    :param size: of the whole file, in bytes.
+    :param size: the size of the whole file, in bytes.
+    :param number: the piece's number, starting at 1.
     """
 
     user: Annotated[str, _USER]
@@ -430,7 +440,7 @@ class Upload(Write):
 @operation("cancelar arquivo", "cancel_upload", result=Noted)
 @value
 class CancelUpload(Write):
-    """Remove a file that no post names, and free its space."""
+    """A request to remove a file that is not attached to a post, and free its space."""
 
     user: Annotated[str, _USER]
     file: Annotated[str, _FILE]
@@ -439,9 +449,9 @@ class CancelUpload(Write):
 @operation("ler arquivo", "download", result=FileRead)
 @value
 class Download(Query):
-    """Some pieces of a file, after the number ``since``."""
+    """A request for the next pieces of a file, after the piece number ``since``."""
 
-    user: Annotated[str, _ASKING]
+    user: Annotated[str, _OPTIONAL_USER]
     file: Annotated[str, _FILE]
     since: Annotated[int | None, _SINCE] = None
 
@@ -449,12 +459,15 @@ class Download(Query):
 _PAGE: Final = (("partner", _PARTNER), ("since", _SINCE), ("before", _BEFORE), ("limit", _LIMIT))
 
 
-def _history(fields: Fields) -> "History":
-    """``canal`` wins over ``user``.  With both ``desde`` and ``antes`` the page is the first one between them."""
+def _read_history(fields: Fields) -> "History":
+    """Read a history request. ``canal`` takes precedence over ``user``.
+
+    With both ``desde`` and ``antes``, the page is the first one between them.
+    """
     kind, partner = StreamKind.CHANNEL, None
-    stream = _ASKED_CHANNEL.read(fields)
+    stream = _OPTIONAL_CHANNEL.read(fields)
     if not stream:
-        kind, stream = StreamKind.INBOX, _ASKING.read(fields) or _CHANNEL.missing(fields)
+        kind, stream = StreamKind.INBOX, _OPTIONAL_USER.read(fields) or _CHANNEL.missing(fields)
         partner = _PARTNER.read(fields)
     since, before, limit = (field.read(fields) for _, field in _PAGE[1:])
     return History(_LEVEL.read(fields), PageQuery(kind, stream, partner, since, before, limit))
@@ -466,12 +479,12 @@ def _history(fields: Fields) -> "History":
     "history_channel",
     "history_messages",
     result=PublishedPage,
-    read=_history,
-    also=_PAGE,
+    read=_read_history,
+    extra_fields=_PAGE,
 )
 @value
 class History(Query):
-    """A page of a channel, an inbox, or a private conversation."""
+    """A request for one page of a channel, an inbox or a private conversation."""
 
     query: PageQuery
 
@@ -479,61 +492,61 @@ class History(Query):
 @operation("buscar", "search", result=PublishedPage)
 @value
 class Search(Query):
-    """Posts with some words, the newest first.
+    """A request for the posts that match a text, newest first.
 
-    :param user: whose private messages are searched as well, or empty.
-    :param channel: the only one to be searched, or None.
-    :param before: only posts with a clock below this one, or None.
+    :param user: the user whose private messages are searched too, or empty.
+    :param channel: the only channel to search, or None.
+    :param before: select only posts with a Lamport clock below this; or None.
     """
 
-    user: Annotated[str, _ASKING]
-    text: Annotated[str, Field("texto text", _text(validation.message))]
+    user: Annotated[str, _OPTIONAL_USER]
+    text: Annotated[str, Field("texto text", _multiline(validation.message))]
     channel: Annotated[str | None, Field("canal channel name", validation.name, None)]
     before: Annotated[int | None, _BEFORE]
     limit: Annotated[int, _LIMIT]
 
 
-def _amend(message: Field | None, fields: Fields) -> "Amend":
+def _read_edit(message: Field | None, fields: Fields) -> "Amend":
     text = "" if message is None else message.read(fields)
-    user = _AMENDING.read(fields)
-    stream, receiver = _ASKED_CHANNEL.read(fields), ""
+    user = _EDITING_USER.read(fields)
+    stream, receiver = _OPTIONAL_CHANNEL.read(fields), ""
     if not stream:
-        receiver = _ASKED_RECEIVER.read(fields) or _CHANNEL.missing(fields)
+        receiver = _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.missing(fields)
     return Amend(user, not stream, stream or receiver, _SEQ.read(fields), text, _SECRET.read(fields))
 
 
-@operation("apagar", "delete", result=Amended, read=partial(_amend, None))
-@operation("editar", "edit", result=Amended, read=partial(_amend, _MESSAGE))
+@operation("apagar", "delete", result=Amended, read=partial(_read_edit, None))
+@operation("editar", "edit", result=Amended, read=partial(_read_edit, _MESSAGE))
 @value
 class Amend(Write):
-    """Edit a post, or delete it.
+    """A request to edit or delete a post.
 
-    :param inbox: whether ``stream`` is a receiver's inbox, not a channel.
-    :param message: the new text; empty: the post is deleted.
-    :param secret: the post's, in place of a password.
+    :param inbox: whether ``stream`` is a recipient's inbox rather than a channel.
+    :param message: the new text, or empty to delete the post.
+    :param secret: the post's secret, which replaces a password.
     """
 
-    user: Annotated[str, _AMENDING]
+    user: Annotated[str, _EDITING_USER]
     inbox: bool
     stream: str
     seq: Annotated[int, _SEQ]
-    message: Annotated[str, Field("message", _text(validation.new_message), "")]
+    message: Annotated[str, Field("message", _multiline(validation.new_message), "")]
     secret: Annotated[str, _SECRET] = ""
 
 
-def _react(fields: Fields) -> "React":
-    stream = _ASKED_CHANNEL.read(fields)
-    receiver = stream or _ASKED_RECEIVER.read(fields) or _CHANNEL.missing(fields)
+def _read_reaction(fields: Fields) -> "React":
+    stream = _OPTIONAL_CHANNEL.read(fields)
+    receiver = stream or _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.missing(fields)
     user, seq, emoji, removes = (field.read(fields) for _, field in fields_of(React))
     return React(user, not stream, receiver, seq, emoji, removes)
 
 
-@operation("reagir", "react", result=Amended, read=_react)
+@operation("reagir", "react", result=Amended, read=_read_reaction)
 @value
 class React(Write):
-    """React to a post with an emoji, or take that back; ``inbox`` and ``stream`` as in :class:`Amend`."""
+    """A request to add or remove an emoji reaction. ``inbox`` and ``stream`` are as in :class:`Amend`."""
 
-    user: Annotated[str, _AMENDING]
+    user: Annotated[str, _EDITING_USER]
     inbox: bool
     stream: str
     seq: Annotated[int, _SEQ]
@@ -541,39 +554,42 @@ class React(Write):
     removes: Annotated[bool, Field("remover remove", _is_true, absent=False)] = False
 
 
-def _set(fields: Fields) -> "Set":
-    """Check the value of a setting; the board checks who may set it.  Fields that the setting does not have are ignored."""
+def _read_set(fields: Fields) -> "Set":
+    """Read a change of a setting, and validate its value. Fields that the setting doesn't use are ignored.
+
+    Permissions are checked later, by the state machine.
+    """
     what = _SETTING.read(fields)
     rule = RULES[what]
-    given, field = _VALUE.read(fields) or (None, "")
-    if given is False:
-        given = None
-    if what == TOPIC and isinstance(given, str):
-        given = in_one_line(given)
-    if given is not None and not rule.takes(given):
+    raw, field = _VALUE.read(fields) or (None, "")
+    if raw is False:
+        raw = None
+    if what == TOPIC and isinstance(raw, str):
+        raw = in_one_line(raw)
+    if raw is not None and not rule.takes(raw):
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     channel = which = ""
     if rule.place in (Place.CHANNEL, Place.ANYWHERE):
-        channel = _ASKED_CHANNEL.read(fields)
+        channel = _OPTIONAL_CHANNEL.read(fields)
         if not channel and rule.place is Place.CHANNEL:
             _CHANNEL.missing(fields)
     if rule.names or rule.place is Place.USER or what in (READ, TOKEN):
         which = _WHICH.read(fields) or _WHICH.missing(fields)
-    return Set(_ASKING.read(fields), what, channel, which, given)
+    return Set(_OPTIONAL_USER.read(fields), what, channel, which, raw)
 
 
-@operation("ajustar", "set", result=Noted, read=_set)
+@operation("ajustar", "set", result=Noted, read=_read_set)
 @value
 class Set(Write):
-    """Change a setting: see :mod:`bulletin.core.board.settings`.
+    """A request to change a setting (see :mod:`bulletin.core.board.settings`).
 
-    :param channel: whose setting it is, or empty.
-    :param value: None removes the setting.
+    :param channel: the channel that the setting belongs to, or empty.
+    :param value: the new value, or None to remove the setting.
     """
 
-    user: Annotated[str, _ASKING]
+    user: Annotated[str, _OPTIONAL_USER]
     what: Annotated[str, _SETTING]
-    channel: Annotated[str, _ASKED_CHANNEL]
+    channel: Annotated[str, _OPTIONAL_CHANNEL]
     which: Annotated[str, _WHICH]
     value: Annotated[Value, _VALUE]
 
@@ -581,20 +597,20 @@ class Set(Write):
 @operation("ajustes", "settings", result=SettingsShown)
 @value
 class ShowSettings(Query):
-    """The settings of a channel; or, without one, the board's and the user's.
+    """A request for a channel's settings, or for those of the board and the user if ``channel`` is empty.
 
-    :param acts: show only the record of who did what, for an administrator.
+    :param acts: whether to return only the audit log, which is for administrators.
     """
 
-    user: Annotated[str, _ASKING]
-    channel: Annotated[str, _ASKED_CHANNEL]
+    user: Annotated[str, _OPTIONAL_USER]
+    channel: Annotated[str, _OPTIONAL_CHANNEL]
     acts: Annotated[bool, Field("registro log", _is_true, absent=False)] = False
 
 
 @operation("presente", "present", result=Noted, safe=False)
 @value
 class Present(Query):
-    """A user is present.  This is published but not stored, so clients repeat it every :data:`PRESENT_SECONDS`."""
+    """A request to show a user as online. It is not stored, so clients repeat it every :data:`PRESENT_SECONDS`."""
 
     user: Annotated[str, _USER]
     level: ReadLevel = ReadLevel.LOCAL
@@ -603,41 +619,41 @@ class Present(Query):
 @operation("criar gancho", "create_webhook", result=WebhookCreated)
 @value
 class CreateWebhook(Write):
-    """Create a webhook for a channel.
+    """A request to create a webhook for a channel.
 
-    :param name: under which it posts.
-    :param key: its secret.  The client chooses it, so that a retry creates no second webhook.
+    :param name: the name under which the webhook posts.
+    :param key: the webhook's secret. The client chooses it, so that a retry creates no second webhook.
     """
 
-    user: Annotated[str, _ASKING]
+    user: Annotated[str, _OPTIONAL_USER]
     channel: Annotated[str, Field("canal channel", validation.name)]
-    name: Annotated[str, Field("nome name", lambda given, _: validation.own_name(given, "nome"))]
+    name: Annotated[str, Field("nome name", lambda raw, _: validation.own_name(raw, "nome"))]
     key: Annotated[str, Field("chave key", _webhook_key)]
 
 
 @operation("listar ganchos", "webhooks", result=WebhookList)
 @value
 class ListWebhooks(Query):
-    """The webhooks of a channel; without one, all of the board, with legacy tokens."""
+    """A request for a channel's webhooks, or for all webhooks and legacy tokens if ``channel`` is empty."""
 
-    user: Annotated[str, _ASKING]
-    channel: Annotated[str, _ASKED_CHANNEL]
+    user: Annotated[str, _OPTIONAL_USER]
+    channel: Annotated[str, _OPTIONAL_CHANNEL]
 
 
 @operation("revogar gancho", "revoke_webhook", result=Noted)
 @value
 class RevokeWebhook(Write):
-    """Revoke a webhook of a channel by its id; without a channel, a legacy token."""
+    """A request to revoke a channel's webhook by its id, or a legacy token if ``channel`` is empty."""
 
-    user: Annotated[str, _ASKING]
-    channel: Annotated[str, _ASKED_CHANNEL]
+    user: Annotated[str, _OPTIONAL_USER]
+    channel: Annotated[str, _OPTIONAL_CHANNEL]
     webhook: Annotated[str, Field("gancho webhook", validation.name)]
 
 
 @operation("publicar por gancho", "hook", result=Posted)
 @value
 class PublishByWebhook(Write):
-    """A post that needs a valid token.  It is the only operation that accepts a webhook's key, or a legacy token."""
+    """A request to post with a valid token. Only this operation accepts a webhook's key or a legacy token."""
 
     user: Annotated[str, _USER]
     channel: Annotated[str, _CHANNEL]
@@ -645,11 +661,12 @@ class PublishByWebhook(Write):
 
 
 def result_of(request: Write, answer: Answer) -> Result | Refusal:
-    """The client's result of a write, from the board's (first) answer."""
+    """Convert the state machine's answer to a write into the result for the client."""
     if answer.code:
         code = BY_WORD[answer.code]
         if isinstance(request, PublishByWebhook) and code in (Code.NAME_IN_USE, Code.FULL):
-            # Without a valid key, the board takes the webhook's name for a new user's, and checks that first.
+            # Without a valid key, the state machine treats the webhook's name as a new user's, and checks
+            # that first.
             code = Code.NOT_AUTHORIZED
         reason = Reason.FILE_TOO_LARGE if code is Code.TOO_LARGE and isinstance(request, Upload) else None
         return Refusal(code, answer.field or None, reason)
@@ -671,14 +688,14 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
 
 @value
 class Incoming:
-    """A decoded body.
+    """A decoded request with its metadata.
 
-    :param heading: the data that its reply needs.
-    :param clock: the sender's Lamport clock, or None if it sent no valid one.
-    :param timestamp: the sender's time in seconds since the epoch, or None if it sent none that is understood.
-    :param sent: the sender's time as it came, if that was not a float of seconds; else None.
-    :param request: the request, or why it is refused.
-    :param token: proves the sender's name, or None.
+    :param heading: the properties that the reply echoes.
+    :param clock: the sender's Lamport clock, or None if it is missing or invalid.
+    :param timestamp: the sender's time in seconds since the epoch, or None if it is missing or invalid.
+    :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
+    :param request: the request, or the refusal if it is invalid.
+    :param token: the sender's authentication token, or None.
     """
 
     heading: Heading
@@ -689,7 +706,7 @@ class Incoming:
     token: str | None = None
 
 
-def _asked(envelope: Envelope, inner: Fields) -> Write | Query:
+def _read_request(envelope: Envelope, inner: Fields) -> Write | Query:
     of_type(dict, envelope.inner, envelope.inner_key)
     for claim in (inner.get("replicado"), envelope.outer.get("replicado")):
         if claim is not None and claim is not False:
@@ -705,7 +722,7 @@ def _asked(envelope: Envelope, inner: Fields) -> Write | Query:
 
 
 def read(body: bytes) -> Incoming:
-    """Decode a client's body.  This never raises, whatever the bytes are, and keeps to the bounds of ``limits``."""
+    """Decode a client's request within the size limits. This never raises, whatever the bytes are."""
     try:
         envelope = open_envelope(body)
     except Refusal as refusal:
@@ -714,20 +731,20 @@ def read(body: bytes) -> Incoming:
 
 
 def read_envelope(envelope: Envelope) -> Incoming:
-    """The request in a decoded body."""
+    """Read the request from a decoded envelope."""
     outer, inner = envelope.outer, envelope.inner or {}
     id_ = clock = None
     request: Write | Query | Refusal
     try:
-        # Read the id first, since the replies to all other refusals have it.  Then read the clock, since a request
-        # counts as received even if it is refused for its content.
-        given = inner.get("id")
-        if given is not None and given != "":
-            id_ = validation.operation_id(given, "id")
+        # Read the id first, because every later refusal must echo it. Read the clock next, because a request
+        # counts as received even if its content is refused.
+        raw = inner.get("id")
+        if raw is not None and raw != "":
+            id_ = validation.operation_id(raw, "id")
         clock = clock_of(inner.get("clock"))
-        if clock is None:  # the one beside the inner map counts
+        if clock is None:  # fall back to the outer map
             clock = clock_of(outer.get("clock"))
-        request = _asked(envelope, inner)
+        request = _read_request(envelope, inner)
     except Refusal as refusal:
         request = located(refusal.as_value(), inner)
     timestamp, sent = understand(
@@ -744,18 +761,18 @@ def read_envelope(envelope: Envelope) -> Incoming:
 
 
 def may_be_query(body: bytes) -> bool:
-    """A quick look at a client's body, without decoding it: whether it begins with the name of a query, as clients write it."""
-    found = _BEGINNING.match(body)
-    return found is not None and found[1] in _QUERIES
+    """Return whether a body seems to start with the name of a query. This is a cheap check that doesn't decode."""
+    match = _OPERATION_PREFIX.match(body)
+    return match is not None and match[1] in _QUERIES
 
 
 def operation_of(request: Write | Query) -> Operation:
-    """The operation of a request."""
+    """Return the operation that a request is sent as."""
     return BY_NAME["editar"] if isinstance(request, Amend) and request.message else request.operation
 
 
-def _fields_of(request: Write | Query) -> dict[str, Any]:
-    """A request's own fields, by their first names."""
+def _wire_fields(request: Write | Query) -> dict[str, Any]:
+    """Return a request's wire fields under their canonical names."""
     fields = sent(request)
     if isinstance(request, Amend | React):
         fields["receptor" if request.inbox else "canal"] = request.stream
@@ -767,8 +784,8 @@ def _fields_of(request: Write | Query) -> dict[str, Any]:
 
 
 def explained(refusal: Refusal, request: Write | Query) -> Refusal:
-    """Add the character that is refused to the refusal of our own request, since replies don't have it."""
-    return located(refusal, _fields_of(request))
+    """Add the invalid character to the refusal of our own request, since replies don't include it."""
+    return located(refusal, _wire_fields(request))
 
 
 def write(
@@ -781,14 +798,14 @@ def write(
     dialect: Dialect = Dialect.NATIVE,
     encoding: Encoding = Encoding.MSGPACK,
 ) -> bytes:
-    """The body of a client's request; the inverse of :func:`read`.
+    """Encode a client's request. This is the inverse of :func:`read`.
 
-    :param clock: the client's Lamport clock, ticked for this send.
-    :param timestamp: the client's time, seconds since the epoch.
-    :param id: names the operation within its user, for a retry; None: the broker gives it one.
-    :param token: that the user got for the password, or None.
+    :param clock: the client's Lamport clock, already ticked for this send.
+    :param timestamp: the client's time, in seconds since the epoch.
+    :param id: the request's idempotency key, unique per user; or None to let the broker assign one.
+    :param token: the user's authentication token, or None.
     """
-    inner = _fields_of(request)
+    inner = _wire_fields(request)
     if id is not None:
         inner["id"] = id
     if token is not None:

@@ -1,4 +1,4 @@
-"""Understands what clients write in many forms: line breaks, characters that the board refuses, and times."""
+"""Normalises line breaks in clients' texts, and locates invalid characters for error messages."""
 
 import re
 from collections.abc import Mapping
@@ -10,76 +10,78 @@ import attrs
 from bulletin.core.board.validation import CONTROL, CONTROL_IN_TEXT
 from bulletin.core.errors import Character, Reason, Refusal
 
-MESSAGES: Final = ("message", "content", "texto", "text")
-"""Fields whose text may have several lines."""
+MULTILINE_FIELDS: Final = ("message", "content", "texto", "text")
+"""The fields whose text may have several lines."""
 
-_FOREIGN_BREAK: Final = re.compile("[\v\f\x85]")
-"""Rare line breaks, of presentations, printers and mainframes.  Others are stored as they come, as the board always did."""
+_UNSTORED_BREAK: Final = re.compile("[\v\f\x85]")
+"""Matches vertical tab, form feed and NEL. All other line breaks are stored unchanged, for compatibility."""
 
 _BREAKS: Final = re.compile("[\r\n\v\f\x85]+")
 _ANY_BREAK: Final = re.compile("\r\n|[\r\n\v\f\x85\u2028\u2029]")
 
 
 def with_line_feeds(text: str) -> str:
-    """A text with line feeds in place of the line breaks that the board does not store."""
-    return _FOREIGN_BREAK.sub("\n", text)
+    """Replace the line breaks that the board does not store with line feeds."""
+    return _UNSTORED_BREAK.sub("\n", text)
 
 
 def in_one_line(text: str) -> str:
-    """A text for a place that has one line, such as a topic."""
+    """Replace line breaks with spaces, for a single-line value such as a topic."""
     return _BREAKS.sub(" ", text).strip() if _BREAKS.search(text) else text
 
 
 def located(refusal: Refusal, fields: Mapping[str, Any]) -> Refusal:
-    """Add the character that is refused, and its position, to a refusal."""
+    """Return the refusal with the invalid character and its position added, if it is about one."""
     text = fields.get(refusal.field or "")
     if refusal.reason not in (Reason.CONTROL_CHARACTER, Reason.NOT_UNICODE) or not isinstance(text, str):
         return refusal
-    found = (
-        CONTROL_IN_TEXT.search(with_line_feeds(text)) if refusal.field in MESSAGES else CONTROL.search(text)
+    match = (
+        CONTROL_IN_TEXT.search(with_line_feeds(text))
+        if refusal.field in MULTILINE_FIELDS
+        else CONTROL.search(text)
     )
-    if found is None:
+    if match is None:
         return refusal
-    *before, line = _ANY_BREAK.split(text[: found.start()])
-    return attrs.evolve(refusal, character=Character(ord(found[0]), len(before) + 1, len(line) + 1))
+    *before, line = _ANY_BREAK.split(text[: match.start()])
+    return attrs.evolve(refusal, character=Character(ord(match[0]), len(before) + 1, len(line) + 1))
 
 
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
 _SECONDS_MIN: Final = -62_135_596_800.0
-"""The beginning of year 1: lower numbers are not understood as a time."""
+"""The start of year 1. Lower numbers are not valid timestamps."""
 
 _SECONDS_END: Final = 253_402_300_800.0
-"""The end of year 9999: numbers from it on are not understood as a time."""
+"""The end of year 9999. This and higher numbers are not valid timestamps."""
 
 _SECONDS_MAX: Final = 1e11
-"""Higher numbers are milliseconds."""
+"""The largest timestamp that is read as seconds. Higher numbers are read as milliseconds."""
 
 _ISO_CHARACTERS_MAX: Final = 64
 
 
 def seconds_of(value: object) -> float | None:
-    """Seconds since the epoch: from a number of seconds, of milliseconds, or an ISO-8601 string (no zone: UTC).
+    """Convert seconds, milliseconds or an ISO 8601 string (UTC by default) to seconds since the epoch.
 
-    :returns: None for anything else, and for a time outside of the years 1 to 9999.
+    :returns: None for any other value, and for a time outside the years 1 to 9999.
     """
     if isinstance(value, str):
-        return _seconds_of_text(value)
+        return _parse_iso(value)
     if type(value) is not float and type(value) is not int:
         return None
     if _SECONDS_MIN <= value <= _SECONDS_MAX:
         return float(value)
     if _SECONDS_MAX < value < _SECONDS_END * 1000:
-        return _of_a_year(value / 1000)
+        return _within_calendar(value / 1000)
     return None
 
 
-def _of_a_year(seconds: float) -> float | None:
-    """The same time, or None if a zone or a rounding has moved it out of the years 1 to 9999."""
+def _within_calendar(seconds: float) -> float | None:
+    """Return ``seconds``, or None if a time zone or rounding has moved it outside the years 1 to 9999."""
     return seconds if _SECONDS_MIN <= seconds < _SECONDS_END else None
 
 
-def _seconds_of_text(text: str) -> float | None:
+def _parse_iso(text: str) -> float | None:
     if len(text) > _ISO_CHARACTERS_MAX or not (text.isascii() and text.isprintable()):
         return None
     try:
@@ -88,14 +90,14 @@ def _seconds_of_text(text: str) -> float | None:
         return None
     if moment.tzinfo is None:
         moment = moment.replace(tzinfo=UTC)
-    return _of_a_year((moment - _EPOCH).total_seconds())
+    return _within_calendar((moment - _EPOCH).total_seconds())
 
 
 def understand(*values: object) -> tuple[float | None, int | float | str | None]:
-    """The first of several fields that holds a time.
+    """Parse the first of the values that is a valid timestamp.
 
-    :returns: the time in seconds since the epoch, and the original value if that was not a float of seconds already;
-        None and None if no field holds a time.
+    :returns: the seconds since the epoch, and the original value unless it already was a float of seconds.
+        Both are None if no value is valid.
     """
     for value in values:
         if value is None:

@@ -1,4 +1,4 @@
-"""Commands for the tests of the board: made by hand, or drawn from pools so small that everything collides."""
+"""Helpers for state machine tests: command builders, a driver, an in-memory store and Hypothesis strategies."""
 
 from attrs import evolve
 from hypothesis import strategies as st
@@ -28,18 +28,18 @@ SALT = bytes(range(16))
 
 
 def operation(id_, user):
-    """An id in the user's scope; one that begins with ``@`` is a broker's."""
+    """Return an operation id in the user's scope, or in the broker's if it starts with ``@``."""
     return (
         OperationId(Scope.BROKER, "", id_[1:]) if id_.startswith("@") else OperationId(Scope.USER, user, id_)
     )
 
 
-def key_of(named):
-    return operation_key(named.scope, named.user, named.id)
+def key_of(operation_id):
+    return operation_key(operation_id.scope, operation_id.user, operation_id.id)
 
 
-def session_of(named):
-    return session_id(named.scope, named.user, named.id)
+def session_of(operation_id):
+    return session_id(operation_id.scope, operation_id.user, operation_id.id)
 
 
 content_of = content_hash
@@ -69,7 +69,7 @@ def _command(kind, id_, user, target, message, fields):
 
 
 class Driver:
-    """Feeds a board one command an entry, or several, and keeps what came out."""
+    """Applies commands to a state machine as log entries, and collects the outcomes."""
 
     def __init__(self, board, index=0):
         self.board = board
@@ -77,7 +77,7 @@ class Driver:
         self.outcomes = []
 
     def entry(self, *commands, term=7):
-        """One entry with these commands; its outcomes."""
+        """Apply one entry with these commands, and return their outcomes."""
         self.index += 1
         outcomes = [
             self.board.apply(position_of(self.index, offset), term, encode(command))
@@ -88,7 +88,7 @@ class Driver:
         return outcomes
 
     def one(self, command, term=7):
-        """One entry with one command; its outcome."""
+        """Apply an entry with a single command, and return its outcome."""
         return self.entry(command, term=term)[0]
 
     def answer(self, command):
@@ -96,9 +96,9 @@ class Driver:
 
 
 class Tables:
-    """What a store keeps of the rows: enough to make the board again.
+    """An in-memory store that keeps enough rows to restore the state machine.
 
-    :param spare: operations kept beyond the window, as a store that deletes late would.
+    :param spare: the number of operations kept beyond the window, as in a store that deletes them late.
     """
 
     def __init__(self, users_max, channels_max, window, spare=0):
@@ -166,9 +166,9 @@ drawn_commands = st.one_of(
     st.builds(publish, _ids, _names, _names, _messages, **_common),
     st.builds(send, _ids, _names, _names, _messages, **_common),
 )
-"""Any command, over five names, a few ids and two texts."""
+"""Generates commands from only five names, a few ids and two texts, so that they often collide."""
 
 drawn_entries = st.lists(st.lists(drawn_commands, max_size=4), max_size=20)
-"""Entries of such commands; an empty one stands for an entry without operations."""
+"""Generates lists of log entries, each with zero to four commands."""
 
 KINDS = (StreamKind.CHANNEL, StreamKind.INBOX)

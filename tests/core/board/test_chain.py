@@ -1,4 +1,4 @@
-"""A stream's past cannot be changed without its chain telling, and a text can be taken away without breaking it."""
+"""Tests that the hash chain detects any change to a stream's past, but survives the deletion of a text."""
 
 from attrs import evolve
 from hypothesis import given, settings
@@ -34,7 +34,7 @@ NOT_COVERED = {
     "files",
     "reactions",
 }
-"""``kind`` and ``stream`` are in the starting hash; the position is the log's; the others are no part of what a receipt says."""
+"""The fields outside a post's hash. ``kind`` and ``stream`` are in the initial hash; receipts don't cover the rest."""
 
 
 def three_posts():
@@ -44,7 +44,7 @@ def three_posts():
 
 
 def verify(previous, posts):
-    """The first post that is not what its hash says, or None."""
+    """Return the first post whose chain hash is wrong, or None."""
     for post in posts:
         if post.chain != chain_after(previous, post):
             return post
@@ -52,14 +52,14 @@ def verify(previous, posts):
     return None
 
 
-class Chain(SynchronousTestCase):
-    def test_a_true_history_verifies_from_its_start_and_from_any_post(self):
+class HashChainTests(SynchronousTestCase):
+    def test_intact_history_verifies_from_any_post(self):
         posts = three_posts()
         self.assertIsNone(verify(chain_start(StreamKind.CHANNEL, "geral"), posts))
         self.assertIsNone(verify(posts[0].chain, posts[1:]))
         self.assertIsNone(verify(posts[2].chain, []))
 
-    def test_the_first_post_that_was_changed_is_found_whatever_was_changed(self):
+    def test_change_to_any_hashed_field_is_detected(self):
         posts = three_posts()
         self.assertEqual(
             CHANGES.keys() | NOT_COVERED, {field.name for field in type(posts[0]).__attrs_attrs__}
@@ -70,7 +70,7 @@ class Chain(SynchronousTestCase):
                 found = verify(chain_start(StreamKind.CHANNEL, "geral"), [posts[0], forged, posts[2]])
                 self.assertIs(found, forged)
 
-    def test_a_post_left_out_put_in_or_moved_is_found(self):
+    def test_missing_repeated_or_reordered_post_is_detected(self):
         one, two, three = three_posts()
         start = chain_start(StreamKind.CHANNEL, "geral")
         self.assertIs(verify(start, [one, three]), three)
@@ -78,21 +78,21 @@ class Chain(SynchronousTestCase):
         self.assertIs(verify(start, [one, three, two]), three)
         self.assertIs(verify(start, [one, one, two]), one)
 
-    def test_the_history_of_one_stream_is_not_that_of_another(self):
+    def test_history_does_not_verify_under_another_stream(self):
         posts = three_posts()
         self.assertIs(verify(chain_start(StreamKind.CHANNEL, "rust"), posts), posts[0])
         self.assertIs(verify(chain_start(StreamKind.INBOX, "geral"), posts), posts[0])
 
-    def test_the_chain_verifies_without_the_text_and_its_salt(self):
+    def test_chain_verifies_after_text_and_salt_are_deleted(self):
         one, two, _ = three_posts()
         kept = text_hash(two.salt, two.message)
         stripped = evolve(two, message="", salt=kept)
         self.assertEqual(chain_after(one.chain, stripped), two.chain)
 
-    def test_the_same_text_has_another_hash_under_another_salt(self):
+    def test_text_hash_depends_on_the_salt(self):
         self.assertNotEqual(text_hash(b"a" * 16, "yes"), text_hash(b"b" * 16, "yes"))
 
-    def test_the_hashes_are_what_they_were(self):
+    def test_chain_hashes_match_the_recorded_values(self):
         self.assertEqual(
             chain_start(StreamKind.CHANNEL, "geral").hex(),
             "77eaf49bb4d480f34024d54302f1a8fe327d77194466bab06f7976aeed090f41",
@@ -103,7 +103,7 @@ class Chain(SynchronousTestCase):
 
     @settings(deadline=None, derandomize=True, max_examples=50)
     @given(drawn_entries)
-    def test_every_stream_of_a_board_verifies(self, entries):
+    def test_every_stream_verifies_after_random_commands(self, entries):
         driver = Driver(Board.empty(3, 3), 0)
         for commands in entries:
             driver.entry(*commands)
@@ -111,10 +111,10 @@ class Chain(SynchronousTestCase):
         posts = [outcome.post for outcome in driver.outcomes if outcome.post is not None]
         for kind in KINDS:
             for name in NAMES:
-                mine = [post for post in posts if (post.kind, post.stream) == (kind, name)]
-                self.assertIsNone(verify(chain_start(kind, name), mine))
-                if mine:
+                stream_posts = [post for post in posts if (post.kind, post.stream) == (kind, name)]
+                self.assertIsNone(verify(chain_start(kind, name), stream_posts))
+                if stream_posts:
                     head = driver.board.head(kind, name)
-                    self.assertEqual((head.seq, head.chain), (mine[-1].seq, mine[-1].chain))
-                    previous = mine[-2].chain if len(mine) > 1 else chain_start(kind, name)
-                    self.assertEqual(chain_after(previous, mine[-1]), head.chain)
+                    self.assertEqual((head.seq, head.chain), (stream_posts[-1].seq, stream_posts[-1].chain))
+                    previous = stream_posts[-2].chain if len(stream_posts) > 1 else chain_start(kind, name)
+                    self.assertEqual(chain_after(previous, stream_posts[-1]), head.chain)

@@ -1,4 +1,4 @@
-"""Settings that fill up, and who did what."""
+"""Tests for the limits of settings, the removal of files and reactions, and the audit log."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -10,14 +10,14 @@ from bulletin.core.board.state import Settings, State, Stored, place_of, stream_
 from bulletin.core.errors import Code, Refusal
 
 
-class ChangesTests(SynchronousTestCase):
+class CommandHandlerTests(SynchronousTestCase):
     def setUp(self):
         self.rows = []
         self.state = State(2 * ENTRIES_MAX, 9, ())
         self.settings = Settings((), self.rows)
         self.changes = Changes(self.state, self.settings, self.rows)
 
-    def test_who_may_write_again_makes_room_for_others(self):
+    def test_expired_mutes_make_room_for_new_ones(self):
         self.state.create(StreamKind.CHANNEL, "geral", 1)
         for name in ("ana", *map(str, range(ENTRIES_MAX))):
             self.state.create(StreamKind.INBOX, name, 1)
@@ -33,8 +33,8 @@ class ChangesTests(SynchronousTestCase):
         mute("ana", 60.0)
         self.assertEqual(len(self.settings.all_of(MUTED, "geral")), ENTRIES_MAX - 500 + 2)
 
-    def test_posts_go_with_their_own_reactions_and_files(self):
-        """However many others there are."""
+    def test_purge_removes_only_the_files_and_reactions_of_its_posts(self):
+        """The result is the same whether the board has few or many other files and reactions."""
         for others in (1, 100):
             for name in ("geral", "outro"):
                 for seq in range(1, others + 9):
@@ -44,24 +44,24 @@ class ChangesTests(SynchronousTestCase):
                         self.state.create(StreamKind.FILE, stream_of(id_), 1)
                     self.settings.set(FILE, id_, "", Stored("", 5, 1.0, name, seq).packed())
             before = {what: set(self.settings.places(what)) for what in (REACTION, FILE)}
-            self.changes.clear("geral", 3, 20)
+            self.changes.remove_files_and_reactions("geral", 3, 20)
             for what, places in before.items():
-                gone = {place for place in places if place in {f"geral {seq}" for seq in range(4, 21)}}
-                self.assertEqual(places - set(self.settings.places(what)), gone)
+                purged = {place for place in places if place in {f"geral {seq}" for seq in range(4, 21)}}
+                self.assertEqual(places - set(self.settings.places(what)), purged)
 
-    def note(self, clock, user="ana"):
+    def audit(self, clock, user="ana"):
         self.rows.clear()
-        self.changes.note(Actor(user, Proof.TOKEN, 0.0, clock), "topico", "geral", "", True)
+        self.changes.audit(Actor(user, Proof.TOKEN, 0.0, clock), "topico", "geral", "", True)
 
-    def test_a_new_act_takes_the_place_of_the_oldest(self):
+    def test_full_audit_log_evicts_its_oldest_entry(self):
         for clock in range(1, ACTS_MAX + 2):
-            self.note(clock)
+            self.audit(clock)
         self.assertEqual(len(self.settings.all_of(ACTS)), ACTS_MAX)
         self.assertEqual([int(row.which, 16) for row in self.rows], [1, ACTS_MAX + 1])
 
-    def test_nobody_pushes_out_what_others_did(self):
+    def test_busy_user_cannot_evict_the_audit_entries_of_others(self):
         for clock in range(1, 3 * ACTS_MAX):
-            self.note(clock, "bia" if clock <= 10 else "ana")
-        acts = self.settings.all_of(ACTS)
-        self.assertEqual(len(acts), ACTS_MAX)
-        self.assertEqual(sum(user == "bia" for _, user, *_ in acts.values()), 10)
+            self.audit(clock, "bia" if clock <= 10 else "ana")
+        entries = self.settings.all_of(ACTS)
+        self.assertEqual(len(entries), ACTS_MAX)
+        self.assertEqual(sum(user == "bia" for _, user, *_ in entries.values()), 10)

@@ -1,4 +1,4 @@
-"""What stands in the log can be read by every server that runs this version."""
+"""Tests for the encoding and decoding of log commands."""
 
 import msgpack
 from attrs import evolve
@@ -34,16 +34,16 @@ DETAILS = (
     (POST, Kind.UPLOAD, Piece(1, 3)),
     (POST, Kind.REACT, Reaction(False, 3, "👍")),
 )
-"""A command, another kind for it, and the detail of that kind."""
+"""Examples of details, each as (base command, kind to give it, detail)."""
 
 
 class CommandsTests(SynchronousTestCase):
     @settings(deadline=None, derandomize=True, max_examples=100)
     @given(drawn_commands)
-    def test_it_comes_back_the_same(self, command):
+    def test_random_command_survives_a_round_trip(self, command):
         self.assertEqual(decode(encode(command)), command)
 
-    def test_each_field_comes_back(self):
+    def test_unusual_field_values_survive_a_round_trip(self):
         for command in (
             create("p", "geral"),
             send("p", "ana", "bia", ""),
@@ -57,7 +57,7 @@ class CommandsTests(SynchronousTestCase):
         ):
             self.assertEqual(decode(encode(command)), command)
 
-    def test_the_bytes_are_what_they_were(self):
+    def test_command_encoding_matches_the_recorded_bytes(self):
         self.assertEqual(
             encode(POST).hex(),
             "9e010300a431613a35a3616e6100a5676572616ca46f6cc3a1"
@@ -65,13 +65,13 @@ class CommandsTests(SynchronousTestCase):
             "c410000102030405060708090a0b0c0d0e0f",
         )
 
-    def test_details(self):
+    def test_details_survive_a_round_trip(self):
         for command, kind, detail in DETAILS:
             read = decode(encode(evolve(command, kind=kind, detail=detail.pack())))
             self.assertEqual(detail_of(read), detail)
         self.assertIsNone(detail_of(POST))
 
-    def test_a_detail_that_is_missing_or_not_known(self):
+    def test_missing_or_unknown_detail_is_rejected(self):
         for command in (
             evolve(LOGIN, kind=Kind.SET),
             evolve(create("p", "geral"), detail=Piece(1, 3).pack()),
@@ -81,14 +81,14 @@ class CommandsTests(SynchronousTestCase):
         ):
             self.assertRaises(ValueError, detail_of, command)
 
-    def test_a_revision_is_kept_and_an_unknown_one_is_refused(self):
+    def test_known_revision_is_decoded_and_unknown_one_is_rejected(self):
         command = evolve(POST, kind=Kind.UPLOAD, detail=Piece(1, 3).pack(), revision=REVISION)
         self.assertEqual(decode(encode(command)), command)
         self.assertRaises(ValueError, decode, encode(evolve(command, revision=REVISION + 1)))
 
-    def test_what_the_board_could_not_go_on_from_is_refused(self):
+    def test_command_with_invalid_format_or_field_is_rejected(self):
         good = msgpack.unpackb(encode(POST))
-        for place, given_ in (
+        for index, invalid in (
             *(
                 (0, 2),
                 (0, 3),
@@ -103,14 +103,14 @@ class CommandsTests(SynchronousTestCase):
             ),
         ):
             fields = [*good]
-            fields[place] = given_
+            fields[index] = invalid
             self.assertRaises(ValueError, decode, msgpack.packb(fields))
         for other in (good[:-1], [*good, 1], "", [], b"", None, [3, "of a newer version"]):
             self.assertRaises(ValueError, decode, msgpack.packb(other))
 
     @settings(deadline=None, derandomize=True, max_examples=300)
     @given(drawn_commands, st.integers(0, 200), st.integers(0, 255))
-    def test_a_command_with_one_other_byte_is_a_command_or_a_value_error(self, command, at, byte):
+    def test_corrupted_command_decodes_or_raises_value_error(self, command, at, byte):
         data = bytearray(encode(command))
         data[at % len(data)] = byte
         try:

@@ -1,4 +1,4 @@
-"""The window of remembered operations: first answers, evictions, and blocks that are the same in memory and in the tables."""
+"""Tests for the deduplication window: original answers, eviction, and storage in blocks."""
 
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
@@ -17,109 +17,112 @@ from tests.core.board.scripts import key_of, operation, session_of
 ANSWER = Answer("", "", "p", existing=False, seq=3, index=4, term=5, chain=b"c" * 32, clock=6)
 
 
-def remember(remembered, id_, user="ana"):
-    """Add the operation; the evicted session's id, if any."""
-    named = operation(id_, user)
-    return remembered.add(key_of(named), record_of(named))[1]
+def add_operation(window, id_, user="ana"):
+    """Add an operation, and return the session id of the one that it evicted, if any."""
+    operation_id = operation(id_, user)
+    return window.add(key_of(operation_id), record_of(operation_id))[1]
 
 
-def record_of(named):
-    return operation_record(b"contents", evolve(ANSWER, id=named.id), session_of(named))
+def record_of(operation_id):
+    return operation_record(b"contents", evolve(ANSWER, id=operation_id.id), session_of(operation_id))
 
 
-def knows(remembered, id_, user="ana"):
-    named = operation(id_, user)
-    return remembered.find(key_of(named), named.id) is not None
+def has_operation(window, id_, user="ana"):
+    operation_id = operation(id_, user)
+    return window.find(key_of(operation_id), operation_id.id) is not None
 
 
-class Window(SynchronousTestCase):
-    def test_the_first_answer_comes_back_as_it_was(self):
+class DedupWindowTests(SynchronousTestCase):
+    def test_window_returns_the_original_answer(self):
         refused = evolve(ANSWER, code="canal_inexistente", field="canal", seq=0, chain=b"")
         existing = evolve(ANSWER, existing=True, seq=0, chain=b"", clock=2**53)
         for answer in (ANSWER, refused, existing):
             with self.subTest(answer):
-                remembered = Remembered(2, 0, ())
+                window = Remembered(2, 0, ())
                 for id_ in ("p", "a:1"):
-                    named = operation(id_, "ana")
-                    key, given = key_of(named), evolve(answer, id=id_)
-                    remembered.add(key, operation_record(b"contents", given, session_of(named)))
-                    self.assertEqual(remembered.find(key, id_), (b"contents", given))
+                    operation_id = operation(id_, "ana")
+                    key, original = key_of(operation_id), evolve(answer, id=id_)
+                    window.add(key, operation_record(b"contents", original, session_of(operation_id)))
+                    self.assertEqual(window.find(key, id_), (b"contents", original))
 
-    def test_the_oldest_goes_when_one_more_comes(self):
-        remembered = Remembered(3, 0, ())
+    def test_full_window_evicts_the_oldest_operation(self):
+        window = Remembered(3, 0, ())
         for id_ in ("p", "q", "r"):
-            remember(remembered, id_)
-        self.assertTrue(knows(remembered, "p"))
-        remember(remembered, "s")
-        self.assertFalse(knows(remembered, "p"))
-        self.assertTrue(all(knows(remembered, id_) for id_ in ("q", "r", "s")))
-        self.assertEqual((len(remembered), remembered.ordinal), (3, 4))
+            add_operation(window, id_)
+        self.assertTrue(has_operation(window, "p"))
+        add_operation(window, "s")
+        self.assertFalse(has_operation(window, "p"))
+        self.assertTrue(all(has_operation(window, id_) for id_ in ("q", "r", "s")))
+        self.assertEqual((len(window), window.ordinal), (3, 4))
 
-    def test_an_eviction_tells_the_session_that_it_was_of(self):
-        remembered = Remembered(1, 0, ())
-        self.assertIsNone(remember(remembered, "a:1"))
-        self.assertEqual(remember(remembered, "p", user="bia"), SessionId("ana", "a", 1))
-        self.assertIsNone(remember(remembered, "@a:2"))
-        self.assertIsNone(remember(remembered, "q"))
+    def test_eviction_reports_the_session_of_the_evicted_operation(self):
+        window = Remembered(1, 0, ())
+        self.assertIsNone(add_operation(window, "a:1"))
+        self.assertEqual(add_operation(window, "p", user="bia"), SessionId("ana", "a", 1))
+        self.assertIsNone(add_operation(window, "@a:2"))
+        self.assertIsNone(add_operation(window, "q"))
 
     def rows(self, first, last):
-        named = [operation(f"a:{ordinal}", "ana") for ordinal in range(first, last + 1)]
+        operation_ids = [operation(f"a:{ordinal}", "ana") for ordinal in range(first, last + 1)]
         return [
-            OperationRow(ordinal, key_of(name), record_of(name)) for ordinal, name in enumerate(named, first)
+            OperationRow(ordinal, key_of(operation_id), record_of(operation_id))
+            for ordinal, operation_id in enumerate(operation_ids, first)
         ]
 
-    def blocks(self, ordinal, at_once=5):
-        """The blocks of so many operations, as a store makes them: some operations in each transaction."""
+    def blocks(self, ordinal, batch_size=5):
+        """Return the blocks for ``ordinal`` operations, written in transactions of ``batch_size`` as a store would."""
         blocks = {}
         last = None
-        for first in range(1, ordinal + 1, at_once):
-            for block in pack_operations(last, self.rows(first, min(first + at_once - 1, ordinal))):
+        for first in range(1, ordinal + 1, batch_size):
+            for block in pack_operations(last, self.rows(first, min(first + batch_size - 1, ordinal))):
                 last = blocks[block.number] = block
         return [blocks[number] for number in sorted(blocks)]
 
-    def test_blocks_are_the_same_however_they_came_to_be(self):
+    def test_blocks_do_not_depend_on_the_batch_size(self):
         for ordinal in (1, 31, 32, 33, 100):
-            for at_once in (1, 32, 100):
-                self.assertEqual(self.blocks(ordinal, at_once), self.blocks(ordinal), (ordinal, at_once))
+            for batch_size in (1, 32, 100):
+                self.assertEqual(
+                    self.blocks(ordinal, batch_size), self.blocks(ordinal), (ordinal, batch_size)
+                )
         self.assertEqual([operations_in(block) for block in self.blocks(70)], [32, 32, 6])
 
-    def test_a_restored_window_goes_on_where_it_was(self):
-        for window in (3, 32, 40):
-            whole = Remembered(window, 0, ())
+    def test_restored_window_matches_the_original(self):
+        for size in (3, 32, 40):
+            original = Remembered(size, 0, ())
             for ordinal in range(110):
                 if ordinal:
-                    remember(whole, f"a:{ordinal}")
-                blocks = self.blocks(ordinal)[max(0, blocks_forgotten(ordinal, window) - 1) :]
-                again = Remembered(window, ordinal, blocks)
-                self.assertEqual(len(again), len(whole))
+                    add_operation(original, f"a:{ordinal}")
+                blocks = self.blocks(ordinal)[max(0, blocks_forgotten(ordinal, size) - 1) :]
+                restored = Remembered(size, ordinal, blocks)
+                self.assertEqual(len(restored), len(original))
                 self.assertEqual(
-                    [knows(again, f"a:{n}") for n in range(ordinal + 2)],
-                    [knows(whole, f"a:{n}") for n in range(ordinal + 2)],
+                    [has_operation(restored, f"a:{n}") for n in range(ordinal + 2)],
+                    [has_operation(original, f"a:{n}") for n in range(ordinal + 2)],
                 )
-                evicted = [remember(again, f"b:{n}") for n in range(window)]
-                first = max(1, ordinal - window + 1)
+                evicted = [add_operation(restored, f"b:{n}") for n in range(size)]
+                first = max(1, ordinal - size + 1)
                 self.assertEqual(
                     [session.number for session in evicted if session], list(range(first, ordinal + 1))
                 )
 
-    def test_an_id_that_was_forgotten_and_came_again(self):
-        """Its first time stands in the oldest block still, and is not what is found or evicted."""
-        whole = Remembered(3, 0, ())
+    def test_id_reused_after_eviction_is_restored_at_its_new_position(self):
+        """The oldest block still holds the id's first use, which must be neither found nor evicted again."""
+        original = Remembered(3, 0, ())
         last, rows = None, []
         for id_ in ("p", "q", "r", "s", "p", "t"):
-            named = operation(id_, "ana")
-            rows.append(whole.add(key_of(named), record_of(named))[0])
+            operation_id = operation(id_, "ana")
+            rows.append(original.add(key_of(operation_id), record_of(operation_id))[0])
         (last,) = pack_operations(None, rows)
-        again = Remembered(3, 6, [last])
+        restored = Remembered(3, 6, [last])
         for _ in range(2):
-            for remembered in (whole, again):
-                self.assertTrue(knows(remembered, "p"))
-                remember(remembered, f"u{remembered.ordinal}")
-        for remembered in (whole, again):
-            remember(remembered, "v")
-            self.assertFalse(knows(remembered, "p"))
+            for window in (original, restored):
+                self.assertTrue(has_operation(window, "p"))
+                add_operation(window, f"u{window.ordinal}")
+        for window in (original, restored):
+            add_operation(window, "v")
+            self.assertFalse(has_operation(window, "p"))
 
-    def test_blocks_that_no_store_would_bring_are_refused(self):
+    def test_inconsistent_blocks_are_rejected(self):
         blocks = self.blocks(70)
         Remembered(40, 70, blocks[:1] + blocks[1:])
         last = blocks[-1]
@@ -141,7 +144,7 @@ class Window(SynchronousTestCase):
         for ordinal in (69, 71):
             self.assertRaises(ValueError, Remembered, 60, ordinal, blocks)
 
-    def test_operations_that_do_not_follow(self):
+    def test_packing_rejects_non_consecutive_ordinals(self):
         (last,) = pack_operations(None, self.rows(1, 4))
         for first in (3, 4, 6):
             self.assertRaises(AssertionError, pack_operations, last, self.rows(first, first + 1))

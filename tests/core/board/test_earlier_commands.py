@@ -1,4 +1,7 @@
-"""Commands that earlier versions wrote keep their results: one server may apply them before an upgrade, and another one after it."""
+"""Tests that commands from earlier revisions keep their results.
+
+One server may apply such a command before an upgrade, and another server after it.
+"""
 
 import msgpack
 from attrs import evolve
@@ -18,7 +21,7 @@ class EarlierCommandTests(SynchronousTestCase):
         self.post = self.driver.one(publish("3", "ana", "geral")).post
 
     def apply(self, kind, target, detail, user="ana", **fields):
-        """The code of a command's refusal, or nothing."""
+        """Apply a command, and return its error code, which is empty on success."""
         command = publish(f"n{self.driver.index}", user, target, "", **fields)
         return self.driver.answer(evolve(command, kind=kind, detail=msgpack.packb(detail))).code
 
@@ -35,24 +38,24 @@ class EarlierCommandTests(SynchronousTestCase):
         self.react("ana", HEART, True, revision=1)
         self.assertEqual(self.reactions(), ((RED_HEART, ("bia",)),))
 
-    def test_an_earlier_reaction_counts_each_spelling_for_the_limit(self):
+    def test_revision_0_counts_each_emoji_spelling_towards_the_limit(self):
         for emoji in (HEART, *map(chr, range(0x1F600, 0x1F600 + 19))):
             self.react("ana", emoji)
         self.assertEqual(self.react("bia", RED_HEART), "cheio")
         self.assertEqual(self.react("bia", RED_HEART, revision=1), "")
 
-    def test_an_earlier_piece_evicts_nothing(self):
+    def test_revision_0_upload_evicts_no_idle_uploads(self):
         self.apply(Kind.SET, "", ["espaco_aberto", "", "", 200_000], proof=Proof.ADMINISTRATOR)
         self.assertEqual(self.apply(Kind.UPLOAD, "a" * 32, [1, 200_000]), "")
         self.assertEqual(self.apply(Kind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0), "sem_espaco")
         self.assertEqual(self.apply(Kind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0, revision=1), "")
 
-    def test_a_request_that_is_repeated_after_an_upgrade_gets_its_first_answer(self):
+    def test_retry_after_an_upgrade_gets_the_original_answer(self):
         detail = msgpack.packb([False, 1, HEART])
         earlier = evolve(publish("r", "ana", "geral", ""), kind=Kind.REACT, detail=detail)
         self.assertEqual(self.driver.answer(earlier), self.driver.answer(evolve(earlier, revision=1)))
 
-    def test_an_earlier_topic_ignores_mutes(self):
+    def test_revision_0_lets_a_muted_user_set_the_topic(self):
         self.apply(Kind.SET, "", ["silenciado", "geral", "ana", 60], proof=Proof.ADMINISTRATOR)
         self.assertEqual(self.apply(Kind.SET, "", ["topico", "geral", "", "spam"]), "")
         self.assertEqual(self.apply(Kind.SET, "", ["topico", "geral", "", "spam"], revision=1), "silenciado")

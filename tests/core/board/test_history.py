@@ -1,4 +1,4 @@
-"""Which posts a page holds: the same whichever store reads them, and never a post lost between two pages."""
+"""Tests for pagination: which posts a page holds, and that no post is lost between pages."""
 
 from attrs import evolve
 from hypothesis import given, settings, strategies as st
@@ -50,7 +50,7 @@ def post(seq, message="", *, clock=None, kind=CHANNEL, stream="geral", user="ana
 
 
 def read(posts, query, bytes_max=PAGE_BYTES_MAX):
-    """A page of a stream, as a store makes it."""
+    """Read a page of a stream as a store would."""
     found = seq_range(query, len(posts))
     chosen = posts[found.first - 1 : found.last]
     return trim_page(
@@ -59,7 +59,7 @@ def read(posts, query, bytes_max=PAGE_BYTES_MAX):
 
 
 def read_conversation(inboxes, query, bytes_max=PAGE_BYTES_MAX):
-    """A page of a conversation, as a store makes it."""
+    """Read a page of a conversation as a store would."""
     sides = []
     for side in conversation_sides(query):
         found = [
@@ -75,7 +75,7 @@ def read_conversation(inboxes, query, bytes_max=PAGE_BYTES_MAX):
 
 
 def expected(posts, query, cursor, bytes_max=PAGE_BYTES_MAX):
-    """The page by its definition, from all posts there are."""
+    """Compute the expected page by brute force from all posts."""
     found = [
         post
         for post in posts
@@ -97,26 +97,26 @@ texts = st.sampled_from(("", "é", "four", "longer text"))
 budgets = st.one_of(st.integers(0, 120), st.just(PAGE_BYTES_MAX))
 
 
-class Ranges(SynchronousTestCase):
-    def test_since_gives_the_first_posts_above_it(self):
+class RangeTests(SynchronousTestCase):
+    def test_since_selects_the_first_posts_above_the_cursor(self):
         self.assertEqual(seq_range(channel(since=4), 10), SeqRange(5, 7, forward=True, more=True))
         self.assertEqual(seq_range(channel(since=7), 10), SeqRange(8, 10, forward=True, more=False))
         self.assertEqual(seq_range(channel(since=0), 2), SeqRange(1, 2, forward=True, more=False))
 
-    def test_before_gives_the_last_posts_below_it(self):
+    def test_before_selects_the_last_posts_below_the_cursor(self):
         self.assertEqual(seq_range(channel(before=6), 10), SeqRange(3, 5, forward=False, more=True))
         self.assertEqual(seq_range(channel(before=4), 10), SeqRange(1, 3, forward=False, more=False))
         self.assertEqual(seq_range(channel(before=99), 10), SeqRange(8, 10, forward=False, more=True))
 
-    def test_neither_gives_the_last_posts(self):
+    def test_query_without_cursors_selects_the_newest_posts(self):
         self.assertEqual(seq_range(channel(), 10), SeqRange(8, 10, forward=False, more=True))
         self.assertEqual(seq_range(channel(), 3), SeqRange(1, 3, forward=False, more=False))
 
-    def test_both_give_the_first_posts_between_them(self):
+    def test_two_cursors_select_the_first_posts_between_them(self):
         self.assertEqual(seq_range(channel(since=2, before=9), 10), SeqRange(3, 5, forward=True, more=True))
         self.assertEqual(seq_range(channel(since=2, before=6), 10), SeqRange(3, 5, forward=True, more=False))
 
-    def test_where_there_is_nothing_the_range_is_empty_and_nothing_more_comes(self):
+    def test_range_is_empty_when_no_post_matches(self):
         for query, head in (
             (channel(), 0),
             (channel(since=0), 0),
@@ -132,50 +132,50 @@ class Ranges(SynchronousTestCase):
                 self.assertLess(found.last, found.first)
                 self.assertFalse(found.more)
 
-    def test_a_conversation_is_what_each_wrote_to_the_other(self):
+    def test_conversation_has_one_side_per_sender(self):
         self.assertEqual(
             conversation_sides(conversation(since=4, before=9)),
             (Side("ana", "bia", 5, 8), Side("bia", "ana", 5, 8)),
         )
         self.assertEqual(conversation_sides(conversation())[0], Side("ana", "bia", 0, None))
 
-    def test_a_conversation_with_oneself_is_one_inbox_once(self):
+    def test_conversation_with_oneself_has_only_one_side(self):
         query = conversation(partner="ana", limit=9)
         self.assertEqual(conversation_sides(query), (Side("ana", "ana", 0, None),))
         notes = [post(n, kind=INBOX, stream="ana") for n in (1, 2)]
         self.assertEqual(read_conversation({"ana": notes}, query), Page(tuple(notes), more=False))
 
 
-class EarlyEnds(SynchronousTestCase):
+class SizeLimitTests(SynchronousTestCase):
     def setUp(self):
         self.posts = [post(n, "x" * MESSAGE_BYTES_MAX) for n in range(1, 21)]
 
     def seqs(self, page):
         return [post.seq for post in page.posts]
 
-    def test_a_page_ends_at_512_kib_and_says_that_there_is_more(self):
+    def test_page_ends_at_512_kib_and_reports_more(self):
         page = read(self.posts, channel(since=0, limit=20))
         self.assertEqual(self.seqs(page), [1, 2, 3, 4, 5, 6, 7])
         self.assertTrue(page.more)
 
-    def test_read_backward_the_newest_are_kept(self):
+    def test_backward_page_keeps_the_newest_posts_when_truncated(self):
         for query in (channel(before=21, limit=20), channel(limit=20)):
             page = read(self.posts, query)
             self.assertEqual(self.seqs(page), [14, 15, 16, 17, 18, 19, 20])
             self.assertTrue(page.more)
 
-    def test_what_fits_to_the_byte_is_kept(self):
+    def test_page_may_fill_its_size_limit_exactly(self):
         posts = [post(1, "é"), post(2, "text")]
         size = sum(map(post_bytes, posts))
         self.assertEqual(size, 2 + 4 + 2 * len("ana" + "geral"))
         self.assertEqual(read(posts, channel(since=0), size), Page(tuple(posts), more=False))
         self.assertEqual(read(posts, channel(since=0), size - 1), Page(tuple(posts[:1]), more=True))
 
-    def test_one_post_is_given_however_large_it_is(self):
+    def test_page_has_one_post_even_if_it_exceeds_the_limit(self):
         self.assertEqual(self.seqs(read(self.posts, channel(), 10)), [20])
         self.assertEqual(self.seqs(read(self.posts, channel(since=4), 10)), [5])
 
-    def test_no_more_is_read_than_the_page_needs(self):
+    def test_paging_reads_only_one_post_beyond_the_page(self):
         read_so_far = []
 
         def reading(posts):
@@ -189,17 +189,17 @@ class EarlyEnds(SynchronousTestCase):
         merge_conversation([reading(self.posts)], conversation(since=0, limit=2))
         self.assertEqual(read_so_far, [1, 2, 3])
 
-    def test_anything_with_a_size_can_be_taken_up_to_a_bound(self):
+    def test_leading_items_are_taken_up_to_the_size_limit(self):
         self.assertEqual(take([3, 4, 5], int, 7), ([3, 4], True))
         self.assertEqual(take([3, 4], int, 7), ([3, 4], False))
         self.assertEqual(take([9], int, 7), ([9], False))
         self.assertEqual(take([], int, 7), ([], False))
 
 
-class Properties(SynchronousTestCase):
+class PropertyTests(SynchronousTestCase):
     @settings(deadline=None, derandomize=True, max_examples=120)
     @given(st.lists(texts, max_size=20), cursors, cursors, limits, budgets)
-    def test_a_page_of_a_stream_is_what_its_definition_says(self, messages, since, before, limit, budget):
+    def test_stream_page_matches_a_brute_force_computation(self, messages, since, before, limit, budget):
         posts = [post(seq, message) for seq, message in enumerate(messages, 1)]
         query = channel(since, before, limit)
         self.assertEqual(read(posts, query, budget), expected(posts, query, lambda post: post.seq, budget))
@@ -212,7 +212,7 @@ class Properties(SynchronousTestCase):
         limits,
         budgets,
     )
-    def test_a_page_of_a_conversation_is_what_its_definition_says(self, sent, since, before, limit, budget):
+    def test_conversation_page_matches_a_brute_force_computation(self, sent, since, before, limit, budget):
         inboxes = {"ana": [], "bia": []}
         for clock, (user, to_ana, message) in enumerate(sent, 1):
             inbox = "ana" if to_ana else "bia"
@@ -228,7 +228,7 @@ class Properties(SynchronousTestCase):
 
     @settings(deadline=None, derandomize=True, max_examples=60)
     @given(st.lists(texts, max_size=20), limits, budgets, st.booleans())
-    def test_pages_one_after_the_other_hold_every_post_once(self, messages, limit, budget, forward):
+    def test_consecutive_pages_contain_every_post_once(self, messages, limit, budget, forward):
         posts = [post(seq, message) for seq, message in enumerate(messages, 1)]
         seen = []
         query = channel(since=0, limit=limit) if forward else channel(limit=limit)

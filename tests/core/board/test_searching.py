@@ -1,4 +1,4 @@
-"""What is found by which words, in texts as people write them."""
+"""Tests for splitting texts into words, and for matching queries against them."""
 
 from hypothesis import given, settings, strategies as some
 from twisted.trial.unittest import SynchronousTestCase
@@ -7,7 +7,7 @@ from bulletin.core.board.history import QUERY_WORDS_MAX, finds, phrases_of, word
 
 
 class WordsTests(SynchronousTestCase):
-    def test_accents_case_and_punctuation(self):
+    def test_words_ignore_accents_case_and_punctuation(self):
         for text, words in {
             "Reunião às 15h, São-Paulo!": "reuniao as 15h sao paulo",
             "reunia\u0303o": "reuniao",
@@ -21,7 +21,7 @@ class WordsTests(SynchronousTestCase):
         }.items():
             self.assertEqual(words_of(text), words.split(), text)
 
-    def test_texts_without_blanks(self):
+    def test_cjk_text_and_emoji_are_split_into_single_characters(self):
         for text, words in {
             "明天开会": "明 天 开 会",
             "カフェへ行く": "カ フ ェ へ 行 く",
@@ -30,27 +30,27 @@ class WordsTests(SynchronousTestCase):
         }.items():
             self.assertEqual(words_of(text), words.split(), text)
 
-    def test_vowels_that_are_marks(self):
-        """Without them all these would be the same word."""
+    def test_hindi_vowel_signs_are_kept(self):
+        """Without their vowel signs, these four words would be identical."""
         self.assertEqual(len({tuple(words_of(word)) for word in ("कि", "का", "के", "क")}), 4)
 
-    def test_many_accents_take_no_long_time(self):
-        """To normalise this text as a whole takes seconds."""
+    def test_text_with_many_accents_is_split_quickly(self):
+        """Normalising this text as a whole would take seconds."""
         self.assertEqual(words_of("a" + "\u0301\u0316" * 16_000), ["a"])
 
     @given(some.text())
-    def test_only_what_sqlite_takes_for_letters(self, text):
+    def test_words_contain_only_characters_that_sqlite_treats_as_letters(self, text):
         words = words_of(text)
         self.assertEqual(words_of(" ".join(words)), words)
         for character in "".join(words):
             self.assertTrue(character.isalnum() or not character.isascii(), ascii(text))
 
 
-class FindsTests(SynchronousTestCase):
-    def found(self, query, text):
+class MatchTests(SynchronousTestCase):
+    def matches(self, query, text):
         return finds(phrases_of(query), text)
 
-    def test_all_words_or_their_beginnings(self):
+    def test_every_query_term_must_match_a_word_or_prefix(self):
         text = "Reunião de sexta-feira: tragam os relatórios"
         for query in (
             "reuniao",
@@ -62,25 +62,25 @@ class FindsTests(SynchronousTestCase):
             '"de sex',
             "de de",
         ):
-            self.assertTrue(self.found(query, text), query)
+            self.assertTrue(self.matches(query, text), query)
         for query in ("uniao", "reuniao sabado", '"sexta de"', '"de sex"', "de-feira", "t", "", "?!", '""'):
-            self.assertFalse(self.found(query, text), query)
+            self.assertFalse(self.matches(query, text), query)
 
-    def test_any_quotation_marks(self):
+    def test_any_style_of_quotation_marks_makes_a_phrase(self):
         for query in ("“bom dia”", "„bom dia“", "«bom dia»", '"bom dia"', '"bom dia'):
-            self.assertTrue(self.found(query, "um bom dia a todos"), query)
-            self.assertFalse(self.found(query, "dia bom"), query)
+            self.assertTrue(self.matches(query, "um bom dia a todos"), query)
+            self.assertFalse(self.matches(query, "dia bom"), query)
 
-    def test_characters_that_follow_each_other(self):
-        self.assertTrue(self.found("开会", "明天开会"))
-        self.assertFalse(self.found("会开", "明天开会"))
+    def test_cjk_characters_must_match_in_order(self):
+        self.assertTrue(self.matches("开会", "明天开会"))
+        self.assertFalse(self.matches("会开", "明天开会"))
 
-    def test_a_long_query(self):
+    def test_long_query_is_deduplicated_and_truncated(self):
         self.assertEqual(sum(len(phrase.words) for phrase in phrases_of("a b-c " * 1000)), 3)
         many = " ".join(f"w{number}" for number in range(1000))
         self.assertEqual(sum(len(phrase.words) for phrase in phrases_of(many)), QUERY_WORDS_MAX)
 
     @settings(max_examples=200)
     @given(some.text())
-    def test_a_text_is_found_by_itself(self, text):
-        self.assertEqual(self.found(text, text), bool(words_of(text)))
+    def test_text_with_words_matches_itself(self, text):
+        self.assertEqual(self.matches(text, text), bool(words_of(text)))

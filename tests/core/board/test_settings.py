@@ -1,4 +1,4 @@
-"""Passwords, rights and settings come out the same on every server, also on one that was started again."""
+"""Tests that passwords, permissions and settings are the same on every server, even after a restart."""
 
 from collections import Counter
 from random import Random
@@ -19,15 +19,15 @@ FIRST = (create("c1", "geral"), create("c2", "rust"), *(login(user, user) for us
 LENGTH = 300
 
 
-class Script:
-    """Any commands, over so few names, tokens and passwords that everything collides."""
+class CommandGenerator:
+    """Generates random commands from so few names, tokens and passwords that they often collide."""
 
     def __init__(self, seed):
         self.rng = Random(seed)
         self.time = 1000.0
 
     def next(self, number, board):
-        """Most are such that they can succeed."""
+        """Return the next command. Most commands are built so that they can succeed."""
         pick = self.rng.choice
         user, channel = pick(USERS), pick(CHANNELS)
         kind = pick((Kind.LOGIN, Kind.PUBLISH, Kind.AMEND, Kind.SET, Kind.SET))
@@ -68,29 +68,29 @@ class SettingsTests(SynchronousTestCase):
         self.patch(changes, "TOKENS_MAX", 2)
         self.patch(changes, "ACTS_MAX", 3)
 
-    def test_a_board_restored_anywhere_goes_on_the_same(self):
+    def test_settings_restored_at_any_point_give_the_same_outcomes(self):
         answers = Counter()
         for seed in range(20):
-            script = Script(seed)
-            whole, tables = Driver(Board.empty(9, 9)), Tables(9, 9, 1000)
+            generator = CommandGenerator(seed)
+            original, tables = Driver(Board.empty(9, 9)), Tables(9, 9, 1000)
             for command in FIRST:
-                tables.write(whole.board.applied([whole.one(command)]))
-            again = None
+                tables.write(original.board.applied([original.one(command)]))
+            restored = None
             for number in range(LENGTH):
                 if number % 50 == 0:
-                    again = Driver(Board(tables.restored()), whole.index)
-                command = script.next(number, whole.board)
-                outcome = whole.one(command)
-                tables.write(whole.board.applied([outcome]))
-                self.assertEqual(comparable(again.one(command)), comparable(outcome))
+                    restored = Driver(Board(tables.restored()), original.index)
+                command = generator.next(number, original.board)
+                outcome = original.one(command)
+                tables.write(original.board.applied([outcome]))
+                self.assertEqual(comparable(restored.one(command)), comparable(outcome))
                 answers[command.kind, outcome.answer.code == ""] += 1
-            self.assertEqual(again.board.settings.size, whole.board.settings.size)
+            self.assertEqual(restored.board.settings.size, original.board.settings.size)
             for what in RULES:
-                self.assertEqual(again.board.settings.places(what), whole.board.settings.places(what))
+                self.assertEqual(restored.board.settings.places(what), original.board.settings.places(what))
         for kind in (Kind.LOGIN, Kind.PUBLISH, Kind.AMEND, Kind.SET):
             self.assertGreater(min(answers[kind, True], answers[kind, False]), 50, answers)
 
 
 def comparable(outcome):
-    """The rows of one operation may come in any order."""
+    """Return the outcome with its rows sorted, since their order within one operation is unspecified."""
     return evolve(outcome, rows=tuple(sorted(outcome.rows, key=repr)))

@@ -1,4 +1,4 @@
-"""What looks the same, and what shows nothing."""
+"""Tests for the detection of look-alike names and blank texts."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -9,15 +9,15 @@ from bulletin.core.board.validation import is_blank, look
 USER, CHANNEL = StreamKind.INBOX, StreamKind.CHANNEL
 
 
-class LookTests(SynchronousTestCase):
-    def test_same(self):
+class VisibleFormTests(SynchronousTestCase):
+    def test_look_alike_names_have_the_same_visible_form(self):
         for name in ("jose\u0301 silva", " josé  silva", "josé\u00a0silva\u200b", "\ufeffjos\u00adé silva"):
             self.assertEqual(look(name), "josé silva")
 
-    def test_different(self):
+    def test_visibly_different_names_have_different_forms(self):
         self.assertEqual(len({look(name) for name in ("bia", "Bia", "b ia", "bía", "bia2")}), 5)
 
-    def test_blank(self):
+    def test_text_is_blank_only_without_visible_characters(self):
         for text in ("", " ", "\r\n\t", "\u00a0\u3000", "\u200b\u2060", "\u2800", "\ufe0f"):
             self.assertTrue(is_blank(text), ascii(text))
         for text in (".", " \n a", "❤️", "👩‍💻"):
@@ -26,7 +26,7 @@ class LookTests(SynchronousTestCase):
 
 class SimilarTests(SynchronousTestCase):
     def similar(self, kind, name, *users, channels=()):
-        """Looked for among names that were there at the start, and the same ones made later."""
+        """Look up a similar name, and check that restored and newly created streams give the same result."""
         streams = [(USER, user) for user in users] + [(CHANNEL, channel) for channel in channels]
         heads = [StreamState(at, kind, name, at, 0, b"", 0.0) for at, (kind, name) in enumerate(streams, 1)]
         later = State(9, 9, ())
@@ -36,8 +36,7 @@ class SimilarTests(SynchronousTestCase):
         self.assertEqual(len(found), 1)
         return found.pop()
 
-    def test_looks_the_same(self):
-        """Found whichever of the two spellings was there first, and of whichever kind it is."""
+    def test_look_alike_name_is_found_in_any_spelling_and_kind(self):
         for known, name in (
             ("josé", "jose\u0301"),
             ("jose\u0301", "josé"),
@@ -47,14 +46,13 @@ class SimilarTests(SynchronousTestCase):
             self.assertEqual(self.similar(USER, name, known), known)
             self.assertEqual(self.similar(CHANNEL, name, known), known)
 
-    def test_capitals(self):
-        """Found among names of its own kind, behind one that looks the same."""
+    def test_name_differing_in_case_is_found_only_within_its_kind(self):
+        """A look-alike takes precedence over a name that differs in case."""
         self.assertEqual(self.similar(USER, "maria", "Maria"), "Maria")
         self.assertEqual(self.similar(USER, "MARIA", "maria", "Maria"), "maria")
         self.assertEqual(self.similar(USER, "Maria", "maria", "Maria "), "Maria ")
         self.assertIsNone(self.similar(CHANNEL, "maria", "Maria"))
 
-    def test_none(self):
-        """A name is not similar to itself."""
+    def test_name_is_not_similar_to_itself(self):
         self.assertIsNone(self.similar(USER, "bia", "bia", "bio"))
         self.assertIsNone(self.similar(CHANNEL, "Bia ", "Bia "))

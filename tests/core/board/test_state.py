@@ -1,4 +1,4 @@
-"""Names and heads: listed in the order in which they came into being, within bounds."""
+"""Tests for creating, restoring and listing streams."""
 
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -9,42 +9,42 @@ from bulletin.core.board.state import LISTED_OVERHEAD, State
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 
 
-def state_of(*names, kind=INBOX):
-    state = State(100, 100, ())
+def streams_of(*names, kind=INBOX):
+    streams = State(100, 100, ())
     for name in names:
-        state.create(kind, name, 1)
-    return state
+        streams.create(kind, name, 1)
+    return streams
 
 
-class Streams(SynchronousTestCase):
-    def test_users_and_channels_are_numbered_in_one_row(self):
-        state = State(2, 2, ())
-        self.assertEqual(state.create(INBOX, "zoe", 5), StreamRow(1, INBOX, "zoe", 5))
-        self.assertEqual(state.create(CHANNEL, "geral", 6), StreamRow(2, CHANNEL, "geral", 6))
-        self.assertEqual(state.create(INBOX, "ana", 7), StreamRow(3, INBOX, "ana", 7))
+class StreamsTests(SynchronousTestCase):
+    def test_users_and_channels_share_one_numbering(self):
+        streams = State(2, 2, ())
+        self.assertEqual(streams.create(INBOX, "zoe", 5), StreamRow(1, INBOX, "zoe", 5))
+        self.assertEqual(streams.create(CHANNEL, "geral", 6), StreamRow(2, CHANNEL, "geral", 6))
+        self.assertEqual(streams.create(INBOX, "ana", 7), StreamRow(3, INBOX, "ana", 7))
 
-    def test_each_kind_is_full_by_its_own_limit(self):
-        state = State(1, 2, ())
-        state.create(INBOX, "ana", 1)
-        self.assertTrue(state.full(INBOX))
-        self.assertFalse(state.full(CHANNEL))
-        state.create(CHANNEL, "geral", 2)
-        state.create(CHANNEL, "rust", 3)
-        self.assertTrue(state.full(CHANNEL))
+    def test_each_stream_kind_has_its_own_limit(self):
+        streams = State(1, 2, ())
+        streams.create(INBOX, "ana", 1)
+        self.assertTrue(streams.full(INBOX))
+        self.assertFalse(streams.full(CHANNEL))
+        streams.create(CHANNEL, "geral", 2)
+        streams.create(CHANNEL, "rust", 3)
+        self.assertTrue(streams.full(CHANNEL))
 
-    def test_a_name_is_never_given_twice(self):
-        state = state_of("ana")
-        self.assertRaises(AssertionError, state.create, CHANNEL, "ana", 2)
+    def test_stream_name_cannot_be_used_twice(self):
+        streams = streams_of("ana")
+        self.assertRaises(AssertionError, streams.create, CHANNEL, "ana", 2)
 
-    def test_restored_heads_are_the_ones_that_were_written(self):
+    def test_restored_heads_equal_the_stored_ones(self):
         heads = (
             StreamState(1, INBOX, "ana", 5, 3, b"c" * 32, 9.5),
             StreamState(2, CHANNEL, "geral", 6),
         )
-        state = State(9, 9, heads)
-        self.assertEqual((*state.heads(INBOX), *state.heads(CHANNEL)), heads)
+        streams = State(9, 9, heads)
+        self.assertEqual((*streams.heads(INBOX), *streams.heads(CHANNEL)), heads)
 
-    def test_heads_with_a_gap_or_a_name_twice_are_refused(self):
+    def test_heads_with_a_gap_or_duplicate_name_are_rejected(self):
         def head(number, name):
             return StreamState(number, INBOX, name, 5, 0, b"", 0.0)
 
@@ -53,43 +53,43 @@ class Streams(SynchronousTestCase):
                 self.assertRaises(ValueError, State, 9, 9, heads)
 
 
-class Lists(SynchronousTestCase):
-    def test_names_come_in_the_order_of_their_registration(self):
-        state = state_of("zoe", "ana", "mia")
-        self.assertEqual(state.names(INBOX, None, 1000), (("zoe", "ana", "mia"), False))
-        self.assertEqual(state.names(CHANNEL, None, 1000), ((), False))
+class ListingTests(SynchronousTestCase):
+    def test_names_are_listed_in_order_of_registration(self):
+        streams = streams_of("zoe", "ana", "mia")
+        self.assertEqual(streams.names(INBOX, None, 1000), (("zoe", "ana", "mia"), False))
+        self.assertEqual(streams.names(CHANNEL, None, 1000), ((), False))
 
-    def test_a_list_goes_on_after_the_name_where_it_ended(self):
-        state = state_of("zoe", "ana", "mia")
-        self.assertEqual(state.names(INBOX, "zoe", 1000), (("ana", "mia"), False))
-        self.assertEqual(state.names(INBOX, "mia", 1000), ((), False))
+    def test_listing_continues_after_the_given_name(self):
+        streams = streams_of("zoe", "ana", "mia")
+        self.assertEqual(streams.names(INBOX, "zoe", 1000), (("ana", "mia"), False))
+        self.assertEqual(streams.names(INBOX, "mia", 1000), ((), False))
 
-    def test_after_a_name_that_is_not_there_is_nothing(self):
-        state = state_of("zoe", "ana")
-        state.create(CHANNEL, "geral", 3)
-        self.assertEqual(state.names(INBOX, "nobody", 1000), ((), False))
-        self.assertEqual(state.names(INBOX, "geral", 1000), ((), False))
+    def test_listing_after_an_unknown_name_is_empty(self):
+        streams = streams_of("zoe", "ana")
+        streams.create(CHANNEL, "geral", 3)
+        self.assertEqual(streams.names(INBOX, "nobody", 1000), ((), False))
+        self.assertEqual(streams.names(INBOX, "geral", 1000), ((), False))
 
-    def test_a_list_ends_early_by_bytes_not_by_letters(self):
-        state = state_of("é" * 10, "b", "c")
+    def test_listing_limit_counts_bytes_not_characters(self):
+        streams = streams_of("é" * 10, "b", "c")
         first = 20 + LISTED_OVERHEAD
         second = 1 + LISTED_OVERHEAD
-        self.assertEqual(state.names(INBOX, None, first + second - 1), (("é" * 10,), True))
-        self.assertEqual(state.names(INBOX, None, first + second), (("é" * 10, "b"), True))
+        self.assertEqual(streams.names(INBOX, None, first + second - 1), (("é" * 10,), True))
+        self.assertEqual(streams.names(INBOX, None, first + second), (("é" * 10, "b"), True))
 
-    def test_a_list_has_a_name_however_small_the_bound_is(self):
-        state = state_of("ana", "bia")
-        self.assertEqual(state.names(INBOX, None, 0), (("ana",), True))
-        self.assertEqual(state.names(INBOX, "ana", 0), (("bia",), False))
+    def test_listing_has_at_least_one_name_whatever_the_limit(self):
+        streams = streams_of("ana", "bia")
+        self.assertEqual(streams.names(INBOX, None, 0), (("ana",), True))
+        self.assertEqual(streams.names(INBOX, "ana", 0), (("bia",), False))
 
     @settings(deadline=None, derandomize=True, max_examples=100)
     @given(st.lists(st.text("aé€", min_size=1, max_size=8), unique=True, max_size=12), st.integers(0, 60))
-    def test_pages_of_a_list_make_up_the_whole_list(self, names, bytes_max):
-        state = state_of(*names, kind=CHANNEL)
+    def test_consecutive_pages_list_every_name_once(self, names, bytes_max):
+        streams = streams_of(*names, kind=CHANNEL)
         seen = []
         more = bool(names)
         while more:
-            page, more = state.names(CHANNEL, seen[-1] if seen else None, bytes_max)
+            page, more = streams.names(CHANNEL, seen[-1] if seen else None, bytes_max)
             size = sum(len(name.encode()) + LISTED_OVERHEAD for name in page)
             self.assertTrue(len(page) == 1 or size <= bytes_max)
             seen += page

@@ -1,4 +1,4 @@
-"""What the board promises: one order, one answer a request, the same state from the same log."""
+"""Tests for the state machine: one order, one answer per request, and the same state from the same log."""
 
 import hashlib
 import os
@@ -43,12 +43,12 @@ from tests.core.board.scripts import (
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 
 
-def driver(window=OPERATIONS_REMEMBERED, users_max=9, channels_max=9):
+def new_driver(window=OPERATIONS_REMEMBERED, users_max=9, channels_max=9):
     return Driver(Board.empty(users_max, channels_max, window))
 
 
-def everything(board):
-    """All of a board's state that can be read."""
+def visible_state(board):
+    """Return all users, channels and stream heads of a state machine."""
     return (
         board.users(None, 10**6),
         board.channels(None, 10**6),
@@ -56,69 +56,71 @@ def everything(board):
     )
 
 
-def sessions(user, *marks):
-    """The row of a user's sessions: name, highest number evicted, and when it was touched last, of each."""
-    return SessionsRow(user, pack_sessions(marks))
+def sessions(user, *entries):
+    """Return a user's sessions row, given (name, highest evicted number, last use) for each session."""
+    return SessionsRow(user, pack_sessions(entries))
 
 
 def rows(outcome, kind):
     return [row for row in outcome.rows if isinstance(row, kind)]
 
 
-class Registration(SynchronousTestCase):
-    def test_a_login_registers_the_user_once(self):
-        drive = driver()
-        outcome = drive.one(login("1", "ana"))
+class RegistrationTests(SynchronousTestCase):
+    def test_login_registers_the_user_only_once(self):
+        driver = new_driver()
+        outcome = driver.one(login("1", "ana"))
         self.assertFalse(outcome.answer.existing)
         self.assertEqual(rows(outcome, StreamRow), [StreamRow(1, INBOX, "ana", position_of(1, 1))])
-        again = drive.one(login("2", "ana"))
+        again = driver.one(login("2", "ana"))
         self.assertTrue(again.answer.existing)
         self.assertEqual(rows(again, StreamRow), [])
         self.assertEqual(again.answer.code, "")
-        self.assertEqual(drive.board.users(None, 99), (("ana",), False))
+        self.assertEqual(driver.board.users(None, 99), (("ana",), False))
 
-    def test_a_channel_is_created_once(self):
-        drive = driver()
-        self.assertFalse(drive.answer(create("1", "geral")).existing)
-        again = drive.answer(create("2", "geral", "ana"))
+    def test_channel_is_created_only_once(self):
+        driver = new_driver()
+        self.assertFalse(driver.answer(create("1", "geral")).existing)
+        again = driver.answer(create("2", "geral", "ana"))
         self.assertTrue(again.existing)
         self.assertEqual(again.code, "")
-        self.assertEqual(drive.board.channels(None, 99), (("geral",), False))
+        self.assertEqual(driver.board.channels(None, 99), (("geral",), False))
 
     def test_creating_a_channel_registers_nobody(self):
-        drive = driver()
-        drive.one(create("1", "geral", "ana"))
-        self.assertFalse(drive.board.has_user("ana"))
+        driver = new_driver()
+        driver.one(create("1", "geral", "ana"))
+        self.assertFalse(driver.board.has_user("ana"))
 
-    def test_a_first_post_registers_its_sender(self):
-        drive = driver()
-        drive.one(create("1", "geral"))
-        outcome = drive.one(publish("2", "ana", "geral"))
+    def test_first_post_registers_its_sender(self):
+        driver = new_driver()
+        driver.one(create("1", "geral"))
+        outcome = driver.one(publish("2", "ana", "geral"))
         self.assertEqual(rows(outcome, StreamRow), [StreamRow(2, INBOX, "ana", position_of(2, 1))])
         self.assertEqual(outcome.answer.seq, 1)
-        self.assertTrue(drive.board.has_user("ana"))
-        self.assertEqual(rows(drive.one(publish("3", "ana", "geral")), StreamRow), [])
+        self.assertTrue(driver.board.has_user("ana"))
+        self.assertEqual(rows(driver.one(publish("3", "ana", "geral")), StreamRow), [])
 
-    def test_a_first_private_message_registers_its_sender(self):
-        drive = driver()
-        drive.one(login("1", "ana"))
-        drive.one(send("2", "bia", "ana"))
-        self.assertTrue(drive.board.has_user("bia"))
+    def test_first_private_message_registers_its_sender(self):
+        driver = new_driver()
+        driver.one(login("1", "ana"))
+        driver.one(send("2", "bia", "ana"))
+        self.assertTrue(driver.board.has_user("bia"))
 
-    def test_names_are_listed_in_the_order_of_the_log(self):
-        drive = driver()
+    def test_users_and_channels_are_listed_in_log_order(self):
+        driver = new_driver()
         for name in ("zoe", "ana", "mia"):
-            drive.one(login(name, name))
-            drive.one(create(f"c{name}", f"about {name}"))
-        self.assertEqual(drive.board.users(None, 99), (("zoe", "ana", "mia"), False))
-        self.assertEqual(drive.board.users("zoe", 99), (("ana", "mia"), False))
-        self.assertEqual(drive.board.channels(None, 99), (("about zoe", "about ana", "about mia"), False))
-        self.assertEqual([head.name for head in drive.board.heads()], ["about zoe", "about ana", "about mia"])
+            driver.one(login(name, name))
+            driver.one(create(f"c{name}", f"about {name}"))
+        self.assertEqual(driver.board.users(None, 99), (("zoe", "ana", "mia"), False))
+        self.assertEqual(driver.board.users("zoe", 99), (("ana", "mia"), False))
+        self.assertEqual(driver.board.channels(None, 99), (("about zoe", "about ana", "about mia"), False))
+        self.assertEqual(
+            [head.name for head in driver.board.heads()], ["about zoe", "about ana", "about mia"]
+        )
 
-    def test_a_name_is_of_the_kind_that_it_was_given_to(self):
-        drive = driver()
-        drive.entry(login("1", "ana"), create("2", "geral"))
-        board = drive.board
+    def test_name_is_either_a_user_or_a_channel(self):
+        driver = new_driver()
+        driver.entry(login("1", "ana"), create("2", "geral"))
+        board = driver.board
         self.assertTrue(board.has_user("ana"))
         self.assertTrue(board.has_channel("geral"))
         self.assertFalse(board.has_user("geral"))
@@ -128,71 +130,71 @@ class Registration(SynchronousTestCase):
         self.assertEqual(board.head(CHANNEL, "geral").number, 2)
 
 
-class Refusals(SynchronousTestCase):
-    def assert_refused(self, drive, command, code, field):
-        before = everything(drive.board)
-        outcome = drive.one(command)
+class RefusalTests(SynchronousTestCase):
+    def assert_refused(self, driver, command, code, field):
+        before = visible_state(driver.board)
+        outcome = driver.one(command)
         self.assertEqual((outcome.answer.code, outcome.answer.field), (code.value.code, field))
         self.assertIsNone(outcome.post)
-        self.assertEqual(everything(drive.board), before)
+        self.assertEqual(visible_state(driver.board), before)
         self.assertEqual((outcome.answer.seq, outcome.answer.chain), (0, b""))
         return outcome
 
-    def test_a_post_to_no_channel_is_refused_and_registers_nobody(self):
-        drive = driver()
-        self.assert_refused(drive, publish("1", "ana", "geral"), Code.NO_SUCH_CHANNEL, "canal")
-        drive.one(login("2", "bia"))
-        self.assert_refused(drive, publish("3", "ana", "bia"), Code.NO_SUCH_CHANNEL, "canal")
+    def test_post_to_a_missing_channel_is_refused_and_registers_nobody(self):
+        driver = new_driver()
+        self.assert_refused(driver, publish("1", "ana", "geral"), Code.NO_SUCH_CHANNEL, "canal")
+        driver.one(login("2", "bia"))
+        self.assert_refused(driver, publish("3", "ana", "bia"), Code.NO_SUCH_CHANNEL, "canal")
 
-    def test_a_private_message_to_no_user_is_refused_and_registers_nobody(self):
-        drive = driver()
-        self.assert_refused(drive, send("1", "ana", "bia"), Code.NO_SUCH_USER, "receptor")
-        self.assert_refused(drive, send("2", "ana", "ana"), Code.NO_SUCH_USER, "receptor")
-        drive.one(create("3", "geral"))
-        self.assert_refused(drive, send("4", "ana", "geral"), Code.NO_SUCH_USER, "receptor")
+    def test_message_to_a_missing_user_is_refused_and_registers_nobody(self):
+        driver = new_driver()
+        self.assert_refused(driver, send("1", "ana", "bia"), Code.NO_SUCH_USER, "receptor")
+        self.assert_refused(driver, send("2", "ana", "ana"), Code.NO_SUCH_USER, "receptor")
+        driver.one(create("3", "geral"))
+        self.assert_refused(driver, send("4", "ana", "geral"), Code.NO_SUCH_USER, "receptor")
 
     def test_a_user_and_a_channel_cannot_have_the_same_name(self):
-        drive = driver()
-        drive.entry(login("1", "ana"), create("2", "geral"))
-        self.assert_refused(drive, login("3", "geral"), Code.NAME_IN_USE, "user")
-        self.assert_refused(drive, create("4", "ana"), Code.NAME_IN_USE, "canal")
-        self.assert_refused(drive, publish("5", "geral", "geral"), Code.NAME_IN_USE, "user")
-        self.assert_refused(drive, send("6", "geral", "ana"), Code.NAME_IN_USE, "user")
+        driver = new_driver()
+        driver.entry(login("1", "ana"), create("2", "geral"))
+        self.assert_refused(driver, login("3", "geral"), Code.NAME_IN_USE, "user")
+        self.assert_refused(driver, create("4", "ana"), Code.NAME_IN_USE, "canal")
+        self.assert_refused(driver, publish("5", "geral", "geral"), Code.NAME_IN_USE, "user")
+        self.assert_refused(driver, send("6", "geral", "ana"), Code.NAME_IN_USE, "user")
 
-    def test_a_full_board_registers_nobody_more_and_goes_on_for_the_others(self):
-        drive = driver(users_max=1, channels_max=1)
-        drive.entry(login("1", "ana"), create("2", "geral"))
-        self.assert_refused(drive, login("3", "bia"), Code.FULL, "user")
-        self.assert_refused(drive, create("4", "rust"), Code.FULL, "canal")
-        self.assert_refused(drive, publish("5", "bia", "geral"), Code.FULL, "user")
-        self.assert_refused(drive, send("6", "bia", "ana"), Code.FULL, "user")
-        self.assertTrue(drive.answer(login("7", "ana")).existing)
-        self.assertTrue(drive.answer(create("8", "geral")).existing)
-        self.assertEqual(drive.answer(publish("9", "ana", "geral")).seq, 1)
+    def test_full_board_refuses_new_names_but_serves_existing_ones(self):
+        driver = new_driver(users_max=1, channels_max=1)
+        driver.entry(login("1", "ana"), create("2", "geral"))
+        self.assert_refused(driver, login("3", "bia"), Code.FULL, "user")
+        self.assert_refused(driver, create("4", "rust"), Code.FULL, "canal")
+        self.assert_refused(driver, publish("5", "bia", "geral"), Code.FULL, "user")
+        self.assert_refused(driver, send("6", "bia", "ana"), Code.FULL, "user")
+        self.assertTrue(driver.answer(login("7", "ana")).existing)
+        self.assertTrue(driver.answer(create("8", "geral")).existing)
+        self.assertEqual(driver.answer(publish("9", "ana", "geral")).seq, 1)
 
-    def test_a_refusal_is_an_event_in_the_order_and_is_remembered(self):
-        drive = driver()
-        refused = drive.one(publish("1", "ana", "geral"))
+    def test_refusal_takes_a_clock_and_is_repeated_on_retry(self):
+        driver = new_driver()
+        refused = driver.one(publish("1", "ana", "geral"))
         self.assertEqual(refused.answer.clock, 1)
         (row,) = refused.rows
-        named = publish("1", "ana", "geral")
-        record = operation_record(content_of(named), refused.answer, None)
-        self.assertEqual(row, OperationRow(1, key_of(named.operation), record))
-        drive.one(create("2", "geral"))
-        again = drive.one(publish("1", "ana", "geral"))
+        command = publish("1", "ana", "geral")
+        record = operation_record(content_of(command), refused.answer, None)
+        self.assertEqual(row, OperationRow(1, key_of(command.operation), record))
+        driver.one(create("2", "geral"))
+        again = driver.one(publish("1", "ana", "geral"))
         self.assertTrue(again.duplicate)
         self.assertEqual(again.answer, refused.answer)
-        self.assertEqual(drive.board.head(CHANNEL, "geral").seq, 0)
+        self.assertEqual(driver.board.head(CHANNEL, "geral").seq, 0)
 
 
-class Posts(SynchronousTestCase):
-    def test_a_post_carries_what_was_sent_and_what_the_board_added(self):
-        drive = driver()
-        drive.one(create("1", "geral"))
+class PostTests(SynchronousTestCase):
+    def test_post_has_the_senders_fields_and_the_assigned_ones(self):
+        driver = new_driver()
+        driver.one(create("1", "geral"))
         command = publish(
             "a:1", "ana", "geral", "olá", timestamp=5.0, sent=5000, clock=40, time=1000.0, bound=0.25
         )
-        outcome = drive.one(command, term=3)
+        outcome = driver.one(command, term=3)
         post = outcome.post
         self.assertEqual(
             (post.kind, post.stream, post.seq, post.position, post.id),
@@ -208,24 +210,24 @@ class Posts(SynchronousTestCase):
         )
         self.assertEqual(rows(outcome, PostRow), [PostRow(1, post)])
 
-    def test_a_private_message_is_one_post_in_the_receivers_inbox(self):
-        drive = driver()
-        drive.entry(login("1", "ana"), login("2", "bia"))
-        post = drive.one(send("3", "ana", "bia")).post
+    def test_private_message_is_stored_only_in_the_recipients_inbox(self):
+        driver = new_driver()
+        driver.entry(login("1", "ana"), login("2", "bia"))
+        post = driver.one(send("3", "ana", "bia")).post
         self.assertEqual((post.kind, post.stream, post.user, post.seq), (INBOX, "bia", "ana", 1))
-        self.assertEqual(drive.board.head(INBOX, "bia").seq, 1)
-        self.assertEqual(drive.board.head(INBOX, "ana").seq, 0)
+        self.assertEqual(driver.board.head(INBOX, "bia").seq, 1)
+        self.assertEqual(driver.board.head(INBOX, "ana").seq, 0)
 
-    def test_one_may_write_to_oneself(self):
-        drive = driver()
-        drive.one(login("1", "ana"))
-        self.assertEqual(drive.one(send("2", "ana", "ana")).post.stream, "ana")
+    def test_users_can_send_messages_to_themselves(self):
+        driver = new_driver()
+        driver.one(login("1", "ana"))
+        self.assertEqual(driver.one(send("2", "ana", "ana")).post.stream, "ana")
 
-    def test_each_stream_counts_for_itself(self):
-        drive = driver()
-        drive.entry(create("1", "geral"), create("2", "rust"), login("3", "bia"))
+    def test_each_stream_has_its_own_sequence_numbers(self):
+        driver = new_driver()
+        driver.entry(create("1", "geral"), create("2", "rust"), login("3", "bia"))
         seqs = [
-            drive.answer(command).seq
+            driver.answer(command).seq
             for command in (
                 publish("4", "ana", "geral"),
                 publish("5", "ana", "rust"),
@@ -236,10 +238,10 @@ class Posts(SynchronousTestCase):
         ]
         self.assertEqual(seqs, [1, 1, 2, 1, 3])
 
-    def test_the_clock_rises_over_the_whole_board_and_follows_a_stamp_ahead_of_it(self):
-        drive = driver()
+    def test_lamport_clock_increases_across_streams_and_follows_higher_clocks(self):
+        driver = new_driver()
         clocks = [
-            drive.answer(command).clock
+            driver.answer(command).clock
             for command in (
                 login("1", "ana"),
                 create("2", "geral", clock=10),
@@ -252,13 +254,13 @@ class Posts(SynchronousTestCase):
         ]
         self.assertEqual(clocks, [1, 10, 11, 12, 30, CLOCK_MAX, CLOCK_MAX + 1])
 
-    def test_received_never_falls_within_a_stream_and_its_uncertainty_says_by_how_much_it_was_lifted(self):
-        drive = driver()
-        drive.entry(create("1", "geral"), create("2", "rust"))
+    def test_received_time_never_decreases_and_uncertainty_covers_the_correction(self):
+        driver = new_driver()
+        driver.entry(create("1", "geral"), create("2", "rust"))
 
         def post(id_, channel, time, bound):
-            made = drive.one(publish(id_, "ana", channel, clock=0, time=time, bound=bound)).post
-            return made.received, made.uncertainty
+            stored_post = driver.one(publish(id_, "ana", channel, clock=0, time=time, bound=bound)).post
+            return stored_post.received, stored_post.uncertainty
 
         self.assertEqual(post("3", "geral", 1000.0, 0.5), (1000.0, 0.5))
         self.assertEqual(post("4", "geral", 998.0, 0.5), (1000.0, 2.5))
@@ -267,202 +269,202 @@ class Posts(SynchronousTestCase):
         self.assertEqual(post("7", "geral", 1001.0, 0.25), (1001.0, 0.25))
 
 
-class Repetitions(SynchronousTestCase):
+class DeduplicationTests(SynchronousTestCase):
     def test_a_request_takes_effect_once_however_often_it_is_retried(self):
-        drive = driver()
-        drive.one(create("1", "geral"))
+        driver = new_driver()
+        driver.one(create("1", "geral"))
         command = publish("2", "ana", "geral")
-        first = drive.one(command)
-        marks = drive.board.marks()
+        first = driver.one(command)
+        before_state = driver.board.marks()
         for _ in range(3):
-            again = drive.one(evolve(command, clock=77, time=2000.0, bound=None, salt=b"\xaa" * 16))
+            again = driver.one(evolve(command, clock=77, time=2000.0, bound=None, salt=b"\xaa" * 16))
             self.assertTrue(again.duplicate)
             self.assertEqual(again.answer, first.answer)
             self.assertEqual((again.rows, again.post), ((), None))
-        self.assertEqual(drive.board.head(CHANNEL, "geral").seq, 1)
-        after = drive.board.marks()
-        self.assertEqual((after.clock, after.ordinal), (marks.clock, marks.ordinal))
-        self.assertNotEqual(after.digest, marks.digest)
+        self.assertEqual(driver.board.head(CHANNEL, "geral").seq, 1)
+        after = driver.board.marks()
+        self.assertEqual((after.clock, after.ordinal), (before_state.clock, before_state.ordinal))
+        self.assertNotEqual(after.digest, before_state.digest)
 
-    def test_a_repetition_within_one_entry_is_one_too(self):
-        drive = driver()
-        drive.one(create("1", "geral"))
-        one, two, three = drive.entry(*[publish("2", "ana", "geral")] * 3)
+    def test_duplicate_within_one_entry_is_detected(self):
+        driver = new_driver()
+        driver.one(create("1", "geral"))
+        one, two, three = driver.entry(*[publish("2", "ana", "geral")] * 3)
         self.assertEqual([one.duplicate, two.duplicate, three.duplicate], [False, True, True])
         self.assertEqual(three.answer, one.answer)
 
-    def test_an_id_used_for_something_else_is_refused_and_the_first_answer_stays(self):
-        drive = driver()
-        drive.one(create("1", "geral"))
-        first = drive.one(publish("2", "ana", "geral", "one"))
-        before, marks = everything(drive.board), drive.board.marks()
+    def test_id_reused_for_other_content_is_refused_and_keeps_its_answer(self):
+        driver = new_driver()
+        driver.one(create("1", "geral"))
+        first = driver.one(publish("2", "ana", "geral", "one"))
+        before, before_state = visible_state(driver.board), driver.board.marks()
         for other in (
             publish("2", "ana", "geral", "two"),
             publish("2", "ana", "rust", "one"),
             send("2", "ana", "geral", "one"),
             login("2", "ana"),
         ):
-            outcome = drive.one(other)
+            outcome = driver.one(other)
             self.assertEqual((outcome.answer.code, outcome.answer.field), ("id_reutilizado", "id"))
             self.assertEqual((outcome.duplicate, outcome.rows, outcome.post), (False, (), None))
-            self.assertEqual(outcome.answer.clock, marks.clock)
-        self.assertEqual(everything(drive.board), before)
-        self.assertEqual(drive.board.marks().ordinal, marks.ordinal)
-        self.assertEqual(drive.answer(publish("2", "ana", "geral", "one")), first.answer)
+            self.assertEqual(outcome.answer.clock, before_state.clock)
+        self.assertEqual(visible_state(driver.board), before)
+        self.assertEqual(driver.board.marks().ordinal, before_state.ordinal)
+        self.assertEqual(driver.answer(publish("2", "ana", "geral", "one")), first.answer)
 
-    def test_the_same_id_of_two_users_or_of_a_broker_names_different_operations(self):
-        drive = driver()
-        drive.one(create("1", "geral"))
+    def test_ids_are_scoped_by_user_and_broker(self):
+        driver = new_driver()
+        driver.one(create("1", "geral"))
         seqs = [
-            drive.answer(publish(id_, user, "geral")).seq
+            driver.answer(publish(id_, user, "geral")).seq
             for id_, user in (("2", "ana"), ("2", "bia"), ("@2", "ana"), ("@2", "ana"))
         ]
         self.assertEqual(seqs, [1, 2, 3, 3])
 
-    def test_a_brokers_id_for_another_users_request_is_another_content(self):
-        drive = driver()
-        drive.one(create("1", "geral"))
-        drive.one(publish("@2", "ana", "geral"))
-        self.assertEqual(drive.answer(publish("@2", "bia", "geral")).code, "id_reutilizado")
+    def test_broker_id_reused_for_another_user_is_refused(self):
+        driver = new_driver()
+        driver.one(create("1", "geral"))
+        driver.one(publish("@2", "ana", "geral"))
+        self.assertEqual(driver.answer(publish("@2", "bia", "geral")).code, "id_reutilizado")
 
-    def test_a_plain_id_is_forgotten_after_the_window(self):
-        drive = driver(window=2)
-        drive.one(create("1", "geral"))
+    def test_id_without_a_session_is_forgotten_after_the_window(self):
+        driver = new_driver(window=2)
+        driver.one(create("1", "geral"))
         for id_, seq in (("p", 1), ("q", 2), ("p", 1), ("r", 3), ("p", 4)):
-            self.assertEqual(drive.answer(publish(id_, "ana", "geral")).seq, seq)
+            self.assertEqual(driver.answer(publish(id_, "ana", "geral")).seq, seq)
 
-    def test_repetitions_and_reused_ids_do_not_shorten_the_window(self):
-        drive = driver(window=2)
-        drive.one(create("1", "geral"))
-        drive.entry(publish("p", "ana", "geral"), publish("q", "ana", "geral"))
+    def test_duplicates_and_reused_ids_take_no_slot_in_the_window(self):
+        driver = new_driver(window=2)
+        driver.one(create("1", "geral"))
+        driver.entry(publish("p", "ana", "geral"), publish("q", "ana", "geral"))
         for _ in range(5):
-            drive.one(publish("q", "ana", "geral"))
-            drive.one(publish("q", "ana", "geral", "other"))
-        self.assertTrue(drive.one(publish("p", "ana", "geral")).duplicate)
+            driver.one(publish("q", "ana", "geral"))
+            driver.one(publish("q", "ana", "geral", "other"))
+        self.assertTrue(driver.one(publish("p", "ana", "geral")).duplicate)
 
-    def test_an_operation_of_a_session_is_never_run_twice_even_after_the_window(self):
-        drive = driver(window=2)
-        drive.one(create("c", "geral"))
+    def test_id_with_a_session_never_runs_twice_even_after_the_window(self):
+        driver = new_driver(window=2)
+        driver.one(create("c", "geral"))
         for n in range(1, 6):
-            drive.one(publish(f"a:{n}", "ana", "geral"))
-        before, marks = everything(drive.board), drive.board.marks()
+            driver.one(publish(f"a:{n}", "ana", "geral"))
+        before, before_state = visible_state(driver.board), driver.board.marks()
         for n in (1, 2, 3, 0):
-            outcome = drive.one(publish(f"a:{n}", "ana", "geral"))
+            outcome = driver.one(publish(f"a:{n}", "ana", "geral"))
             self.assertEqual((outcome.answer.code, outcome.answer.field), ("id_expirado", "id"))
             self.assertEqual((outcome.duplicate, outcome.rows, outcome.post), (False, (), None))
-        self.assertEqual(everything(drive.board), before)
-        self.assertEqual(drive.board.marks().ordinal, marks.ordinal)
-        self.assertTrue(drive.one(publish("a:4", "ana", "geral")).duplicate)
-        self.assertEqual(drive.answer(publish("a:6", "ana", "geral")).seq, 6)
+        self.assertEqual(visible_state(driver.board), before)
+        self.assertEqual(driver.board.marks().ordinal, before_state.ordinal)
+        self.assertTrue(driver.one(publish("a:4", "ana", "geral")).duplicate)
+        self.assertEqual(driver.answer(publish("a:6", "ana", "geral")).seq, 6)
 
-    def test_a_remembered_operation_below_the_highest_evicted_number_still_gets_its_answer(self):
-        drive = driver(window=2)
-        drive.one(create("c", "geral"))
-        drive.one(publish("a:9", "ana", "geral"))
-        late = drive.one(publish("a:2", "ana", "geral"))
-        evicting = drive.one(publish("a:10", "ana", "geral"))
+    def test_id_in_the_window_gets_its_answer_even_below_the_evicted_number(self):
+        driver = new_driver(window=2)
+        driver.one(create("c", "geral"))
+        driver.one(publish("a:9", "ana", "geral"))
+        late = driver.one(publish("a:2", "ana", "geral"))
+        evicting = driver.one(publish("a:10", "ana", "geral"))
         self.assertEqual(rows(evicting, SessionsRow), [sessions("ana", ("a", 9, 4))])
-        self.assertEqual(drive.answer(publish("a:2", "ana", "geral")), late.answer)
-        self.assertEqual(drive.answer(publish("a:3", "ana", "geral")).code, "id_expirado")
+        self.assertEqual(driver.answer(publish("a:2", "ana", "geral")), late.answer)
+        self.assertEqual(driver.answer(publish("a:3", "ana", "geral")).code, "id_expirado")
 
-    def test_a_name_that_was_never_registered_has_no_session(self):
-        drive = driver(window=1)
-        drive.one(publish("a:1", "ana", "geral"))
-        outcome = drive.one(create("c", "geral"))
+    def test_unregistered_user_gets_no_session(self):
+        driver = new_driver(window=1)
+        driver.one(publish("a:1", "ana", "geral"))
+        outcome = driver.one(create("c", "geral"))
         self.assertEqual(rows(outcome, SessionsRow), [])
-        self.assertEqual(drive.answer(publish("a:1", "ana", "geral")).seq, 1)
+        self.assertEqual(driver.answer(publish("a:1", "ana", "geral")).seq, 1)
 
-    def test_requests_of_no_user_have_sessions_too(self):
-        drive = driver(window=1)
-        drive.one(create("a:1", "geral"))
-        self.assertEqual(rows(drive.one(create("a:2", "rust")), SessionsRow), [sessions("", ("a", 1, 2))])
-        self.assertEqual(drive.answer(create("a:1", "geral")).code, "id_expirado")
+    def test_requests_without_a_user_have_sessions(self):
+        driver = new_driver(window=1)
+        driver.one(create("a:1", "geral"))
+        self.assertEqual(rows(driver.one(create("a:2", "rust")), SessionsRow), [sessions("", ("a", 1, 2))])
+        self.assertEqual(driver.answer(create("a:1", "geral")).code, "id_expirado")
 
 
-class Marking(SynchronousTestCase):
-    def test_an_empty_board_has_nothing(self):
+class AppliedStateTests(SynchronousTestCase):
+    def test_new_state_machine_has_an_empty_applied_state(self):
         self.assertEqual(Board.empty(9, 9).marks(), Marks(0, 0, 0, NO_DIGEST))
 
-    def test_an_entry_without_operations_moves_the_marks_too(self):
-        drive = driver()
-        drive.one(login("1", "ana"))
-        before = drive.board.marks()
-        drive.entry()
-        self.assertEqual(drive.board.marks(), evolve(before, applied=2))
+    def test_empty_entry_advances_the_applied_index(self):
+        driver = new_driver()
+        driver.one(login("1", "ana"))
+        before = driver.board.marks()
+        driver.entry()
+        self.assertEqual(driver.board.marks(), evolve(before, applied=2))
 
-    def test_the_marks_and_all_rows_of_some_entries_are_written_together(self):
-        drive = driver()
-        drive.entry(login("1", "ana"), create("2", "geral"))
-        drive.entry(publish("3", "ana", "geral"))
-        applied = drive.board.applied(drive.outcomes)
-        self.assertEqual(applied.marks, drive.board.marks())
+    def test_write_batch_has_all_rows_and_the_applied_state(self):
+        driver = new_driver()
+        driver.entry(login("1", "ana"), create("2", "geral"))
+        driver.entry(publish("3", "ana", "geral"))
+        applied = driver.board.applied(driver.outcomes)
+        self.assertEqual(applied.marks, driver.board.marks())
         self.assertEqual(
             [type(row) for row in applied.rows],
             [StreamRow, OperationRow, StreamRow, OperationRow, PostRow, OperationRow],
         )
 
-    def test_nothing_is_written_in_the_middle_of_an_entry(self):
+    def test_applied_state_is_unavailable_in_the_middle_of_an_entry(self):
         board = Board.empty(9, 9)
         board.apply(position_of(1, 1), 1, encode(login("1", "ana")))
         self.assertRaises(AssertionError, board.marks)
         self.assertRaises(AssertionError, board.applied, ())
 
-    def test_the_order_of_the_log_is_kept_or_the_server_stops(self):
-        drive = driver()
-        drive.one(login("1", "ana"))
+    def test_applying_out_of_order_fails_an_assertion(self):
+        driver = new_driver()
+        driver.one(login("1", "ana"))
         payload = encode(login("2", "bia"))
-        self.assertRaises(AssertionError, drive.board.apply, position_of(1, 1), 1, payload)
-        self.assertRaises(AssertionError, drive.board.apply, position_of(1, 2), 1, payload)
-        self.assertRaises(AssertionError, drive.board.applied_entry, 0)
-        drive.board.apply(position_of(3, 1), 1, payload)
-        self.assertRaises(AssertionError, drive.board.applied_entry, 2)
+        self.assertRaises(AssertionError, driver.board.apply, position_of(1, 1), 1, payload)
+        self.assertRaises(AssertionError, driver.board.apply, position_of(1, 2), 1, payload)
+        self.assertRaises(AssertionError, driver.board.applied_entry, 0)
+        driver.board.apply(position_of(3, 1), 1, payload)
+        self.assertRaises(AssertionError, driver.board.applied_entry, 2)
 
-    def test_positions_may_have_gaps(self):
-        drive = driver()
-        drive.one(login("1", "ana"))
-        drive.board.apply(position_of(70, 9), 1, encode(login("2", "bia")))
-        drive.board.applied_entry(75)
-        self.assertEqual(drive.board.marks().applied, 75)
+    def test_log_positions_may_have_gaps(self):
+        driver = new_driver()
+        driver.one(login("1", "ana"))
+        driver.board.apply(position_of(70, 9), 1, encode(login("2", "bia")))
+        driver.board.applied_entry(75)
+        self.assertEqual(driver.board.marks().applied, 75)
 
 
-class Unreadable(SynchronousTestCase):
-    def test_what_cannot_be_read_stops_the_board_where_it_is(self):
+class UnreadableCommandTests(SynchronousTestCase):
+    def test_unreadable_command_raises_and_changes_nothing(self):
         setting = Change("cor", "", "", "azul").pack()
         of_a_newer_version = encode(evolve(login("2", "ana"), kind=Kind.SET, detail=setting))
         for payload in (b"", b"\xc1", msgpack.packb([2, "of a newer version"]), of_a_newer_version):
             with self.subTest(payload):
-                drive = driver()
-                drive.one(login("1", "ana"))
-                before = everything(drive.board)
-                error = self.assertRaises(CannotApply, drive.board.apply, position_of(2, 1), 1, payload)
+                driver = new_driver()
+                driver.one(login("1", "ana"))
+                before = visible_state(driver.board)
+                error = self.assertRaises(CannotApply, driver.board.apply, position_of(2, 1), 1, payload)
                 self.assertEqual(error.position, position_of(2, 1))
                 self.assertIn("entry 2", str(error))
-                self.assertEqual(everything(drive.board), before)
+                self.assertEqual(visible_state(driver.board), before)
 
-    def test_the_version_that_is_needed_is_named(self):
+    def test_error_names_the_unknown_command_format(self):
         board = Board.empty(9, 9)
         error = self.assertRaises(CannotApply, board.apply, position_of(1, 1), 1, msgpack.packb([2]))
         self.assertIn("format 2", str(error))
 
 
-class Properties(SynchronousTestCase):
+class PropertyTests(SynchronousTestCase):
     @settings(deadline=None, derandomize=True, max_examples=100)
     @given(drawn_entries)
-    def test_clocks_rise_numbers_have_no_gaps_and_answers_stay(self, entries):
-        drive = driver(users_max=3, channels_max=2)
+    def test_random_logs_keep_clocks_increasing_seqs_gapless_and_answers_stable(self, entries):
+        driver = new_driver(users_max=3, channels_max=2)
         for commands in entries:
-            drive.entry(*commands)
+            driver.entry(*commands)
         clock = 0
         heads = {}
         answers = {}
         commands = [command for entry in entries for command in entry]
-        for command, outcome in zip(commands, drive.outcomes, strict=True):
-            asked = (command.kind, command.user, command.target, command.message)
-            first = answers.setdefault(command.operation, (asked, outcome.answer))
+        for command, outcome in zip(commands, driver.outcomes, strict=True):
+            content = (command.kind, command.user, command.target, command.message)
+            first = answers.setdefault(command.operation, (content, outcome.answer))
             if outcome.duplicate:
-                self.assertEqual((asked, outcome.answer), first)
+                self.assertEqual((content, outcome.answer), first)
             elif outcome.answer.code == Code.ID_REUSED.value.code:
-                self.assertNotEqual(asked, first[0])
+                self.assertNotEqual(content, first[0])
                 self.assertEqual(outcome.answer.clock, clock)
             else:
                 self.assertEqual(outcome.answer, first[1])
@@ -475,36 +477,34 @@ class Properties(SynchronousTestCase):
                 self.assertEqual(post.seq, seq + 1)
                 self.assertEqual(post.received, max(received, command.time))
                 heads[post.kind, post.stream] = (post.seq, post.received)
-        users, channels = (drive.board.users(None, 999)[0], drive.board.channels(None, 999)[0])
+        users, channels = (driver.board.users(None, 999)[0], driver.board.channels(None, 999)[0])
         self.assertEqual(set(users) & set(channels), set())
         self.assertLessEqual(len(users), 3)
         self.assertLessEqual(len(channels), 2)
         for kind, name in ((kind, name) for kind in KINDS for name in NAMES):
-            head = drive.board.head(kind, name)
+            head = driver.board.head(kind, name)
             if head is not None:
                 self.assertEqual((head.seq, head.received), heads.get((kind, name), (0, 0.0)))
 
     @settings(deadline=None, derandomize=True, max_examples=100)
     @given(drawn_entries, st.integers(0, 20), st.integers(1, 6), st.integers(0, 3))
-    def test_a_board_restored_anywhere_goes_on_as_the_one_that_wrote_the_rows(
-        self, entries, cut, window, spare
-    ):
-        whole = driver(window, users_max=4, channels_max=3)
+    def test_state_machine_restored_at_any_point_behaves_like_the_original(self, entries, cut, window, spare):
+        original = new_driver(window, users_max=4, channels_max=3)
         tables = Tables(4, 3, window, spare)
         for commands in entries[:cut]:
-            tables.write(whole.board.applied(whole.entry(*commands)))
-        again = Driver(Board(tables.restored(), window), whole.index)
-        self.assertEqual(again.board.marks(), whole.board.marks())
-        self.assertEqual(everything(again.board), everything(whole.board))
+            tables.write(original.board.applied(original.entry(*commands)))
+        replica = Driver(Board(tables.restored(), window), original.index)
+        self.assertEqual(replica.board.marks(), original.board.marks())
+        self.assertEqual(visible_state(replica.board), visible_state(original.board))
         for commands in entries[cut:]:
-            self.assertEqual(again.entry(*commands), whole.entry(*commands))
-            self.assertEqual(again.board.marks(), whole.board.marks())
-        self.assertEqual(everything(again.board), everything(whole.board))
+            self.assertEqual(replica.entry(*commands), original.entry(*commands))
+            self.assertEqual(replica.board.marks(), original.board.marks())
+        self.assertEqual(visible_state(replica.board), visible_state(original.board))
 
     @settings(deadline=None, derandomize=True, max_examples=50)
     @given(drawn_entries, st.integers(1, 6), st.data())
-    def test_the_same_log_has_the_same_digest_however_it_is_written_in_batches(self, entries, window, data):
-        one, two = driver(window), driver(window)
+    def test_stored_state_does_not_depend_on_write_batching(self, entries, window, data):
+        one, two = new_driver(window), new_driver(window)
         written = Tables(9, 9, window)
         batched = Tables(9, 9, window)
         pending = []
@@ -518,14 +518,14 @@ class Properties(SynchronousTestCase):
         self.assertEqual(batched.restored(), written.restored())
         self.assertEqual(batched.posts, written.posts)
 
-    def test_any_difference_of_the_log_shows_in_the_digest_from_then_on(self):
+    def test_any_difference_in_outcomes_changes_the_digest(self):
         script = [create("1", "geral"), login("2", "ana"), publish("3", "ana", "geral"), login("4", "bia")]
 
         def digest(commands):
-            drive = driver()
+            driver = new_driver()
             for command in commands:
-                drive.one(command)
-            return drive.board.marks().digest
+                driver.one(command)
+            return driver.board.marks().digest
 
         others = [
             script[:3],
@@ -538,13 +538,15 @@ class Properties(SynchronousTestCase):
             [*script, script[3]],
         ]
         digests = {digest(script), *map(digest, others)}
-        self.assertEqual(len(digests), len(others))  # one is the same: a stamp that changes no outcome
+        self.assertEqual(
+            len(digests), len(others)
+        )  # one variant has the same digest, as its clock changes no outcome
 
-    def test_a_contradiction_in_the_tables_is_not_built_upon(self):
-        drive = driver(window=2)
+    def test_inconsistent_stored_data_is_rejected(self):
+        driver = new_driver(window=2)
         tables = Tables(9, 9, 2)
         for command in (login("1", "ana"), login("2", "bia"), login("3", "ana")):
-            tables.write(drive.board.applied(drive.entry(command)))
+            tables.write(driver.board.applied(driver.entry(command)))
         restored = tables.restored()
         Board(restored, 2)
         for name, broken in {
@@ -558,14 +560,14 @@ class Properties(SynchronousTestCase):
 
 
 def stored(row):
-    """A row as plain values; of a post, only the fields that each one has."""
+    """Return a row as plain values. For a post, include only the fields that every post has."""
     values = astuple(row)
     return (values[0], values[1][:15]) if isinstance(row, PostRow) else values
 
 
 def golden():
-    """Marks, rows and answers after a fixed script, as one hash; and the digest."""
-    drive = driver(window=3)
+    """Apply a fixed log, and return its packed rows, answers and applied state, and the digest."""
+    driver = new_driver(window=3)
     script = [
         [create("a:1", "geral", "ana"), login("a:2", "ana")],
         [],
@@ -575,18 +577,18 @@ def golden():
         [publish("q", "caio", "rust"), login("a:1", "ana"), login("s", "geral"), login("t", "ana")],
     ]
     for commands in script:
-        drive.entry(*commands)
-    applied = drive.board.applied(drive.outcomes)
+        driver.entry(*commands)
+    applied = driver.board.applied(driver.outcomes)
     plain = [
         [[type(row).__name__, stored(row)] for row in applied.rows],
-        [[outcome.position, astuple(outcome.answer), outcome.duplicate] for outcome in drive.outcomes],
+        [[outcome.position, astuple(outcome.answer), outcome.duplicate] for outcome in driver.outcomes],
         list(values_of(applied.marks)),
     ]
     return msgpack.packb(plain), applied.marks.digest
 
 
-class SameEverywhere(SynchronousTestCase):
-    def test_a_fixed_log_makes_the_rows_and_the_digest_that_it_always_made(self):
+class DeterminismTests(SynchronousTestCase):
+    def test_fixed_log_gives_the_recorded_rows_and_digest(self):
         plain, digest = golden()
         self.assertEqual(
             (hashlib.sha256(plain).hexdigest(), digest.hex()),
@@ -596,16 +598,16 @@ class SameEverywhere(SynchronousTestCase):
             ),
         )
 
-    def test_the_process_does_not_matter(self):
+    def test_outcomes_do_not_depend_on_the_hash_seed(self):
         here = golden()
         code = "import sys; from tests.core.board.test_state_machine import golden; sys.stdout.buffer.write(b''.join(golden()))"
         for seed in ("0", "4242"):
             with self.subTest(seed):
-                made = subprocess.run(
+                process = subprocess.run(
                     [sys.executable, "-c", code],
                     env={**os.environ, "PYTHONHASHSEED": seed, "PYTHONPATH": os.pathsep.join(sys.path)},
                     capture_output=True,
                     check=True,
                     timeout=60,
                 )
-                self.assertEqual(made.stdout, b"".join(here))
+                self.assertEqual(process.stdout, b"".join(here))

@@ -1,19 +1,18 @@
-"""Names that are typed, pasted or left by a file: the same name, however it came."""
+"""Tests for the normalisation of typed and pasted names."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.client.naming import tidy
 
 
-class TidyTests(SynchronousTestCase):
-    def test_same_name(self):
+class NormalizeNameTests(SynchronousTestCase):
+    def test_name_is_composed_and_stripped(self):
         for typed in ("josé", "jose\u0301", " josé ", "\ufeffjosé\u200b", "josé\r\n", "\u00a0josé\u3000"):
             self.assertEqual(tidy(typed), "josé")
 
-    def test_kept(self):
-        """What belongs to a name stays, and so does a heart's colour."""
+    def test_inner_spaces_joiners_and_variation_selectors_are_kept(self):
         for name in ("Bia", "sala 3", "می‌خواهم", "👩‍💻", "❤️"):
             self.assertEqual(tidy(name), name)
 
-    def test_nothing(self):
+    def test_invisible_name_becomes_empty(self):
         self.assertEqual(tidy(" \u2800\u200b"), "")

@@ -1,4 +1,4 @@
-"""The reader: every post once and in order, whatever the stream drops, doubles, reorders or makes up."""
+"""Tests that the reader delivers every post once and in order, despite lost, repeated, reordered or forged publications."""
 
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -6,10 +6,10 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.caller import Finished, Unreachable
 from bulletin.core.client.reader import (
-    BACK_OFF_MAX,
-    GAP,
-    PAUSE,
+    BACKOFF_MAX_SECONDS,
+    GAP_TIMEOUT_SECONDS,
     QUIET,
+    REFETCH_DELAY_SECONDS,
     WAITING_MAX,
     Caught,
     Delivered,
@@ -43,12 +43,12 @@ def post(seq, stream=GERAL, *, board="a", text="oi"):
     )
 
 
-class Bench:
-    """A reader, its clock, and a history that it can be let read.
+class Harness:
+    """A reader with a fake clock and a fake history, whose page requests the test answers.
 
     :ivar posts: the history of each stream.
-    :ivar gone: the last post of it that is gone.
-    :ivar asked: the pages that were asked for and not answered yet: the query, and who gets the page.
+    :ivar gone: the ``seq`` of the last purged post.
+    :ivar pending: the unanswered page requests, each as query and callback.
     """
 
     closed = False
@@ -59,28 +59,28 @@ class Bench:
         self.posts = {GERAL: [], INBOX: []}
         self.gone = 0
         self.events = []
-        self.asked = []
+        self.pending = []
         self.reader = Reader(self, lambda: self.now, self.events.append)
 
-    def call(self, request, then):
-        self.asked.append((request.query, then))
+    def call(self, request, callback):
+        self.pending.append((request.query, callback))
 
     def write(self, count=1, stream=GERAL, **options):
-        """Posts that nobody was told of."""
+        """Add posts to the history without publishing them."""
         posts = self.posts[stream]
         new = [post(len(posts) + number, stream, **options) for number in range(1, count + 1)]
         posts.extend(new)
         return new
 
-    def tell(self, published):
-        """A publication."""
+    def publish(self, published):
+        """Deliver a post's publication to the reader."""
         self.reader.publication(*write_post(published))
 
     def beacon(self, *heads):
         for frames in write_heads([Head(stream.kind, stream.name, seq) for stream, seq in heads], 1, WALL):
             self.reader.publication(*frames)
 
-    def pass_time(self, seconds, step=0.05):
+    def advance(self, seconds, step=0.05):
         end = self.now.monotonic + seconds
         while self.now.monotonic < end - 1e-9:
             moment = min(step, end - self.now.monotonic)
@@ -88,26 +88,26 @@ class Bench:
             self.reader.tick()
 
     def page(self, query=None):
-        """What the history answers, as the board does; by default to what was asked first."""
-        query = query or self.asked[0][0]
+        """Return the page that the board would send for ``query``, or by default for the oldest pending request."""
+        query = query or self.pending[0][0]
         posts = self.posts[Stream(query.kind, query.stream)][self.gone :]
         if query.since is not None:
             chosen = [each for each in posts if each.seq > query.since]
             return PublishedPage(tuple(chosen[: query.limit]), len(chosen) > query.limit, self.gone)
         return PublishedPage(tuple(posts[-query.limit :]), len(posts) > query.limit, self.gone)
 
-    def fetch(self, outcome=None):
-        """Answer the page that was asked for first; True if there was one."""
-        if not self.asked:
+    def answer_page(self, outcome=None):
+        """Answer the oldest pending page request, and return whether there was one."""
+        if not self.pending:
             return False
-        query, then = self.asked.pop(0)
-        then(Finished(outcome or self.page(query)))
+        query, callback = self.pending.pop(0)
+        callback(Finished(outcome or self.page(query)))
         return True
 
-    def settle(self):
-        """Answer all pages; says how many."""
+    def answer_all_pages(self):
+        """Answer page requests until none is pending, and return how many there were."""
         pages = 0
-        while self.fetch():
+        while self.answer_page():
             pages += 1
         return pages
 
@@ -119,403 +119,385 @@ class Bench:
             event.post.seq for event in self.events if isinstance(event, Delivered) and event.stream == stream
         ]
 
-    def others(self):
+    def other_events(self):
         return [event for event in self.events if not isinstance(event, Delivered)]
 
 
-class Beginning(SynchronousTestCase):
+class StartTests(SynchronousTestCase):
     def setUp(self):
-        self.bench = Bench()
-        self.bench.write(30)
+        self.harness = Harness()
+        self.harness.write(30)
 
-    def test_the_last_few(self):
-        self.bench.follow(last=3)
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), [28, 29, 30])
-        self.assertEqual(self.bench.others(), [Caught(GERAL)])
+    def test_follow_with_last_starts_with_the_newest_posts(self):
+        self.harness.follow(last=3)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [28, 29, 30])
+        self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_only_new_ones(self):
-        self.bench.follow()
-        self.bench.settle()
-        self.bench.tell(*self.bench.write())
-        self.assertEqual(self.bench.seqs(), [31])
+    def test_follow_without_options_delivers_only_new_posts(self):
+        self.harness.follow()
+        self.harness.answer_all_pages()
+        self.harness.publish(*self.harness.write())
+        self.assertEqual(self.harness.seqs(), [31])
 
-    def test_the_newest_is_known(self):
-        """Then nothing is read until there is a reason."""
-        self.bench.follow(since=30, newest=True)
-        self.bench.tell(*self.bench.write())
-        self.assertEqual((self.bench.seqs(), self.bench.asked), ([31], []))
+    def test_follow_from_the_known_newest_post_fetches_nothing(self):
+        self.harness.follow(since=30, newest=True)
+        self.harness.publish(*self.harness.write())
+        self.assertEqual((self.harness.seqs(), self.harness.pending), ([31], []))
 
-    def test_since(self):
-        """A cursor: what came after it, over as many pages as it takes."""
-        self.bench.write(1200)
-        self.bench.follow(since=20)
-        self.assertEqual(self.bench.settle(), 3)
-        self.assertEqual(self.bench.seqs(), list(range(21, 1231)))
-        self.assertEqual(self.bench.others(), [Caught(GERAL)])
+    def test_follow_with_since_fetches_all_later_pages(self):
+        self.harness.write(1200)
+        self.harness.follow(since=20)
+        self.assertEqual(self.harness.answer_all_pages(), 3)
+        self.assertEqual(self.harness.seqs(), list(range(21, 1231)))
+        self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_published_meanwhile(self):
-        """What is published while the first page is under way comes out once, after it."""
-        self.bench.follow(last=2)
-        self.bench.tell(*self.bench.write())
-        self.assertEqual(self.bench.seqs(), [])
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), [30, 31])
-        bench = Bench()
-        bench.write(30)
-        bench.follow(last=2)
-        page = bench.page()
-        for new in bench.write(3):
-            bench.tell(new)
-        bench.fetch(page)
-        self.assertEqual(bench.seqs(), [29, 30, 31, 32, 33])
-        self.assertEqual(bench.asked, [])
+    def test_post_published_during_the_first_fetch_is_delivered_once_after_it(self):
+        self.harness.follow(last=2)
+        self.harness.publish(*self.harness.write())
+        self.assertEqual(self.harness.seqs(), [])
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [30, 31])
+        harness = Harness()
+        harness.write(30)
+        harness.follow(last=2)
+        page = harness.page()
+        for new in harness.write(3):
+            harness.publish(new)
+        harness.answer_page(page)
+        self.assertEqual(harness.seqs(), [29, 30, 31, 32, 33])
+        self.assertEqual(harness.pending, [])
 
-    def test_left(self):
-        """A stream that was left is nobody's; it can be followed again."""
-        self.bench.follow(last=1)
-        self.bench.reader.leave(GERAL)
-        self.bench.tell(*self.bench.write())
-        self.bench.follow(since=29)
-        self.bench.settle()  # the first page is no answer to the second question
-        self.assertEqual(self.bench.seqs(), [30, 31])
+    def test_stream_can_be_left_and_followed_again(self):
+        self.harness.follow(last=1)
+        self.harness.reader.leave(GERAL)
+        self.harness.publish(*self.harness.write())
+        self.harness.follow(since=29)
+        self.harness.answer_all_pages()  # the page requested before leaving must be ignored
+        self.assertEqual(self.harness.seqs(), [30, 31])
 
 
-class Following(SynchronousTestCase):
+class FollowTests(SynchronousTestCase):
     def setUp(self):
-        self.bench = Bench()
-        self.bench.follow()
-        self.bench.settle()
+        self.harness = Harness()
+        self.harness.follow()
+        self.harness.answer_all_pages()
 
-    def test_in_order(self):
-        """Publications in order come out at once, and no history is asked."""
-        for new in self.bench.write(5):
-            self.bench.tell(new)
-        self.assertEqual(self.bench.seqs(), [1, 2, 3, 4, 5])
-        self.bench.pass_time(QUIET - 1)
-        self.assertEqual(self.bench.asked, [])
+    def test_publications_in_order_are_delivered_without_a_fetch(self):
+        for new in self.harness.write(5):
+            self.harness.publish(new)
+        self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5])
+        self.harness.advance(QUIET - 1)
+        self.assertEqual(self.harness.pending, [])
 
-    def test_out_of_order(self):
-        """A little out of order: sorted, and no history is asked."""
-        one, two, three = self.bench.write(3)
+    def test_slightly_reordered_publications_are_sorted_without_a_fetch(self):
+        one, two, three = self.harness.write(3)
         for new in (two, three, one):
-            self.bench.tell(new)
-            self.bench.pass_time(GAP / 4)
-        self.assertEqual(self.bench.seqs(), [1, 2, 3])
-        self.bench.pass_time(1)
-        self.assertEqual(self.bench.asked, [])
+            self.harness.publish(new)
+            self.harness.advance(GAP_TIMEOUT_SECONDS / 4)
+        self.assertEqual(self.harness.seqs(), [1, 2, 3])
+        self.harness.advance(1)
+        self.assertEqual(self.harness.pending, [])
 
-    def test_gap(self):
-        """A gap that stays is fetched from the history, once."""
-        new = self.bench.write(6)
-        self.bench.tell(new[0])
-        self.bench.tell(new[4])
-        self.assertEqual(self.bench.asked, [])
-        self.bench.pass_time(GAP + 0.05)
-        self.assertEqual(len(self.bench.asked), 1)
-        self.bench.tell(new[5])
-        self.bench.pass_time(1)
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), [1, 2, 3, 4, 5, 6])
+    def test_lasting_gap_is_fetched_once(self):
+        new = self.harness.write(6)
+        self.harness.publish(new[0])
+        self.harness.publish(new[4])
+        self.assertEqual(self.harness.pending, [])
+        self.harness.advance(GAP_TIMEOUT_SECONDS + 0.05)
+        self.assertEqual(len(self.harness.pending), 1)
+        self.harness.publish(new[5])
+        self.harness.advance(1)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5, 6])
 
-    def test_many_small_gaps(self):
-        """A page is for all gaps that it reaches, not for the first alone: else a busy stream is never read to its end."""
-        new = self.bench.write(3000)
+    def test_one_page_fills_all_gaps_that_it_covers(self):
+        """With one fetch per gap, the reader would never catch up with a busy stream."""
+        new = self.harness.write(3000)
         for each in new:
             if each.seq % 3:
-                self.bench.tell(each)
-        self.bench.pass_time(GAP + 0.05)
-        self.assertLessEqual(self.bench.settle(), 3000 / PAGE_POSTS_MAX + 1)
-        self.assertEqual(self.bench.seqs(), list(range(1, 3001)))
+                self.harness.publish(each)
+        self.harness.advance(GAP_TIMEOUT_SECONDS + 0.05)
+        self.assertLessEqual(self.harness.answer_all_pages(), 3000 / PAGE_POSTS_MAX + 1)
+        self.assertEqual(self.harness.seqs(), list(range(1, 3001)))
 
-    def test_lost_last_post(self):
-        """The last post was lost: the head beacon tells."""
-        self.bench.write(2)
-        self.bench.beacon((GERAL, 2))
-        self.bench.pass_time(GAP + 0.05)
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), [1, 2])
+    def test_head_beacon_reveals_a_lost_last_post(self):
+        self.harness.write(2)
+        self.harness.beacon((GERAL, 2))
+        self.harness.advance(GAP_TIMEOUT_SECONDS + 0.05)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [1, 2])
 
-    def test_bell(self):
-        """A publication without its text: fetched."""
-        (one,) = self.bench.write()
-        self.bench.reader.publication(*write_post(one, bell=True))
-        self.bench.settle()
+    def test_post_published_without_its_text_is_fetched(self):
+        (one,) = self.harness.write()
+        self.harness.reader.publication(*write_post(one, bell=True))
+        self.harness.answer_all_pages()
         self.assertEqual(
-            [event.post.message for event in self.bench.events if isinstance(event, Delivered)], ["oi"]
+            [event.post.message for event in self.harness.events if isinstance(event, Delivered)], ["oi"]
         )
 
-    def test_quiet(self):
-        """After a long silence the history is asked: the proxy may have been away."""
-        self.bench.write(2)
-        self.bench.pass_time(QUIET + 0.1)
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), [1, 2])
-        self.bench.pass_time(QUIET + 0.1)
-        self.assertEqual(len(self.bench.asked), 1)
+    def test_idle_stream_is_polled(self):
+        """The proxy may have been down, so silence doesn't prove that there are no posts."""
+        self.harness.write(2)
+        self.harness.advance(QUIET + 0.1)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [1, 2])
+        self.harness.advance(QUIET + 0.1)
+        self.assertEqual(len(self.harness.pending), 1)
 
-    def test_other_streams(self):
-        """A longer topic that begins like ours is not ours, nor is an inbox with the channel's name."""
+    def test_publications_of_other_streams_are_ignored(self):
+        """That includes a longer topic with the same prefix, and an inbox with the channel's name."""
         longer = Stream(StreamKind.CHANNEL, "geral2")
-        self.bench.tell(post(1, longer))
-        self.bench.tell(post(1, Stream(StreamKind.INBOX, "geral")))
-        self.bench.reader.publication(*write(Election("s1", 1, WALL)))
-        self.bench.beacon((longer, 7))
-        self.bench.pass_time(1)
-        self.assertEqual((self.bench.seqs(), self.bench.asked), ([], []))
+        self.harness.publish(post(1, longer))
+        self.harness.publish(post(1, Stream(StreamKind.INBOX, "geral")))
+        self.harness.reader.publication(*write(Election("s1", 1, WALL)))
+        self.harness.beacon((longer, 7))
+        self.harness.advance(1)
+        self.assertEqual((self.harness.seqs(), self.harness.pending), ([], []))
 
-    def test_flood(self):
-        """More posts ahead of a gap than the buffer holds: the rest is fetched."""
-        new = self.bench.write(WAITING_MAX + 500)
+    def test_posts_that_overflow_the_buffer_are_fetched(self):
+        new = self.harness.write(WAITING_MAX + 500)
         for each in new[1:]:
-            self.bench.tell(each)
-        progress = self.bench.reader.streams[GERAL]
+            self.harness.publish(each)
+        progress = self.harness.reader.streams[GERAL]
         self.assertEqual(len(progress.waiting), WAITING_MAX)
-        self.bench.pass_time(1)
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), list(range(1, len(new) + 1)))
+        self.harness.advance(1)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), list(range(1, len(new) + 1)))
         self.assertEqual(progress.waiting, {})
 
 
-class Trouble(SynchronousTestCase):
+class FailureTests(SynchronousTestCase):
     def setUp(self):
-        self.bench = Bench()
-        self.bench.write(5)
+        self.harness = Harness()
+        self.harness.write(5)
 
-    def test_no_page(self):
-        """A page that cannot be had is said once, and tried again, less and less often, until it comes."""
-        self.bench.follow(since=0)
+    def test_failed_fetch_is_reported_once_and_retried(self):
+        self.harness.follow(since=0)
         for _ in range(6):
-            self.bench.fetch(Unreachable())
-            self.bench.pass_time(BACK_OFF_MAX + 0.1)
-        self.assertEqual(self.bench.others(), [Failed(GERAL, Unreachable())])
-        self.bench.settle()
-        self.assertEqual(self.bench.others()[1:], [Caught(GERAL)])
-        self.assertEqual(self.bench.seqs(), [1, 2, 3, 4, 5])
+            self.harness.answer_page(Unreachable())
+            self.harness.advance(BACKOFF_MAX_SECONDS + 0.1)
+        self.assertEqual(self.harness.other_events(), [Failed(GERAL, Unreachable())])
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.other_events()[1:], [Caught(GERAL)])
+        self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5])
 
-    def test_refused_after_silence(self):
-        """Why a stream can't be read is said, too, if the board did not answer at first."""
-        self.bench.follow(since=0)
+    def test_permanent_refusal_is_reported_even_after_an_earlier_failure(self):
+        self.harness.follow(since=0)
         refusal = Refusal(Code.NOT_AUTHORIZED)
         for outcome in (Unreachable(), refusal, refusal):
-            self.bench.fetch(outcome)
-            self.bench.pass_time(BACK_OFF_MAX + 0.1)
-        self.assertEqual(self.bench.others(), [Failed(GERAL, Unreachable()), Failed(GERAL, refusal)])
+            self.harness.answer_page(outcome)
+            self.harness.advance(BACKOFF_MAX_SECONDS + 0.1)
+        self.assertEqual(self.harness.other_events(), [Failed(GERAL, Unreachable()), Failed(GERAL, refusal)])
 
-    def test_back_off(self):
-        self.bench.follow(since=0)
+    def test_failed_fetches_back_off_exponentially(self):
+        self.harness.follow(since=0)
         for seconds in (0.5, 1.0, 2.0, 4.0, 5.0, 5.0):
-            self.bench.fetch(Refusal(Code.NO_LEADER))
-            self.bench.pass_time(seconds - 0.1)
-            self.assertEqual(self.bench.asked, [])
-            self.bench.pass_time(0.2)
-            self.assertEqual(len(self.bench.asked), 1)
+            self.harness.answer_page(Refusal(Code.NO_LEADER))
+            self.harness.advance(seconds - 0.1)
+            self.assertEqual(self.harness.pending, [])
+            self.harness.advance(0.2)
+            self.assertEqual(len(self.harness.pending), 1)
 
-    def test_made_up_number(self):
-        """Somebody publishes a post of the far future: the history does not have it, and it is forgotten."""
-        self.bench.follow(since=0)
-        self.bench.settle()
-        self.bench.tell(post(10**6))
-        self.bench.pass_time(1)
-        self.bench.settle()
-        self.bench.tell(*self.bench.write())
-        self.bench.pass_time(5)
-        self.assertEqual(self.bench.seqs(), [1, 2, 3, 4, 5, 6])
-        self.assertEqual(self.bench.asked, [])
-        self.assertEqual(self.bench.reader.streams[GERAL].waiting, {})
+    def test_forged_seq_that_is_not_in_the_history_is_discarded(self):
+        self.harness.follow(since=0)
+        self.harness.answer_all_pages()
+        self.harness.publish(post(10**6))
+        self.harness.advance(1)
+        self.harness.answer_all_pages()
+        self.harness.publish(*self.harness.write())
+        self.harness.advance(5)
+        self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5, 6])
+        self.assertEqual(self.harness.pending, [])
+        self.assertEqual(self.harness.reader.streams[GERAL].waiting, {})
 
-    def test_made_up_number_while_asking(self):
-        """What is said while a page is under way may be newer than the page: it is asked once more."""
-        self.bench.follow(since=0)
-        page = self.bench.page()
-        _, later = self.bench.write(2)
-        self.bench.tell(later)
-        self.bench.fetch(page)
-        self.assertEqual(self.bench.seqs(), [1, 2, 3, 4, 5])
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), [1, 2, 3, 4, 5, 6, 7])
+    def test_post_announced_during_a_fetch_causes_another_fetch(self):
+        self.harness.follow(since=0)
+        page = self.harness.page()
+        _, later = self.harness.write(2)
+        self.harness.publish(later)
+        self.harness.answer_page(page)
+        self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5])
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5, 6, 7])
 
-    def test_history_lags_behind_the_hint(self):
-        """A page that brings nothing is not asked for again at once."""
-        self.bench.follow(since=0)
-        self.bench.settle()
-        self.bench.beacon((GERAL, 6))
-        self.bench.pass_time(GAP + 0.05)
-        page = self.bench.page()
-        self.bench.beacon((GERAL, 6))
-        self.bench.fetch(page)
-        self.assertEqual(self.bench.asked, [])
-        self.bench.pass_time(PAUSE + 0.1)
-        self.bench.write()
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs()[-1], 6)
+    def test_page_without_new_posts_is_refetched_only_after_a_delay(self):
+        self.harness.follow(since=0)
+        self.harness.answer_all_pages()
+        self.harness.beacon((GERAL, 6))
+        self.harness.advance(GAP_TIMEOUT_SECONDS + 0.05)
+        page = self.harness.page()
+        self.harness.beacon((GERAL, 6))
+        self.harness.answer_page(page)
+        self.assertEqual(self.harness.pending, [])
+        self.harness.advance(REFETCH_DELAY_SECONDS + 0.1)
+        self.harness.write()
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs()[-1], 6)
 
     @settings(deadline=None, max_examples=100, derandomize=True)
     @given(st.sampled_from([b"geral", HEADS_TOPIC]), st.binary(max_size=60))
-    def test_any_bytes(self, topic, body):
-        bench = Bench()
-        bench.follow(since=0)
-        bench.reader.publication(topic, body)
-        bench.settle()
-        self.assertEqual(bench.events, [Caught(GERAL)])
+    def test_random_bytes_produce_no_post(self, topic, body):
+        harness = Harness()
+        harness.follow(since=0)
+        harness.reader.publication(topic, body)
+        harness.answer_all_pages()
+        self.assertEqual(harness.events, [Caught(GERAL)])
 
 
-class Gone(SynchronousTestCase):
-    """All posts of a channel were too old."""
+class PurgedChannelTests(SynchronousTestCase):
+    """Tests for a channel whose posts have all been purged."""
 
     def setUp(self):
-        self.bench = Bench()
-        self.bench.write(7)
+        self.harness = Harness()
+        self.harness.write(7)
 
-    def check(self):
-        """It is the same board, nothing is asked again and again, and the next post comes out."""
-        self.bench.settle()
-        self.assertEqual(self.bench.others(), [Caught(GERAL)])
-        self.bench.beacon((GERAL, 7))
-        self.bench.pass_time(1)
-        self.assertEqual(self.bench.asked, [])
-        self.bench.pass_time(QUIET)
-        self.bench.settle()
-        before = self.bench.seqs()
-        self.bench.tell(*self.bench.write())
-        self.assertEqual(self.bench.seqs(), [*before, 8])
-        self.assertEqual(self.bench.others(), [Caught(GERAL)])
+    def assert_keeps_following(self):
+        """Assert that the reader sees no reset, doesn't fetch in a loop, and delivers the next post."""
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
+        self.harness.beacon((GERAL, 7))
+        self.harness.advance(1)
+        self.assertEqual(self.harness.pending, [])
+        self.harness.advance(QUIET)
+        self.harness.answer_all_pages()
+        before = self.harness.seqs()
+        self.harness.publish(*self.harness.write())
+        self.assertEqual(self.harness.seqs(), [*before, 8])
+        self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_before_it_was_followed(self):
-        self.bench.gone = 7
-        self.bench.follow(last=5)
-        self.check()
+    def test_reader_follows_a_channel_that_was_already_purged(self):
+        self.harness.gone = 7
+        self.harness.follow(last=5)
+        self.assert_keeps_following()
 
-    def test_since_the_last_session(self):
+    def test_reader_resumes_from_a_cursor_in_the_purged_range(self):
         for since in (0, 3, 7):
             with self.subTest(since=since):
                 self.setUp()
-                self.bench.gone = 7
-                self.bench.follow(since=since)
-                self.check()
+                self.harness.gone = 7
+                self.harness.follow(since=since)
+                self.assert_keeps_following()
 
-    def test_while_it_is_followed(self):
-        self.bench.follow(last=5)
-        self.bench.settle()
-        self.bench.gone = 7
-        self.bench.pass_time(QUIET + 0.1)
-        self.check()
+    def test_purge_while_following_is_not_mistaken_for_a_reset(self):
+        self.harness.follow(last=5)
+        self.harness.answer_all_pages()
+        self.harness.gone = 7
+        self.harness.advance(QUIET + 0.1)
+        self.assert_keeps_following()
 
-    def test_an_earlier_version_does_not_say_so(self):
-        """Its newest post always stays."""
-        self.bench.follow(last=5)
-        self.bench.settle()
-        self.bench.write(2)
-        del self.bench.posts[GERAL][:8]
-        self.bench.pass_time(QUIET + 0.1)
-        self.bench.settle()
-        self.assertEqual(self.bench.seqs(), [3, 4, 5, 6, 7, 9])
-        self.assertEqual(self.bench.others(), [Caught(GERAL)])
+    def test_unreported_purge_by_an_older_server_is_not_mistaken_for_a_reset(self):
+        """Older servers don't report purges, but always keep the newest post."""
+        self.harness.follow(last=5)
+        self.harness.answer_all_pages()
+        self.harness.write(2)
+        del self.harness.posts[GERAL][:8]
+        self.harness.advance(QUIET + 0.1)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.seqs(), [3, 4, 5, 6, 7, 9])
+        self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_another_board(self):
-        self.bench.gone = 7
-        self.bench.follow(since=9)
-        self.bench.settle()
-        self.assertEqual(self.bench.others(), [WasReset(GERAL, 9, 7), Caught(GERAL)])
-        self.bench.tell(*self.bench.write())
-        self.assertEqual(self.bench.seqs(), [8])
+    def test_cursor_beyond_a_purged_channels_head_is_a_reset(self):
+        self.harness.gone = 7
+        self.harness.follow(since=9)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.other_events(), [WasReset(GERAL, 9, 7), Caught(GERAL)])
+        self.harness.publish(*self.harness.write())
+        self.assertEqual(self.harness.seqs(), [8])
 
 
-class Reset(SynchronousTestCase):
-    """The board was set up anew under the reader."""
+class ResetTests(SynchronousTestCase):
+    """Tests for a board that is reset while the reader follows it."""
 
     def setUp(self):
-        self.bench = Bench()
-        self.bench.write(20)
+        self.harness = Harness()
+        self.harness.write(20)
 
-    def test_cursor_above_the_head(self):
-        self.bench.follow(since=50)
-        self.bench.settle()
-        self.assertEqual(self.bench.others(), [WasReset(GERAL, 50, 20), Caught(GERAL)])
-        self.assertEqual(self.bench.seqs(), list(range(1, 21)))
+    def test_cursor_above_the_head_is_a_reset(self):
+        self.harness.follow(since=50)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.other_events(), [WasReset(GERAL, 50, 20), Caught(GERAL)])
+        self.assertEqual(self.harness.seqs(), list(range(1, 21)))
 
     def replace(self, count):
-        """Another board has taken the place."""
-        self.bench.posts[GERAL] = []
-        return self.bench.write(count, board="b")
+        """Replace the history with ``count`` posts of another board."""
+        self.harness.posts[GERAL] = []
+        return self.harness.write(count, board="b")
 
-    def test_noticed_though_it_grew(self):
-        """The other board has as many posts already: they are others."""
-        self.bench.follow(last=5)
-        self.bench.settle()
+    def test_reset_is_detected_when_the_new_board_has_as_many_posts(self):
+        self.harness.follow(last=5)
+        self.harness.answer_all_pages()
         self.replace(20)
-        self.bench.pass_time(QUIET + 0.1)
-        self.bench.settle()
-        self.assertEqual(self.bench.others()[1:], [WasReset(GERAL, 20, 20)])
-        self.assertEqual(len(self.bench.seqs()), 25)
+        self.harness.advance(QUIET + 0.1)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 20)])
+        self.assertEqual(len(self.harness.seqs()), 25)
 
-    def test_noticed_though_it_is_smaller(self):
-        self.bench.follow(last=5)
-        self.bench.settle()
+    def test_reset_is_detected_when_the_new_board_has_fewer_posts(self):
+        self.harness.follow(last=5)
+        self.harness.answer_all_pages()
         self.replace(3)
-        self.bench.beacon((GERAL, 3))
-        self.bench.pass_time(QUIET + 0.1)
-        self.bench.settle()
-        self.assertEqual(self.bench.others()[1:], [WasReset(GERAL, 20, 3)])
-        self.assertEqual(self.bench.seqs()[5:], [1, 2, 3])
+        self.harness.beacon((GERAL, 3))
+        self.harness.advance(QUIET + 0.1)
+        self.harness.answer_all_pages()
+        self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 3)])
+        self.assertEqual(self.harness.seqs()[5:], [1, 2, 3])
 
-    def test_overtaken_beacon(self):
-        """A beacon that a post overtook on its way is no reset, nor a reason to ask."""
-        self.bench.follow(last=1)
-        self.bench.settle()
-        self.bench.tell(*self.bench.write())
-        self.bench.beacon((GERAL, 20))
-        self.assertEqual(self.bench.asked, [])
+    def test_stale_beacon_causes_no_reset_and_no_fetch(self):
+        self.harness.follow(last=1)
+        self.harness.answer_all_pages()
+        self.harness.publish(*self.harness.write())
+        self.harness.beacon((GERAL, 20))
+        self.assertEqual(self.harness.pending, [])
 
-    def test_post_during_the_probe(self):
-        """A post that comes while the newest one is asked for does not make the older answer a reset."""
-        self.bench.follow(last=1)
-        self.bench.settle()
-        self.bench.pass_time(QUIET + 0.1)
-        page = self.bench.page()
-        self.bench.tell(*self.bench.write())
-        self.bench.fetch(page)
-        self.assertEqual(self.bench.others(), [Caught(GERAL)])
-        self.assertEqual(self.bench.seqs(), [20, 21])
+    def test_post_arriving_during_a_poll_is_not_mistaken_for_a_reset(self):
+        self.harness.follow(last=1)
+        self.harness.answer_all_pages()
+        self.harness.advance(QUIET + 0.1)
+        page = self.harness.page()
+        self.harness.publish(*self.harness.write())
+        self.harness.answer_page(page)
+        self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
+        self.assertEqual(self.harness.seqs(), [20, 21])
 
 
-class Anything(SynchronousTestCase):
+class PropertyTests(SynchronousTestCase):
     @settings(deadline=None, max_examples=150, derandomize=True)
     @given(st.data())
-    def test_once_and_in_order(self, data):
-        """Lost, doubled, reordered publications, lost beacons, failed and late pages: each post once, in order."""
-        bench = Bench()
-        bench.write(data.draw(st.integers(0, 5)))
+    def test_every_post_is_delivered_once_and_in_order_under_random_faults(self, data):
+        """The faults are lost, repeated and reordered publications, lost beacons, and failed or late pages."""
+        harness = Harness()
+        harness.write(data.draw(st.integers(0, 5)))
         since = data.draw(st.sampled_from([None, 0, 2]))
-        since = since if since is None else min(since, len(bench.posts[GERAL]))
-        bench.follow(since=since, last=2)
-        under_way = []
+        since = since if since is None else min(since, len(harness.posts[GERAL]))
+        harness.follow(since=since, last=2)
+        in_flight = []
         for _ in range(data.draw(st.integers(1, 30))):
             match data.draw(st.sampled_from("ppptttlbfffxq")):
                 case "p":
-                    under_way.extend(bench.write(data.draw(st.integers(1, 3))))
-                case "t" if under_way:
-                    bench.tell(under_way.pop(data.draw(st.integers(0, len(under_way) - 1))))
-                case "l" if under_way:
-                    under_way.pop()
+                    in_flight.extend(harness.write(data.draw(st.integers(1, 3))))
+                case "t" if in_flight:
+                    harness.publish(in_flight.pop(data.draw(st.integers(0, len(in_flight) - 1))))
+                case "l" if in_flight:
+                    in_flight.pop()
                 case "b":
-                    if bench.posts[GERAL]:
-                        bench.beacon((GERAL, data.draw(st.integers(1, len(bench.posts[GERAL])))))
+                    if harness.posts[GERAL]:
+                        harness.beacon((GERAL, data.draw(st.integers(1, len(harness.posts[GERAL])))))
                 case "f":
-                    bench.fetch()
+                    harness.answer_page()
                 case "x":
-                    bench.fetch(Unreachable())
-                case "q" if bench.posts[GERAL]:
-                    bench.tell(data.draw(st.sampled_from(bench.posts[GERAL])))
-            bench.pass_time(data.draw(st.sampled_from([0.01, 0.1, 1.0])), step=1.0)
-            progress = bench.reader.streams[GERAL]
-            self.assertLessEqual(len(progress.waiting), len(bench.posts[GERAL]))
+                    harness.answer_page(Unreachable())
+                case "q" if harness.posts[GERAL]:
+                    harness.publish(data.draw(st.sampled_from(harness.posts[GERAL])))
+            harness.advance(data.draw(st.sampled_from([0.01, 0.1, 1.0])), step=1.0)
+            progress = harness.reader.streams[GERAL]
+            self.assertLessEqual(len(progress.waiting), len(harness.posts[GERAL]))
         for _ in range(5):
-            bench.pass_time(QUIET + 0.1, step=1.0)
-            bench.settle()
-        seqs = bench.seqs()
+            harness.advance(QUIET + 0.1, step=1.0)
+            harness.answer_all_pages()
+        seqs = harness.seqs()
         if seqs:
-            self.assertEqual(seqs, list(range(seqs[0], len(bench.posts[GERAL]) + 1)))
+            self.assertEqual(seqs, list(range(seqs[0], len(harness.posts[GERAL]) + 1)))
         if since is not None:
-            self.assertEqual(seqs, list(range(since + 1, len(bench.posts[GERAL]) + 1)))
-        self.assertFalse([event for event in bench.events if isinstance(event, WasReset)])
+            self.assertEqual(seqs, list(range(since + 1, len(harness.posts[GERAL]) + 1)))
+        self.assertFalse([event for event in harness.events if isinstance(event, WasReset)])

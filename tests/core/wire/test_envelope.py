@@ -1,4 +1,4 @@
-"""The two envelopes in two encodings."""
+"""Tests for the envelope in both dialects and both encodings."""
 
 import json
 
@@ -23,9 +23,9 @@ COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encod
 ENCODERS = {Encoding.MSGPACK: msgpack.packb, Encoding.JSON: lambda outer: json.dumps(outer).encode()}
 
 
-class Detection(SynchronousTestCase):
-    def opened(self, outer):
-        """What an outer map is in both encodings, which must not matter."""
+class DecodingTests(SynchronousTestCase):
+    def decode_both(self, outer):
+        """Decode an outer map from both encodings, check that the results agree, and return one."""
         packed, text = (open_envelope(encode(outer)) for encode in ENCODERS.values())
         self.assertEqual((packed.encoding, text.encoding), (Encoding.MSGPACK, Encoding.JSON))
         self.assertEqual(
@@ -34,7 +34,7 @@ class Detection(SynchronousTestCase):
         )
         return packed
 
-    def test_all_four_combinations_are_told_from_the_bytes(self):
+    def test_dialect_and_encoding_are_detected_from_the_bytes(self):
         for dialect, encoding in COMBINATIONS:
             name_key, inner_key = dialect.value
             outer = {name_key: "login", inner_key: {"user": "ana"}}
@@ -43,7 +43,7 @@ class Detection(SynchronousTestCase):
                 Envelope(dialect, encoding, "login", {"user": "ana"}, outer),
             )
 
-    def test_an_inner_map_that_is_missing_null_or_empty_is_an_empty_map(self):
+    def test_missing_null_or_empty_inner_map_is_read_as_empty(self):
         for outer in (
             {"opcao": "login"},
             {"opcao": "login", "dados": None},
@@ -52,48 +52,52 @@ class Detection(SynchronousTestCase):
             {"service": "login", "data": None},
             {"service": "login", "data": ""},
         ):
-            self.assertEqual(self.opened(outer).inner, {})
+            self.assertEqual(self.decode_both(outer).inner, {})
 
-    def test_an_inner_value_of_another_type_is_no_map(self):
+    def test_inner_value_that_is_not_a_map_is_read_as_none(self):
         for inner in (1, [], [1], "x", True, 0, False):
-            self.assertIsNone(self.opened({"opcao": "login", "dados": inner}).inner)
+            self.assertIsNone(self.decode_both({"opcao": "login", "dados": inner}).inner)
 
-    def test_with_both_operations_the_native_one_counts(self):
-        opened = self.opened({"service": "users", "opcao": "login", "data": {"a": 1}, "dados": {"b": 2}})
-        self.assertEqual((opened.dialect, opened.name, opened.inner), (Dialect.NATIVE, "login", {"b": 2}))
+    def test_native_operation_key_takes_precedence(self):
+        envelope = self.decode_both(
+            {"service": "users", "opcao": "login", "data": {"a": 1}, "dados": {"b": 2}}
+        )
+        self.assertEqual(
+            (envelope.dialect, envelope.name, envelope.inner), (Dialect.NATIVE, "login", {"b": 2})
+        )
 
-    def test_an_empty_operation_leaves_it_to_the_other(self):
+    def test_empty_operation_key_yields_to_the_other_dialect(self):
         for empty in (None, ""):
-            opened = self.opened({"opcao": empty, "service": "users"})
-            self.assertEqual((opened.dialect, opened.name), (Dialect.SERVICE, "users"))
-            self.assertEqual(self.opened({"opcao": empty}).dialect, Dialect.NATIVE)
-            self.assertEqual(self.opened({"service": empty}).dialect, Dialect.SERVICE)
+            envelope = self.decode_both({"opcao": empty, "service": "users"})
+            self.assertEqual((envelope.dialect, envelope.name), (Dialect.SERVICE, "users"))
+            self.assertEqual(self.decode_both({"opcao": empty}).dialect, Dialect.NATIVE)
+            self.assertEqual(self.decode_both({"service": empty}).dialect, Dialect.SERVICE)
 
-    def test_the_inner_map_may_have_the_other_envelopes_key(self):
-        opened = self.opened({"opcao": "login", "data": {"user": "ana"}})
-        self.assertEqual((opened.dialect, opened.inner), (Dialect.NATIVE, {"user": "ana"}))
+    def test_inner_map_may_use_the_other_dialects_key(self):
+        envelope = self.decode_both({"opcao": "login", "data": {"user": "ana"}})
+        self.assertEqual((envelope.dialect, envelope.inner), (Dialect.NATIVE, {"user": "ana"}))
 
-    def test_without_an_operation_the_inner_maps_key_tells(self):
+    def test_inner_map_key_decides_the_dialect_without_an_operation(self):
         for outer, dialect in (
             ({"dados": {}}, Dialect.NATIVE),
             ({"data": {}}, Dialect.SERVICE),
             ({}, Dialect.SERVICE),
             ({"x": 1}, Dialect.SERVICE),
         ):
-            opened = self.opened(outer)
-            self.assertEqual((opened.dialect, opened.name), (dialect, None))
+            envelope = self.decode_both(outer)
+            self.assertEqual((envelope.dialect, envelope.name), (dialect, None))
 
-    def test_blanks_before_json_do_no_harm(self):
+    def test_whitespace_and_bom_before_json_are_ignored(self):
         for before in (b" ", b"\n\t\r ", b"\xef\xbb\xbf", b"\xef\xbb\xbf\r\n"):
-            opened = open_envelope(before + b'{"opcao":"login"}')
-            self.assertEqual((opened.encoding, opened.name), (Encoding.JSON, "login"))
+            envelope = open_envelope(before + b'{"opcao":"login"}')
+            self.assertEqual((envelope.encoding, envelope.name), (Encoding.JSON, "login"))
 
-    def test_a_body_that_is_no_map_is_refused(self):
+    def test_body_that_is_not_a_map_is_refused(self):
         for value in (None, 1, "login", [], ["opcao", "login"], True):
             refusal = self.assertRaises(Refusal, open_envelope, msgpack.packb(value))
             self.assertEqual((refusal.code, refusal.reason), (Code.MALFORMED, Reason.NOT_A_MAP))
 
-    def test_a_body_over_the_limit_is_refused(self):
+    def test_oversized_body_is_refused(self):
         refusal = self.assertRaises(Refusal, open_envelope, b"{" + b" " * REQUEST_BYTES_MAX)
         self.assertEqual((refusal.code, refusal.reason), (Code.TOO_LARGE, Reason.TOO_MANY_BYTES))
 
@@ -108,8 +112,8 @@ class Detection(SynchronousTestCase):
             self.assertEqual(unreadable(body), Heading(Dialect.SERVICE, encoding, "error"))
 
 
-class Sealing(SynchronousTestCase):
-    def test_clock_and_timestamp_stand_in_the_inner_map_and_beside_it(self):
+class EncodingTests(SynchronousTestCase):
+    def test_clock_and_timestamp_are_in_both_inner_and_outer_map(self):
         for dialect, encoding in COMBINATIONS:
             body = seal(Heading(dialect, encoding, "login"), {"user": "ana"}, 7, 1.5)
             name_key, inner_key = dialect.value
@@ -124,17 +128,17 @@ class Sealing(SynchronousTestCase):
                 open_envelope(body), Envelope(dialect, encoding, "login", outer[inner_key], outer)
             )
 
-    def test_the_timestamp_is_a_float64(self):
+    def test_timestamp_is_encoded_as_float64(self):
         body = seal(Heading(Dialect.NATIVE, Encoding.MSGPACK, "login"), {}, 7, 2.0)
         self.assertEqual(body.count(b"\xa9timestamp\xcb\x40\x00\x00\x00\x00\x00\x00\x00"), 2)
 
 
-class Names(SynchronousTestCase):
-    def test_a_name_is_repeated_as_it_came(self):
+class EchoedNameTests(SynchronousTestCase):
+    def test_safe_operation_name_is_echoed_unchanged(self):
         for name in ("login", "enviar mensagens para um usuario especifico", "apagar canal", "olá", "x" * 64):
             self.assertEqual(repeatable(name), name)
 
-    def test_a_name_that_is_not_safe_to_repeat_is_not(self):
+    def test_unsafe_operation_name_is_replaced_with_error(self):
         for name in (
             None,
             1,
@@ -152,13 +156,13 @@ class Names(SynchronousTestCase):
             self.assertEqual(repeatable(name), "error")
 
 
-class Clocks(SynchronousTestCase):
-    def test_only_an_integer_is_a_clock(self):
+class ClockTests(SynchronousTestCase):
+    def test_only_an_integer_is_read_as_a_clock(self):
         for value in (None, float("nan"), 1.0, "7", "", True, False, [], {}):
             self.assertIsNone(clock_of(value))
         for value in (0, 1, CLOCK_MAX):
             self.assertEqual(clock_of(value), value)
 
-    def test_an_integer_out_of_range_is_refused(self):
+    def test_clock_out_of_range_is_refused(self):
         for value in (-1, CLOCK_MAX + 1, 2**64, -(2**63)):
             self.assertEqual(self.assertRaises(Refusal, clock_of, value).code, Code.INVALID_CLOCK)

@@ -1,4 +1,4 @@
-"""Clients' times, in all the forms in which they come."""
+"""Tests for parsing the timestamps that clients send."""
 
 from datetime import UTC, datetime
 
@@ -8,20 +8,20 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.wire.texts import seconds_of, understand
 
 NOON = 1_704_110_400.0
-"""2024-01-01 12:00 UTC."""
+"""The timestamp of 2024-01-01 12:00 UTC."""
 
 
-class Seconds(SynchronousTestCase):
-    def test_seconds(self):
+class ParseTimestampTests(SynchronousTestCase):
+    def test_number_up_to_1e11_is_read_as_seconds(self):
         for value in (0, 0.0, -1.5, 1_700_000_000, 1_700_000_000.25, 1e11):
             self.assertEqual(seconds_of(value), value)
             self.assertIs(type(seconds_of(value)), float)
 
-    def test_above_1e11_a_number_is_milliseconds(self):
+    def test_number_above_1e11_is_read_as_milliseconds(self):
         self.assertEqual(seconds_of(1_700_000_000_250), 1_700_000_000.25)
         self.assertEqual(seconds_of(1_700_000_000_250.0), 1_700_000_000.25)
 
-    def test_iso_8601(self):
+    def test_iso_8601_variants_are_parsed(self):
         for text in (
             "2024-01-01T12:00:00Z",
             "2024-01-01T12:00:00",
@@ -36,7 +36,7 @@ class Seconds(SynchronousTestCase):
         self.assertEqual(seconds_of("2024-01-01T12:00:00.250Z"), NOON + 0.25)
         self.assertIs(type(seconds_of("2024-01-01")), float)
 
-    def test_what_is_no_time_is_not_understood(self):
+    def test_invalid_timestamp_is_read_as_none(self):
         for value in (
             *(None, True, False, "", "agora", "12:00", "2024-13-01", "2024-01-01T25:00:00", "1700000000"),
             *(float("nan"), float("inf"), -float("inf"), 1e300, -1e300, 2**64, -(2**63), 10**64, 1e15),
@@ -45,12 +45,12 @@ class Seconds(SynchronousTestCase):
             self.assertIsNone(seconds_of(value), repr(value))
 
 
-class Understanding(SynchronousTestCase):
-    def test_the_ends_of_the_calendar(self):
+class FirstTimestampTests(SynchronousTestCase):
+    def test_only_years_1_to_9999_are_valid(self):
         for inside in ("0001-01-01", "9999-12-31T23:59:59", "9999-12-31T23:59:59-00:00", 253_402_300_799_000):
             self.assertIsNotNone(datetime.fromtimestamp(seconds_of(inside), UTC))
         for outside in (
-            "9999-12-31T23:59:59.999999",  # as a float it is the next year
+            "9999-12-31T23:59:59.999999",  # rounds up to year 10000 as a float
             "9999-12-31T23:59:59-01:00",
             "0001-01-01T00:00:00+01:00",
             253_402_300_800_000,
@@ -58,12 +58,12 @@ class Understanding(SynchronousTestCase):
         ):
             self.assertIsNone(seconds_of(outside), outside)
 
-    def test_the_first_that_is_understood_counts(self):
+    def test_first_valid_timestamp_is_used(self):
         self.assertEqual(understand(None, "agora", 1.5, 2.5), (1.5, None))
         self.assertEqual(understand(), (None, None))
         self.assertEqual(understand(None, "agora", True), (None, None))
 
-    def test_another_form_is_kept_as_it_came(self):
+    def test_original_form_is_kept_unless_it_is_float_seconds(self):
         for value in (1_700_000_000, 1_700_000_000_250, 1_700_000_000_250.0, "2024-01-01T12:00:00Z"):
             self.assertEqual(understand(value), (seconds_of(value), value))
             self.assertIs(understand(value)[1], value)
@@ -78,7 +78,7 @@ class Understanding(SynchronousTestCase):
         | st.datetimes().map(str)
     )
     @settings(deadline=None, max_examples=200, derandomize=True, database=None)
-    def test_whatever_is_understood_is_a_date(self, value):
+    def test_every_parsed_timestamp_converts_to_a_datetime(self, value):
         seconds, sent = understand(value)
         if seconds is None:
             self.assertIsNone(sent)
@@ -88,7 +88,7 @@ class Understanding(SynchronousTestCase):
 
     @given(st.datetimes(timezones=st.just(UTC)))
     @settings(deadline=None, max_examples=100, derandomize=True, database=None)
-    def test_iso_8601_is_read_as_it_was_written(self, moment):
+    def test_iso_8601_timestamp_survives_a_round_trip(self, moment):
         self.assertEqual(
             seconds_of(moment.isoformat()), (moment - datetime(1970, 1, 1, tzinfo=UTC)).total_seconds()
         )

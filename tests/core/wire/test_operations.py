@@ -1,4 +1,4 @@
-"""The table of operations, compared with the one of the protocol."""
+"""Tests that the table of operations matches the protocol's documentation."""
 
 import re
 from pathlib import Path
@@ -11,15 +11,14 @@ from bulletin.core.wire.requests import BY_NAME
 PROTOCOL = Path(__file__).parents[3] / "docs/protocol.md"
 
 
-class Table(SynchronousTestCase):
-    def test_every_name_of_the_protocol_and_no_other(self):
-        """Native, service, others."""
+class OperationTableTests(SynchronousTestCase):
+    def test_operation_names_match_the_protocol_documentation(self):
         _, _, table = PROTOCOL.read_text("utf-8").partition("| operation | native; service; other names |")
         rows = [line.split("|")[2] for line in table.partition("\n\n")[0].splitlines()[2:]]
         documented = {tuple(re.findall("`(.+?)`", names)) for names in rows}
         self.assertEqual({operation.names for operation in BY_NAME.values()}, documented)
 
-    def test_every_name_is_repeated_and_has_no_word_that_clients_search(self):
+    def test_operation_names_are_safe_to_echo(self):
         for name in BY_NAME:
             self.assertEqual(repeatable(name), name)
             for word in ("erro", "OK", "sucesso"):

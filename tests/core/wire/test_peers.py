@@ -1,4 +1,4 @@
-"""Frames between servers: what comes out is what went in, and anything else is refused."""
+"""Tests for the encoding and validation of frames between servers."""
 
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
@@ -13,7 +13,7 @@ def frame(*messages: tuple) -> Frame:
 
 
 class FrameTests(SynchronousTestCase):
-    def test_every_kind(self) -> None:
+    def test_every_message_kind_survives_a_round_trip(self) -> None:
         for kind, types in KINDS.items():
             fields = [EXAMPLES[field] for field in types]
             if kind in {"requests", "replies"}:
@@ -21,7 +21,7 @@ class FrameTests(SynchronousTestCase):
             sent = frame((kind, *fields))
             self.assertEqual([*map(tuple, decode(encode(sent)).messages)], sent.messages, kind)
 
-    def test_wrong_messages(self) -> None:
+    def test_frame_with_an_invalid_message_is_rejected(self) -> None:
         wrong = [
             ("unknown", 1),
             ("vote",),
@@ -38,12 +38,12 @@ class FrameTests(SynchronousTestCase):
             with self.subTest(message):
                 self.assertRaises(ValueError, decode, encode(frame(message)))
 
-    def test_what_is_no_frame(self) -> None:
+    def test_malformed_frame_is_rejected(self) -> None:
         good = msgpack.unpackb(encode(frame()))
-        for place, other in ((0, b"short"), (3, -1), (4, 1), (6, b"no digest"), (7, {})):
-            with self.subTest(place):
+        for index, other in ((0, b"short"), (3, -1), (4, 1), (6, b"no digest"), (7, {})):
+            with self.subTest(index):
                 self.assertRaises(
-                    ValueError, decode, msgpack.packb([*good[:place], other, *good[place + 1 :]])
+                    ValueError, decode, msgpack.packb([*good[:index], other, *good[index + 1 :]])
                 )
         for data in (
             b"",

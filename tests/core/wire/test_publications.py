@@ -1,4 +1,4 @@
-"""What readers get: topic and body."""
+"""Tests for the topics and bodies of publications."""
 
 import msgpack
 from hypothesis import given, settings, strategies as st
@@ -23,7 +23,7 @@ from bulletin.core.wire.publications import (
 )
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
-REPEATABLE = settings(deadline=None, max_examples=150, derandomize=True, database=None)
+DETERMINISTIC = settings(deadline=None, max_examples=150, derandomize=True, database=None)
 
 
 def post(kind=CHANNEL, **changes):
@@ -47,7 +47,7 @@ def post(kind=CHANNEL, **changes):
 
 
 def published(post, **changes):
-    """What a reader knows of a post."""
+    """Return a post as a client receives it."""
     names = [
         "kind",
         "stream",
@@ -64,8 +64,8 @@ def published(post, **changes):
     return Published(**{**{name: getattr(post, name) for name in names}, **changes})
 
 
-class Posts(SynchronousTestCase):
-    def test_a_post_of_a_channel_is_two_shapes_in_one(self):
+class PostTests(SynchronousTestCase):
+    def test_channel_post_has_both_the_flat_and_the_service_form(self):
         topic, body = write_post(post())
         self.assertEqual(topic, b"geral")
         self.assertEqual(
@@ -88,7 +88,7 @@ class Posts(SynchronousTestCase):
             },
         )
 
-    def test_a_private_message_is_two_shapes_in_one(self):
+    def test_private_message_has_both_the_flat_and_the_service_form(self):
         topic, body = write_post(post(INBOX))
         self.assertEqual(topic, b"bia")
         self.assertEqual(
@@ -121,14 +121,14 @@ class Posts(SynchronousTestCase):
             },
         )
 
-    def test_flat_leaves_service_and_data_out(self):
+    def test_flat_only_post_omits_service_and_data(self):
         for kind in StreamKind:
-            whole = msgpack.unpackb(write_post(post(kind))[1])
-            del whole["service"], whole["data"]
-            self.assertEqual(msgpack.unpackb(write_post(post(kind), flat_only=True)[1]), whole)
-            self.assertEqual(flat(post(kind)), whole)
+            fields = msgpack.unpackb(write_post(post(kind))[1])
+            del fields["service"], fields["data"]
+            self.assertEqual(msgpack.unpackb(write_post(post(kind), flat_only=True)[1]), fields)
+            self.assertEqual(flat(post(kind)), fields)
 
-    def test_the_timestamp_is_a_float64_and_another_form_goes_along(self):
+    def test_timestamp_is_a_float_and_its_original_form_is_included(self):
         for sent in (1_700_000_000, 1_700_000_000_250, 1_700_000_000_250.0, "2023-11-14T22:13:20Z"):
             _, body = write_post(post(timestamp=1_700_000_000.0, sent=sent))
             fields = msgpack.unpackb(body)
@@ -137,31 +137,31 @@ class Posts(SynchronousTestCase):
             self.assertIs(type(fields["data"]["timestamp"]), float)
         self.assertNotIn("enviado", msgpack.unpackb(write_post(post())[1]))
 
-    def test_a_board_that_was_never_synchronised_says_so(self):
+    def test_uncertainty_is_null_if_the_clock_was_never_synchronised(self):
         self.assertIsNone(msgpack.unpackb(write_post(post(uncertainty=None))[1])["incerteza"])
 
-    def test_a_bell_has_no_text(self):
+    def test_bell_omits_the_text_of_the_post(self):
         for flat_only in (False, True):
             frames = write_post(post(), flat_only=flat_only, bell=True)
             self.assertNotIn("olá".encode(), frames[1])
             self.assertEqual(read(*frames), published(post(), message=None))
 
-    def test_topics_are_the_names_bytes(self):
+    def test_topic_is_the_stream_name_in_utf_8(self):
         for name in ("geral", "são paulo", "日本"):
             self.assertEqual(write_post(post(stream=name))[0], name.encode())
 
-    def test_the_largest_post_can_be_read(self):
+    def test_largest_post_fits_into_a_publication(self):
         largest = post(stream="é" * 32, user="x" * 64, id="x" * 64, message="x" * MESSAGE_BYTES_MAX)
         topic, body = write_post(largest)
         self.assertLess(len(body), PUBLICATION_BYTES_MAX)
         self.assertEqual(read(topic, body), published(largest))
 
 
-class Beacons(SynchronousTestCase):
-    def test_heads_travel_under_a_topic_that_no_name_can_have(self):
+class HeadBeaconTests(SynchronousTestCase):
+    def test_beacon_topic_cannot_collide_with_a_name(self):
         self.assertEqual(HEADS_TOPIC[:1], b"\0")
 
-    def test_a_beacon_tells_the_last_seq_of_each_stream(self):
+    def test_beacon_lists_the_last_seq_of_each_stream(self):
         heads = (Head(CHANNEL, "geral", 7), Head(CHANNEL, "avisos", 1), Head(INBOX, "ana", 3))
         ((topic, body),) = write_heads(heads, 9, 1.5)
         self.assertEqual(topic, HEADS_TOPIC)
@@ -181,19 +181,19 @@ class Beacons(SynchronousTestCase):
         )
         self.assertEqual(read(topic, body), Heads(heads, 9, 1.5))
 
-    def test_many_streams_make_several_frames(self):
+    def test_large_beacon_is_split_into_several_frames(self):
         heads = tuple(Head(CHANNEL, f"{n:064}", CLOCK_MAX) for n in range(2 * HEADS_PER_FRAME_MAX + 1))
         frames = list(write_heads(heads, 9, 1.5))
         self.assertEqual(len(frames), 3)
         self.assertLess(max(len(body) for _, body in frames), PUBLICATION_BYTES_MAX)
         self.assertEqual(tuple(head for frame in frames for head in read(*frame).heads), heads)
 
-    def test_nothing_changed_is_nothing_to_tell(self):
+    def test_beacon_without_heads_produces_no_frame(self):
         self.assertEqual(list(write_heads((), 9, 1.5)), [])
 
 
-class Elections(SynchronousTestCase):
-    def test_the_new_leader_is_announced_as_clients_know_it(self):
+class ElectionTests(SynchronousTestCase):
+    def test_new_leader_is_announced_in_the_format_that_clients_expect(self):
         topic, body = write(Election("servidor-2", 9, 1.5))
         self.assertEqual(topic, b"servers")
         self.assertEqual(
@@ -208,8 +208,8 @@ class Elections(SynchronousTestCase):
         self.assertEqual(read(topic, body), Election("servidor-2", 9, 1.5))
 
 
-class Reading(SynchronousTestCase):
-    def refused(self, topic, fields, field=None, reason=None, code=Code.INVALID_FIELD):
+class DecodingTests(SynchronousTestCase):
+    def assert_refused(self, topic, fields, field=None, reason=None, code=Code.INVALID_FIELD):
         refusal = self.assertRaises(Refusal, read, topic, msgpack.packb(fields))
         self.assertEqual((refusal.code, refusal.field, refusal.reason), (code, field, reason))
 
@@ -222,7 +222,7 @@ class Reading(SynchronousTestCase):
             refusal = self.assertRaises(Refusal, read, topic, body)
             self.assertEqual((refusal.field, refusal.reason), ("topic", Reason.UNKNOWN_VALUE))
 
-    def test_each_field_is_checked(self):
+    def test_post_with_an_invalid_field_is_refused(self):
         for field, value, reason in (
             ("type", "private", Reason.UNKNOWN_VALUE),
             ("type", None, Reason.UNKNOWN_VALUE),
@@ -243,17 +243,17 @@ class Reading(SynchronousTestCase):
             ("recebido", None, Reason.MISSING),
             ("incerteza", float("inf"), Reason.OUT_OF_RANGE),
         ):
-            self.refused(b"geral", {**flat(post()), field: value}, field, reason)
-        self.refused(
+            self.assert_refused(b"geral", {**flat(post()), field: value}, field, reason)
+        self.assert_refused(
             b"geral", {**flat(post()), "clock": -1}, "clock", Reason.OUT_OF_RANGE, Code.INVALID_CLOCK
         )
 
-    def test_what_is_no_map_is_refused(self):
+    def test_publication_that_is_not_a_map_is_refused(self):
         for value in ([], 1, None, "x"):
-            self.refused(b"geral", value, reason=Reason.NOT_A_MAP, code=Code.MALFORMED)
+            self.assert_refused(b"geral", value, reason=Reason.NOT_A_MAP, code=Code.MALFORMED)
         self.assertRaises(Refusal, read_flat, [])
 
-    def test_events_are_checked_too(self):
+    def test_invalid_beacon_or_election_is_refused(self):
         for topic, fields, field in (
             (HEADS_TOPIC, {}, "service"),
             (HEADS_TOPIC, {"service": "heads"}, "data"),
@@ -302,10 +302,10 @@ POSTS = st.builds(
 )
 
 
-class Properties(SynchronousTestCase):
+class PropertyTests(SynchronousTestCase):
     @given(POSTS, st.booleans())
-    @REPEATABLE
-    def test_a_post_is_read_as_it_was_written(self, post, flat_only):
+    @DETERMINISTIC
+    def test_post_survives_a_round_trip(self, post, flat_only):
         self.assertEqual(read(*write_post(post, flat_only=flat_only)), post)
 
     @given(
@@ -317,8 +317,8 @@ class Properties(SynchronousTestCase):
         st.integers(0, CLOCK_MAX),
         TIMES,
     )
-    @REPEATABLE
-    def test_heads_are_read_as_they_were_written(self, streams, clock, timestamp):
+    @DETERMINISTIC
+    def test_heads_survive_a_round_trip(self, streams, clock, timestamp):
         heads = [Head(kind, stream, seq) for (kind, stream), seq in sorted(streams.items())]
         frames = list(write_heads(heads, clock, timestamp))
         self.assertEqual([head for frame in frames for head in read(*frame).heads], heads)
@@ -328,8 +328,8 @@ class Properties(SynchronousTestCase):
         st.binary(max_size=80),
         st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255)), min_size=1, max_size=3),
     )
-    @REPEATABLE
-    def test_nothing_but_refusals(self, topic, junk, edits):
+    @DETERMINISTIC
+    def test_corrupted_publication_raises_only_refusals(self, topic, junk, edits):
         bodies = [junk]
         for _, body in (
             write_post(post()),

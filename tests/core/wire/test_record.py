@@ -1,4 +1,4 @@
-"""Messages between our own roles: whatever their declarations allow survives a round trip, and nothing else is accepted."""
+"""Tests that declared messages between roles survive a round trip, and that nothing else is accepted."""
 
 from typing import Any
 
@@ -20,20 +20,19 @@ PROTOCOLS: dict[str, Protocol[Any]] = {
 }
 
 
-class Declared(SynchronousTestCase):
+class ProtocolTests(SynchronousTestCase):
     @given(st.data())
-    def test_round_trip(self, data: st.DataObject) -> None:
+    def test_every_declared_message_survives_a_round_trip(self, data: st.DataObject) -> None:
         protocol = PROTOCOLS[data.draw(st.sampled_from([*PROTOCOLS]))]
         message = data.draw(messages(data.draw(st.sampled_from([*protocol.messages.values()]))))
         self.assertEqual(protocol.decode(protocol.encode(message)), message)
 
     @given(st.data())
-    def test_a_wrong_value(self, data: st.DataObject) -> None:
-        """A message in which any field has a wrong type, or lacks, is refused."""
+    def test_message_with_a_missing_or_mistyped_field_is_refused(self, data: st.DataObject) -> None:
         protocol = PROTOCOLS[data.draw(st.sampled_from([*PROTOCOLS]))]
-        made = data.draw(st.sampled_from([made for made in protocol.messages.values() if fields_of(made)]))
+        cls = data.draw(st.sampled_from([cls for cls in protocol.messages.values() if fields_of(cls)]))
         parts = codec.unpack(
-            protocol.encode(data.draw(messages(made))), bytes_max=10**7, nesting_max=9, items_max=10**5
+            protocol.encode(data.draw(messages(cls))), bytes_max=10**7, nesting_max=9, items_max=10**5
         )
         self.assertRaises(Refusal, protocol.decode, codec.pack(parts[:-1]))
         parts[data.draw(st.integers(1, len(parts) - 1))] = data.draw(
@@ -41,7 +40,7 @@ class Declared(SynchronousTestCase):
         )
         self.assertRaises(Refusal, protocol.decode, codec.pack(parts))
 
-    def test_no_message(self) -> None:
+    def test_frame_that_is_not_a_message_is_refused(self) -> None:
         for protocol in PROTOCOLS.values():
             for parts in (None, [], "x", {}, ["nothing"], [["list"]], [7]):
                 self.assertRaises(Refusal, protocol.decode, codec.pack(parts))

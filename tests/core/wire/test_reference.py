@@ -95,21 +95,21 @@ def request(**inner):
     return codec.pack({"service": inner.pop("service", "rank"), "data": inner})
 
 
-def particulars(refusal):
-    """What makes two refusals alike; exceptions are compared by identity."""
+def refusal_fields(refusal):
+    """Return the fields by which these tests compare refusals."""
     return refusal.code, refusal.field, refusal.reason
 
 
 class RoundTripTests(SynchronousTestCase):
-    def test_refusals_come_back_as_they_went(self):
+    def test_refusal_survives_a_round_trip(self):
         refusal = Refusal(Code.INVALID_FIELD, field="documento", reason=Reason.UNKNOWN_VALUE)
         for dialect, encoding in FOUR:
             sent = addressed(refusal, dialect, encoding, name="rank")
             read = decode_reply(encode(sent))
-            self.assertEqual(particulars(read.body), particulars(refusal))
+            self.assertEqual(refusal_fields(read.body), refusal_fields(refusal))
             self.assertEqual(attrs.evolve(read, body=refusal), sent)
 
-    def test_a_reply_has_its_stamps_beside_too(self):
+    def test_reply_has_clock_and_timestamp_in_the_outer_map_too(self):
         reply = codec.unpack(
             encode(addressed(RankReply(2, None), Dialect.NATIVE)), bytes_max=999, nesting_max=9, items_max=99
         )
@@ -123,18 +123,18 @@ class RoundTripTests(SynchronousTestCase):
             },
         )
 
-    def test_json_has_bytes_as_hex(self):
+    def test_json_encodes_bytes_as_hex(self):
         frame = encode(addressed(HeartbeatRequest("s", MEMBER, CLUSTER), encoding=Encoding.JSON))
         self.assertIn(MEMBER.hex().encode(), frame)
         self.assertIn(CLUSTER.hex().encode(), frame)
 
-    def test_old_clients_get_lists_and_signs_of_life_as_ever(self):
+    def test_list_and_heartbeat_replies_keep_the_format_of_old_clients(self):
         listed = addressed(ListReply((ListedServer("a", 1, "tcp://a:1"),)), encoding=Encoding.JSON)
         self.assertIn(b'"list":[{"name":"a","rank":1,"endereco":"tcp://a:1"}]', encode(listed))
         alive = addressed(HeartbeatReply(known=True, document=None), encoding=Encoding.JSON)
         self.assertIn(b'{"status":"OK","pedido"', encode(alive))
 
-    def test_success_and_error_share_no_word_that_clients_search_for(self):
+    def test_success_and_error_replies_avoid_each_others_keywords(self):
         for body in REPLIES:
             self.assertNotIn(b"erro", encode(addressed(body, encoding=Encoding.JSON)))
         for code in Code:
@@ -144,12 +144,12 @@ class RoundTripTests(SynchronousTestCase):
 
 
 class OldClientTests(SynchronousTestCase):
-    def test_rank_with_only_a_user(self):
+    def test_rank_request_needs_only_a_user(self):
         read = read_request(codec.pack({"service": "rank", "data": {"user": "server1"}}))
         self.assertEqual(read.body, RankRequest("server1", "", None, None, None))
         self.assertEqual((read.clock, read.timestamp, read.nonce), (None, None, None))
 
-    def test_an_inner_map_that_is_missing_null_or_empty(self):
+    def test_missing_null_or_empty_inner_map_is_accepted(self):
         for outer in (
             {"service": "list"},
             {"service": "list", "data": None},
@@ -157,34 +157,34 @@ class OldClientTests(SynchronousTestCase):
         ):
             self.assertEqual(read_request(codec.pack(outer)).body, ListRequest())
 
-    def test_stamps_beside_the_inner_map_count_when_it_has_none(self):
+    def test_clock_and_timestamp_fall_back_to_the_outer_map(self):
         read = read_request(codec.pack({"opcao": "clock", "dados": {}, "clock": 5, "timestamp": 9}))
         self.assertEqual((read.clock, read.timestamp), (5, 9.0))
 
-    def test_a_clock_that_is_none_is_no_clock(self):
+    def test_non_integer_clock_is_ignored(self):
         for clock in ("7", 7.0, True, float("nan"), [1]):
             self.assertIsNone(read_request(request(user="s", clock=clock)).clock)
 
-    def test_a_timestamp_that_is_none_is_no_timestamp(self):
+    def test_invalid_timestamp_is_ignored(self):
         for timestamp in ("yesterday", True, float("inf"), float("nan"), 2**60, {}):
             self.assertIsNone(read_request(request(user="s", timestamp=timestamp)).timestamp)
 
-    def test_fields_that_mean_something_else_cost_no_server_its_heartbeat(self):
-        """``termo`` and others are ours; a program of others may use them for something else."""
+    def test_invalid_optional_fields_do_not_invalidate_a_heartbeat(self):
+        """Third-party servers may use ``termo`` and our other optional fields for something else."""
         for odd in ({"termo": "x"}, {"coordinator": 3}, {"versao": [], "livres": -1}):
             read = read_request(request(service="heartbeat", user="s", indice=3, confirmado=2, **odd))
             self.assertEqual(read.body, HeartbeatRequest("s", None, None))
 
-    def test_hex_is_understood_in_messagepack(self):
+    def test_hex_string_is_accepted_for_bytes_in_messagepack(self):
         read = read_request(request(user="s", membro=MEMBER.hex()))
         self.assertEqual(read.body.member, MEMBER)
 
 
 class RefusalTests(SynchronousTestCase):
-    def refused(self, frame, code, field=None, reason=None):
-        self.assertEqual(particulars(read_request(frame).body), (code, field, reason))
+    def assert_refused(self, frame, code, field=None, reason=None):
+        self.assertEqual(refusal_fields(read_request(frame).body), (code, field, reason))
 
-    def test_fields_out_of_their_bounds(self):
+    def test_request_with_an_invalid_field_is_refused(self):
         for fields, field, reason in [
             ({}, "user", Reason.MISSING),
             ({"user": ""}, "user", Reason.EMPTY),
@@ -196,31 +196,35 @@ class RefusalTests(SynchronousTestCase):
             ({"user": "s", "esperados": True}, "esperados", Reason.WRONG_TYPE),
             ({"user": "s", "pedido": -1}, "pedido", Reason.OUT_OF_RANGE),
         ]:
-            self.refused(request(**fields), Code.INVALID_FIELD, field, reason)
+            self.assert_refused(request(**fields), Code.INVALID_FIELD, field, reason)
 
-    def test_lone_surrogates(self):
-        self.refused(
+    def test_lone_surrogate_is_refused(self):
+        self.assert_refused(
             b'{"service":"rank","data":{"user":"\\ud800"}}', Code.INVALID_FIELD, "user", Reason.NOT_UNICODE
         )
 
-    def test_a_clock_out_of_range(self):
+    def test_clock_out_of_range_is_refused(self):
         for clock in (-1, 2**53 + 1, 2**63):
-            self.refused(request(user="s", clock=clock), Code.INVALID_CLOCK, "clock", Reason.OUT_OF_RANGE)
+            self.assert_refused(
+                request(user="s", clock=clock), Code.INVALID_CLOCK, "clock", Reason.OUT_OF_RANGE
+            )
 
-    def test_an_operation_that_is_none(self):
+    def test_unknown_operation_is_refused(self):
         for service in ("publish", 7, None, ["rank"], ""):
-            self.refused(request(service=service), Code.UNKNOWN_OPERATION)
+            self.assert_refused(request(service=service), Code.UNKNOWN_OPERATION)
 
-    def test_bodies_that_are_none(self):
+    def test_malformed_or_oversized_body_is_refused(self):
         for frame in (b"", b"\xc1", b"{", b"\x93\x01\x02"):
-            self.refused(frame, Code.MALFORMED, reason=Reason.NOT_DECODABLE)
-        self.refused(codec.pack([1]), Code.MALFORMED, reason=Reason.NOT_A_MAP)
-        self.refused(codec.pack({"x": 1}), Code.UNKNOWN_OPERATION)
-        self.refused(codec.pack({"opcao": "rank", "dados": 3}), Code.MALFORMED, "dados", Reason.NOT_A_MAP)
-        self.refused(request(user="s", x=[[[[1]]]]), Code.TOO_LARGE, reason=Reason.TOO_DEEP)
-        self.refused(b"\xa0" * 200_000, Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES)
+            self.assert_refused(frame, Code.MALFORMED, reason=Reason.NOT_DECODABLE)
+        self.assert_refused(codec.pack([1]), Code.MALFORMED, reason=Reason.NOT_A_MAP)
+        self.assert_refused(codec.pack({"x": 1}), Code.UNKNOWN_OPERATION)
+        self.assert_refused(
+            codec.pack({"opcao": "rank", "dados": 3}), Code.MALFORMED, "dados", Reason.NOT_A_MAP
+        )
+        self.assert_refused(request(user="s", x=[[[[1]]]]), Code.TOO_LARGE, reason=Reason.TOO_DEEP)
+        self.assert_refused(b"\xa0" * 200_000, Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES)
 
-    def test_what_can_be_read_of_a_refused_request_shapes_its_reply(self):
+    def test_refused_request_keeps_its_dialect_encoding_nonce_and_name(self):
         for dialect, encoding in FOUR:
             frame = encode(addressed(RankRequest("", "", None, None, None), dialect, encoding, nonce=9))
             read = read_request(frame)
@@ -230,7 +234,7 @@ class RefusalTests(SynchronousTestCase):
     def test_json_that_cannot_be_read_is_answered_in_json(self):
         self.assertIs(read_request(b"{").encoding, Encoding.JSON)
 
-    def test_replies_that_are_none(self):
+    def test_malformed_reply_is_refused(self):
         for outer in (
             {"service": "rank", "data": {}},
             {"service": "rank", "data": {"rank": 0}},
@@ -263,23 +267,23 @@ NAMES = st.sampled_from(["rank", "list", "heartbeat", "clock", "sonda", "rodada"
 class FuzzTests(SynchronousTestCase):
     @settings(deadline=None, max_examples=150, derandomize=True)
     @given(NAMES, st.dictionaries(st.sampled_from(FIELDS), PLAIN, max_size=6), st.sampled_from(Dialect))
-    def test_maps_of_any_kind(self, name, inner, dialect):
+    def test_arbitrary_maps_raise_only_refusals(self, name, inner, dialect):
         operation, data = dialect.value
-        self.total(codec.pack({operation: name, data: inner}))
+        self.assert_decodes_safely(codec.pack({operation: name, data: inner}))
 
     @settings(deadline=None, max_examples=150, derandomize=True)
     @given(st.binary(max_size=64), st.sampled_from(REQUESTS + REPLIES), st.sampled_from(FOUR), st.data())
-    def test_bytes_of_any_kind(self, junk, body, form, data):
-        self.total(junk)
+    def test_arbitrary_bytes_raise_only_refusals(self, junk, body, form, data):
+        self.assert_decodes_safely(junk)
         frame = bytearray(encode(addressed(body, *form)))
         place = data.draw(st.integers(0, len(frame) - 1))
         frame[place] ^= data.draw(st.integers(1, 255))
-        self.total(bytes(frame))
-        self.total(bytes(frame[:place]))
+        self.assert_decodes_safely(bytes(frame))
+        self.assert_decodes_safely(bytes(frame[:place]))
 
-    def total(self, frame):
+    def assert_decodes_safely(self, frame):
         read = read_request(frame)
-        # Whatever it was, its reply can be given.
+        # A reply must be encodable for any request.
         encode(attrs.evolve(read, body=Refusal(Code.MALFORMED), clock=1, timestamp=1.0))
         with contextlib.suppress(Refusal):
             decode_reply(frame)

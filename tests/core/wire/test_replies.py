@@ -1,4 +1,4 @@
-"""Replies: in the dialect and encoding of the request, with the words that clients search for and no others."""
+"""Tests for replies: their fields in each dialect and encoding, and the keywords that clients search for."""
 
 import itertools
 import json
@@ -39,7 +39,7 @@ from bulletin.core.wire.requests import BY_NAME, result_of
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
-REPEATABLE = settings(deadline=None, max_examples=150, derandomize=True, database=None)
+DETERMINISTIC = settings(deadline=None, max_examples=150, derandomize=True, database=None)
 RECEIPT = Receipt(7, 2, bytes(range(32)))
 EXAMPLES = {
     LoggedIn: LoggedIn(True),
@@ -67,26 +67,28 @@ def decode(body):
 
 class RepliesCase(SynchronousTestCase):
     def inner(self, name, result, dialect, encoding=Encoding.MSGPACK):
-        """The inner map of a reply, less the common fields, which are checked."""
+        """Encode a reply, check its common fields, and return the inner map without them."""
         heading = Heading(dialect, encoding, name)
-        made = refuse if isinstance(result, Refusal) else write
-        body = made(heading, result, 9, 1.5)
+        encode = refuse if isinstance(result, Refusal) else write
+        body = encode(heading, result, 9, 1.5)
         self.assertEqual(body[:1] == b"{", encoding is Encoding.JSON)
         outer = decode(body)
         name_key, inner_key = dialect.value
         inner = outer[inner_key]
-        beside = {} if dialect is Dialect.NATIVE else {"success": not isinstance(result, Refusal)}
+        outer_fields = {} if dialect is Dialect.NATIVE else {"success": not isinstance(result, Refusal)}
         for key in ("users", "channels", "messages", "publications", "message"):
-            if beside and outer.get(key) is not None:
-                beside[key] = inner[key]
-        self.assertEqual(outer, {name_key: name, inner_key: inner, "timestamp": 1.5, "clock": 9, **beside})
+            if outer_fields and outer.get(key) is not None:
+                outer_fields[key] = inner[key]
+        self.assertEqual(
+            outer, {name_key: name, inner_key: inner, "timestamp": 1.5, "clock": 9, **outer_fields}
+        )
         self.assertEqual((inner.pop("timestamp"), inner.pop("clock")), (1.5, 9))
         return inner
 
 
-class Success(RepliesCase):
+class SuccessTests(RepliesCase):
     def expect(self, operation, fields):
-        """What the reply to each of an operation's names is, in all four combinations."""
+        """Assert the reply's fields for every name of an operation, in both dialects and both encodings."""
         for name, (dialect, encoding) in itertools.product(BY_NAME[operation].names, COMBINATIONS):
             inner = self.inner(name, RESULTS[operation], dialect, encoding)
             status = inner.pop("status")
@@ -96,22 +98,22 @@ class Success(RepliesCase):
             self.assertEqual(message is not None, dialect is Dialect.NATIVE)
             self.assertEqual(inner, fields(name))
 
-    def test_login(self):
+    def test_login_reply_says_whether_the_user_existed(self):
         self.expect("login", lambda name: {"existente": True})
 
-    def test_create_channel(self):
+    def test_create_channel_reply_says_whether_the_channel_existed(self):
         self.expect("channel", lambda name: {"existente": False})
 
-    def test_list_users(self):
+    def test_user_list_is_sent_under_all_its_aliases(self):
         names = ["ana", "bia"]
         self.expect("users", lambda name: {"users": names, "lista": names, "mais": False, "more": False})
 
-    def test_list_channels(self):
+    def test_channel_list_is_sent_under_all_its_aliases_with_seqs(self):
         names = ["geral", "segredo"]
         lists = {"channels": names, "users": names, "lista": names, "seqs": [7, None]}
         self.expect("channels", lambda name: {**lists, "mais": True, "more": True})
 
-    def test_publish_and_send(self):
+    def test_post_reply_has_id_seq_and_receipt(self):
         fields = {
             "id": "k:1",
             "seq": 5,
@@ -120,7 +122,7 @@ class Success(RepliesCase):
         self.expect("publish", lambda name: fields)
         self.expect("message", lambda name: fields)
 
-    def test_history(self):
+    def test_history_reply_adds_publications_for_legacy_names(self):
         items = [flat(post()), flat(post(INBOX))]
 
         def fields(name):
@@ -129,18 +131,18 @@ class Success(RepliesCase):
 
         self.expect("history", fields)
 
-    def test_items_of_a_history_are_flat(self):
+    def test_history_items_have_only_the_flat_form(self):
         inner = self.inner("history", Page((post(),), more=False), Dialect.SERVICE)
         self.assertNotIn("service", inner["messages"][0])
         self.assertNotIn("data", inner["messages"][0])
 
-    def test_every_reply_to_a_request_with_an_id_has_it(self):
+    def test_success_reply_echoes_the_request_id(self):
         for (name, result), (dialect, encoding) in itertools.product(RESULTS.items(), COMBINATIONS):
             body = write(Heading(dialect, encoding, name, "k:1"), result, 9, 1.5)
             self.assertEqual(decode(body)[dialect.value[1]]["id"], "k:1")
 
-    def test_short_lists_beside_the_data(self):
-        """One old client looks for them there; long ones would cost the others too much."""
+    def test_only_short_lists_are_repeated_in_the_outer_map(self):
+        """An old client reads them there, but repeating long lists would be too costly for the others."""
         page = Page((post(),) * 100, more=False)
         longer = Page((post(),) * 101, more=False)
         for name, key, short, long in (
@@ -153,27 +155,27 @@ class Success(RepliesCase):
             outer = decode(write(Heading(Dialect.SERVICE, Encoding.JSON, name), long, 9, 1.5))
             self.assertNotIn(key, outer)
 
-    def test_a_post_stands_once_in_the_text_of_a_history(self):
-        """Clients without a JSON library cut it out of there."""
+    def test_json_history_contains_each_post_only_once(self):
+        """Clients without a JSON library extract posts from the raw text."""
         page = Page((post(),), more=False)
         self.assertEqual(
             write(Heading(Dialect.SERVICE, Encoding.JSON, "history"), page, 9, 1.5).count(b'"seq":'), 1
         )
 
-    def test_no_word_of_an_error(self):
+    def test_success_reply_never_contains_the_error_keyword(self):
         for (name, result), (dialect, encoding) in itertools.product(RESULTS.items(), COMBINATIONS):
             self.assertNotIn(b"erro", write(Heading(dialect, encoding, name), result, 9, 1.5))
 
 
-class Errors(RepliesCase):
-    def test_the_fields_of_an_error(self):
+class ErrorTests(RepliesCase):
+    def test_error_reply_has_code_message_field_and_reason(self):
         refusal = Refusal(Code.INVALID_FIELD, "user", Reason.EMPTY)
-        sentence = refusal.sentence()
+        message = refusal.sentence()
         fields = {
             "status": "erro",
             "erro": "campo_invalido",
-            "description": sentence,
-            "message": sentence,
+            "description": message,
+            "message": message,
             "definitivo": True,
             "campo": "user",
             "motivo": "vazio",
@@ -181,17 +183,17 @@ class Errors(RepliesCase):
         for encoding in Encoding:
             self.assertEqual(self.inner("login", refusal, Dialect.SERVICE, encoding), fields)
             self.assertEqual(
-                self.inner("login", refusal, Dialect.NATIVE, encoding), {**fields, "msg": sentence}
+                self.inner("login", refusal, Dialect.NATIVE, encoding), {**fields, "msg": message}
             )
 
-    def test_what_is_unknown_is_not_definite_and_waiting_may_help(self):
+    def test_timeout_is_indefinite_and_has_a_retry_delay(self):
         inner = self.inner("publish", Refusal(Code.TIMED_OUT), Dialect.SERVICE)
         self.assertEqual((inner["definitivo"], inner["tente_em"]), (False, 1.0))
         inner = self.inner("publish", Refusal(Code.NO_SUCH_CHANNEL), Dialect.SERVICE)
         self.assertNotIn("tente_em", inner)
 
-    def test_another_name_is_proposed(self):
-        """Not in JSON, if it has a word that clients search for."""
+    def test_error_reply_suggests_a_similar_name(self):
+        """In JSON, the suggestion is omitted if it contains a keyword that clients search for."""
         for name, (dialect, encoding) in itertools.product(("geral", "eBOOK", "o sucesso"), COMBINATIONS):
             refusal = Refusal(Code.NO_SUCH_CHANNEL, "canal", similar=name)
             body = refuse(Heading(dialect, encoding, "publish"), refusal, 9, 1.5)
@@ -199,12 +201,12 @@ class Errors(RepliesCase):
             self.assertEqual(decode(body)[dialect.value[1]].get("parecido"), name if shown else None)
             self.assertEqual(read(body).result.similar, name if shown else None)
 
-    def test_every_error_to_a_request_with_an_id_has_it(self):
+    def test_error_reply_echoes_the_request_id(self):
         for dialect, encoding in COMBINATIONS:
             body = refuse(Heading(dialect, encoding, "login", "k:1"), Refusal(Code.FULL), 9, 1.5)
             self.assertEqual(decode(body)[dialect.value[1]]["id"], "k:1")
 
-    def test_no_word_of_a_success_whatever_the_code(self):
+    def test_error_reply_never_contains_a_success_keyword(self):
         names = (*BY_NAME, "error", "apagar")
         refusals = [Refusal(code, "canal", reason) for code in Code for reason in (None, *Reason)]
         for refusal, (dialect, encoding) in itertools.product(refusals, COMBINATIONS):
@@ -216,7 +218,7 @@ class Errors(RepliesCase):
             self.assertNotIn(b"OK", body)
             self.assertNotIn(b"sucesso", body)
 
-    def test_what_could_not_be_decoded_is_answered_in_the_service_envelope(self):
+    def test_undecodable_request_is_answered_in_the_service_dialect(self):
         for body, encoding in ((b"{", Encoding.JSON), (b"\xc1", Encoding.MSGPACK), (b"", Encoding.MSGPACK)):
             reply = refuse(unreadable(body), Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE), 9, 1.5)
             self.assertEqual(reply[:1] == b"{", encoding is Encoding.JSON)
@@ -224,8 +226,8 @@ class Errors(RepliesCase):
             self.assertEqual((outer["service"], outer["data"]["status"]), ("error", "erro"))
 
 
-class Repetition(SynchronousTestCase):
-    """Neither a success nor an error says again what the client said."""
+class EchoTests(SynchronousTestCase):
+    """Tests that replies don't echo the values that a client sent."""
 
     MARK = "Zq7sucessoOKerroZq7"
 
@@ -243,7 +245,7 @@ class Repetition(SynchronousTestCase):
                 if not isinstance(RESULTS[name], UserNames | ChannelNames | Page):
                     yield write(incoming.heading, RESULTS[name], 9, 1.5)
 
-    def test_no_value_of_a_request_comes_back(self):
+    def test_reply_echoes_no_field_value_of_the_request(self):
         mark = self.MARK
         fields = dict.fromkeys(("user", "canal", "receptor", "message", "com", "leitura", "x"), mark)
         for name_key, inner_key in (dialect.value for dialect in Dialect):
@@ -261,7 +263,7 @@ class Repetition(SynchronousTestCase):
                         self.assertNotIn(b"Zq7", reply)
 
 
-class Answers(SynchronousTestCase):
+class AnswerTests(SynchronousTestCase):
     def answer(self, **changes):
         fields = {
             "code": "",
@@ -276,7 +278,7 @@ class Answers(SynchronousTestCase):
         }
         return Answer(**{**fields, **changes})
 
-    def test_the_boards_answers_become_results(self):
+    def test_successful_answer_is_converted_to_a_result(self):
         for request, result in (
             (requests.Login("ana"), LoggedIn(True)),
             (requests.CreateChannel("", "geral"), ChannelCreated(True)),
@@ -285,7 +287,7 @@ class Answers(SynchronousTestCase):
         ):
             self.assertEqual(result_of(request, self.answer()), result)
 
-    def test_its_refusals_become_refusals(self):
+    def test_answer_with_an_error_code_is_converted_to_a_refusal(self):
         request = requests.Publish("ana", "geral", "oi")
         for code in Code:
             self.assertEqual(result_of(request, self.answer(code=code.value.code)), Refusal(code))
@@ -295,21 +297,21 @@ class Answers(SynchronousTestCase):
         )
 
 
-class Reading(SynchronousTestCase):
-    def test_a_refusal_is_read_with_its_sentence(self):
+class DecodingTests(SynchronousTestCase):
+    def test_refusal_is_decoded_with_its_message(self):
         refusal = Refusal(Code.INVALID_FIELD, "user", Reason.EMPTY)
         for dialect, encoding in COMBINATIONS:
             heading = Heading(dialect, encoding, "login", "k:1")
             received = read(refuse(heading, refusal, 9, 1.5))
             self.assertEqual(received, Received(heading, 9, 1.5, refusal, refusal.sentence()))
 
-    def test_definiteness_is_the_replys_own(self):
+    def test_definite_flag_is_taken_from_the_reply(self):
         for definite in (False, True):
             refusal = Refusal(Code.NO_LEADER, definite=definite)
             heading = Heading(Dialect.NATIVE, Encoding.MSGPACK, "login")
             self.assertEqual(read(refuse(heading, refusal, 9, 1.5)).result, refusal)
 
-    def test_a_newer_boards_code_is_an_unspecified_refusal(self):
+    def test_unknown_error_code_is_decoded_as_unspecified(self):
         inner = {
             "status": "erro",
             "erro": "novidade",
@@ -322,7 +324,7 @@ class Reading(SynchronousTestCase):
         self.assertEqual(received.sentence, "Novo.")
         self.assertEqual((received.clock, received.timestamp), (None, None))
 
-    def test_texts_that_could_do_something_to_a_terminal_are_not_shown(self):
+    def test_error_text_with_control_characters_is_dropped(self):
         for text in ("\x1b[2J", "a\nb", 5, None):
             inner = {
                 "status": "erro",
@@ -334,7 +336,7 @@ class Reading(SynchronousTestCase):
             received = read(msgpack.packb({"opcao": "login", "dados": inner}))
             self.assertEqual((received.sentence, received.result), ("", Refusal(Code.FULL)))
 
-    def test_what_is_no_reply_is_refused(self):
+    def test_malformed_reply_is_refused(self):
         good = decode(write(Heading(Dialect.NATIVE, Encoding.MSGPACK, "publish"), RESULTS["publish"], 9, 1.5))
         for changes in (
             {"status": None},
@@ -365,24 +367,24 @@ class Reading(SynchronousTestCase):
         ):
             self.assertRaises(Refusal, read, msgpack.packb(outer))
 
-    def test_settings_with_what_cannot_be_shown_are_refused(self):
+    def test_settings_with_unencodable_values_are_refused(self):
         for value in ('"\\ud800"', "99999999999999999999"):
             body = '{"service":"settings","data":{"status":"sucesso","ajustes":{"lido":{"a":%s}},"clock":1,"timestamp":1.5}}'
             self.assertRaises(Refusal, read, (body % value).encode())
 
-    def test_a_files_name_with_broken_letters_is_refused(self):
+    def test_file_name_with_invalid_utf_8_is_refused(self):
         body = write(Heading(Dialect.SERVICE, Encoding.MSGPACK, "download"), EXAMPLES[FileRead], 9, 1.5)
         read(body)
         self.assertRaises(Refusal, read, body.replace(b"plano.pdf", b"plan\xd7.pdf"))
 
-    def test_a_page_comes_without_what_stays_inside(self):
+    def test_decoded_page_has_no_internal_fields(self):
         heading = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar historico")
         received = read(write(heading, Page((post(), post(INBOX)), more=True), 9, 1.5))
         self.assertEqual(
             received.result, PublishedPage((published(post()), published(post(INBOX))), more=True)
         )
 
-    def test_the_longest_lists_can_be_read(self):
+    def test_list_of_100000_users_can_be_decoded(self):
         heading = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar usuarios")
         names = UserNames(tuple(f"{n:020}" for n in range(100_000)))
         self.assertEqual(read(write(heading, names, 9, 1.5)).result, names)
@@ -415,12 +417,12 @@ CASES = st.one_of(
 )
 
 
-class Properties(SynchronousTestCase):
+class PropertyTests(SynchronousTestCase):
     @given(
         CASES, st.sampled_from(COMBINATIONS), st.integers(0, 3), st.integers(0, CLOCK_MAX), st.floats(0, 1e11)
     )
-    @REPEATABLE
-    def test_a_reply_is_read_as_it_was_written(self, case, combination, which, clock, timestamp):
+    @DETERMINISTIC
+    def test_reply_survives_a_round_trip(self, case, combination, which, clock, timestamp):
         operation, result = case
         names = BY_NAME[operation].names
         heading = Heading(*combination, names[which % len(names)], "k:1")
@@ -434,8 +436,8 @@ class Properties(SynchronousTestCase):
         st.sampled_from(COMBINATIONS),
         st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255)), min_size=1, max_size=3),
     )
-    @REPEATABLE
-    def test_nothing_but_refusals(self, junk, case, combination, edits):
+    @DETERMINISTIC
+    def test_corrupted_reply_raises_only_refusals(self, junk, case, combination, edits):
         operation, result = case
         body = write(Heading(*combination, operation, "k:1"), result, 9, 1.5)
         mutated = bytearray(body)

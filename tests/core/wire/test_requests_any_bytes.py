@@ -1,4 +1,4 @@
-"""Clients' requests, whatever the bytes; and our own client's, which are read as they were written."""
+"""Property tests for requests: any bytes decode safely, and our own requests survive a round trip."""
 
 import gc
 
@@ -27,7 +27,7 @@ from bulletin.core.wire.requests import (
 )
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
-REPEATABLE = settings(deadline=None, max_examples=150, derandomize=True, database=None)
+DETERMINISTIC = settings(deadline=None, max_examples=150, derandomize=True, database=None)
 
 NAMES = (
     st.text(st.characters(exclude_categories=["Cc", "Cs"]), min_size=1, max_size=15)
@@ -114,9 +114,9 @@ BODIES = st.builds(
 )
 
 
-class Totality(SynchronousTestCase):
-    def check(self, body):
-        """What every reading promises, whatever the body."""
+class ArbitraryInputTests(SynchronousTestCase):
+    def assert_decodes_safely(self, body):
+        """Assert the guarantees that ``read`` gives for any body."""
         incoming = read(body)
         self.assertIsInstance(incoming, Incoming)
         heading = incoming.heading
@@ -130,14 +130,14 @@ class Totality(SynchronousTestCase):
             self.assertEqual(again.request, incoming.request)
 
     @given(st.binary(max_size=120) | st.binary(max_size=60).map(lambda junk: b"{" + junk))
-    @REPEATABLE
-    def test_arbitrary_bytes(self, body):
-        self.check(body)
+    @DETERMINISTIC
+    def test_arbitrary_bytes_decode_safely(self, body):
+        self.assert_decodes_safely(body)
 
     @given(BODIES)
-    @REPEATABLE
-    def test_arbitrary_fields(self, body):
-        self.check(body)
+    @DETERMINISTIC
+    def test_arbitrary_fields_decode_safely(self, body):
+        self.assert_decodes_safely(body)
 
     @given(
         REQUESTS,
@@ -145,16 +145,16 @@ class Totality(SynchronousTestCase):
         st.lists(st.tuples(st.integers(0, 10_000), st.integers(0, 255)), min_size=1, max_size=3),
         st.integers(0, 10_000),
     )
-    @REPEATABLE
-    def test_mutated_and_cut_requests(self, request, combination, edits, size):
+    @DETERMINISTIC
+    def test_mutated_and_truncated_requests_decode_safely(self, request, combination, edits, size):
         dialect, encoding = combination
         body = bytearray(write(request, clock=1, timestamp=1.5, id="7", dialect=dialect, encoding=encoding))
-        self.check(bytes(body[: size % len(body)]))
+        self.assert_decodes_safely(bytes(body[: size % len(body)]))
         for place, byte in edits:
             body[place % len(body)] = byte
-        self.check(bytes(body))
+        self.assert_decodes_safely(bytes(body))
 
-    def test_bodies_made_to_hurt(self):
+    def test_pathological_bodies_are_refused(self):
         for body in (
             b"",
             b"\x00",
@@ -168,16 +168,16 @@ class Totality(SynchronousTestCase):
             b"\0" * (REQUEST_BYTES_MAX + 1),
             b"{" + b" " * 3_000_000,
         ):
-            self.check(body)
+            self.assert_decodes_safely(body)
             self.assertIsInstance(read(body).request, Refusal)
 
-    def test_a_body_over_the_limit_is_answered_without_being_read(self):
+    def test_oversized_body_is_refused_without_being_decoded(self):
         body = msgpack.packb({"opcao": "login", "dados": {"user": "x" * REQUEST_BYTES_MAX, "id": "7"}})
         incoming = read(body)
         self.assertEqual(incoming.heading, Heading(Dialect.SERVICE, Encoding.MSGPACK, "error"))
         self.assertEqual(incoming.request, Refusal(Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES))
 
-    def test_what_is_refused_is_not_kept_alive_by_its_refusal(self):
+    def test_refusal_leaves_no_reference_cycle(self):
         bodies = (
             b"\xc1",
             b"\xa1",
@@ -194,7 +194,7 @@ class Totality(SynchronousTestCase):
             gc.enable()
 
 
-class RoundTrip(SynchronousTestCase):
+class RoundTripTests(SynchronousTestCase):
     @given(
         REQUESTS,
         st.sampled_from(COMBINATIONS),
@@ -202,15 +202,15 @@ class RoundTrip(SynchronousTestCase):
         st.integers(0, CLOCK_MAX),
         st.floats(0, 1e11),
     )
-    @REPEATABLE
-    def test_a_request_is_read_as_it_was_written(self, request, combination, id_, clock, timestamp):
+    @DETERMINISTIC
+    def test_request_survives_a_round_trip(self, request, combination, id_, clock, timestamp):
         dialect, encoding = combination
         body = write(request, clock=clock, timestamp=timestamp, id=id_, dialect=dialect, encoding=encoding)
         name = operation_of(request).name_in(dialect)
         heading = Heading(dialect, encoding, name, id_)
         self.assertEqual(read(body), Incoming(heading, clock, timestamp, None, request))
 
-    def test_the_bytes_of_a_post(self):
+    def test_post_requests_encode_to_the_expected_json(self):
         body = write(Publish("ana", "geral", "olá"), clock=7, timestamp=1.5, encoding=Encoding.JSON)
         self.assertEqual(
             body.decode(),
