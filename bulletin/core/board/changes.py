@@ -10,9 +10,12 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
+from bulletin.core.board.attachments import Stored, pieces_in, stream_of
 from bulletin.core.board.commands import Change, Entrance, Extras, Kind, Piece, Proof, Reaction, WebhookChange
-from bulletin.core.board.outcome import GoneRow, Row, StreamKind, StreamState
+from bulletin.core.board.model import StreamKind, StreamState
 from bulletin.core.board.permissions import administers, may_change, may_manage_webhooks, refusal, role_of
+from bulletin.core.board.reactions import EMOJIS_MAX, emoji_key, emoji_of, place_of
+from bulletin.core.board.rows import GoneRow, Row
 from bulletin.core.board.settings import (
     ACTS,
     ADMINISTRATOR,
@@ -45,17 +48,8 @@ from bulletin.core.board.settings import (
     WEBHOOK,
     Place,
 )
-from bulletin.core.board.state import (
-    EMOJIS_MAX,
-    Settings,
-    State,
-    Stored,
-    emoji_key,
-    emoji_of,
-    pieces_in,
-    place_of,
-    stream_of,
-)
+from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.streams import State
 from bulletin.core.errors import Code, Refusal
 
 TOKENS_MAX: Final = 32

@@ -25,7 +25,8 @@ from typing import Any, Final
 import msgpack
 
 from bulletin.core.board.commands import Command, Scope
-from bulletin.core.board.outcome import Answer, OperationBlock, OperationRow, SessionsRow
+from bulletin.core.board.outcome import Answer
+from bulletin.core.board.rows import OperationBlock, OperationRow, SessionsRow
 from bulletin.core.limits import CLOCK_MAX, SESSIONS_PER_USER
 from bulletin.core.value import value
 

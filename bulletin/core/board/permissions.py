@@ -8,7 +8,7 @@ private one. A webhook can only post to its channel.
 from typing import Final
 
 from bulletin.core.board.commands import Change, Kind, Proof
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     INVITED,
@@ -22,7 +22,7 @@ from bulletin.core.board.settings import (
     TOPIC,
     Level,
 )
-from bulletin.core.board.state import Settings
+from bulletin.core.board.settings_store import Settings
 from bulletin.core.errors import Code
 
 _ADMINISTRATOR: Final = Proof.ADMINISTRATOR

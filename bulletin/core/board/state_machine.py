@@ -48,27 +48,14 @@ from bulletin.core.board.dedup import (
     operation_record,
     session_id,
 )
-from bulletin.core.board.outcome import (
-    Amended,
-    AmendmentRow,
-    Answer,
-    Applied,
-    GoneRow,
-    Marks,
-    Outcome,
-    Post,
-    PostRow,
-    RestoredBoard,
-    Row,
-    StreamKind,
-    StreamState,
-    chain_post,
-    chain_start,
-    text_hash,
-)
+from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
+from bulletin.core.board.model import Post, StreamKind, StreamState
+from bulletin.core.board.outcome import Amended, Answer, Outcome
 from bulletin.core.board.permissions import may_amend, refusal
+from bulletin.core.board.rows import AmendmentRow, Applied, GoneRow, Marks, PostRow, RestoredBoard, Row
 from bulletin.core.board.settings import DELETED, EDITED, OWNER, REMOVED, ROLE, TOKEN
-from bulletin.core.board.state import Settings, State
+from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.streams import State
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import OPERATIONS_REMEMBERED
 from bulletin.core.log.interface import index_of

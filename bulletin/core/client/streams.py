@@ -2,7 +2,7 @@
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 
 
 @attrs.frozen

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 import msgpack
 
-from bulletin.core.board.outcome import HASH_BYTES
+from bulletin.core.board.hash_chain import HASH_BYTES
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.value import value

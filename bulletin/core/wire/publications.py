@@ -16,7 +16,7 @@ from operator import attrgetter
 from typing import Annotated, Any, Final
 
 from bulletin.core.board import validation
-from bulletin.core.board.outcome import File, Post, Reactions, StreamKind
+from bulletin.core.board.model import File, Post, Reactions, StreamKind
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import (
@@ -40,7 +40,7 @@ from bulletin.core.wire.fields import (
     sent,
     string,
 )
-from bulletin.core.wire.texts import seconds_of
+from bulletin.core.wire.timestamps import seconds_of
 
 _CHANNEL: Final = StreamKind.CHANNEL
 

@@ -36,7 +36,7 @@ from bulletin.core.wire.fields import (
     sent,
 )
 from bulletin.core.wire.replies import fields_of_refusal, read_refusal
-from bulletin.core.wire.texts import seconds_of
+from bulletin.core.wire.timestamps import seconds_of
 
 INTERVAL: Final = 1.0
 """The interval between a server's heartbeats."""

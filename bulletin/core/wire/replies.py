@@ -50,7 +50,7 @@ from bulletin.core.wire.fields import (
     string,
 )
 from bulletin.core.wire.publications import Published, flat, read_flat
-from bulletin.core.wire.texts import seconds_of
+from bulletin.core.wire.timestamps import seconds_of
 
 _NATIVE: Final = Dialect.NATIVE
 

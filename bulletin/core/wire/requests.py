@@ -20,7 +20,8 @@ import attrs
 from bulletin.core.board import validation
 from bulletin.core.board.commands import Value, is_file_id, token_id
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import Answer, StreamKind
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.outcome import Answer
 from bulletin.core.board.settings import READ, RULES, TOKEN, TOPIC, Level, Place
 from bulletin.core.errors import BY_WORD, Code, Reason, Refusal
 from bulletin.core.limits import (
@@ -77,7 +78,8 @@ from bulletin.core.wire.replies import (
     WebhookCreated,
     WebhookList,
 )
-from bulletin.core.wire.texts import in_one_line, located, understand, with_line_feeds
+from bulletin.core.wire.texts import in_one_line, located, with_line_feeds
+from bulletin.core.wire.timestamps import understand
 
 PRESENT_SECONDS: Final = 20.0
 """The interval at which a client announces presence. After three missed intervals, the user is shown as away."""

@@ -12,16 +12,8 @@ from bulletin.core.board.dedup import (
     pack_operations,
     session_id,
 )
-from bulletin.core.board.outcome import (
-    OperationRow,
-    PostRow,
-    RestoredBoard,
-    SessionsRow,
-    SettingRow,
-    StreamKind,
-    StreamRow,
-    StreamState,
-)
+from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.rows import OperationRow, PostRow, RestoredBoard, SessionsRow, SettingRow, StreamRow
 from bulletin.core.log.interface import position_of
 
 SALT = bytes(range(16))

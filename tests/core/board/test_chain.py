@@ -5,7 +5,8 @@ from hypothesis import given, settings
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import Proof
-from bulletin.core.board.outcome import StreamKind, chain_after, chain_start, text_hash
+from bulletin.core.board.hash_chain import chain_after, chain_start, text_hash
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import Board
 from tests.core.board.scripts import KINDS, NAMES, Driver, create, drawn_entries, publish, send
 

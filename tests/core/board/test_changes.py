@@ -2,11 +2,14 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.attachments import Stored, stream_of
 from bulletin.core.board.changes import ACTS_MAX, Actor, Changes
 from bulletin.core.board.commands import Change, Proof
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.reactions import place_of
 from bulletin.core.board.settings import ACTS, ENTRIES_MAX, FILE, MUTED, REACTION
-from bulletin.core.board.state import Settings, State, Stored, place_of, stream_of
+from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.streams import State
 from bulletin.core.errors import Code, Refusal
 
 

@@ -11,7 +11,8 @@ from bulletin.core.board.dedup import (
     operations_in,
     pack_operations,
 )
-from bulletin.core.board.outcome import Answer, OperationRow
+from bulletin.core.board.outcome import Answer
+from bulletin.core.board.rows import OperationRow
 from tests.core.board.scripts import key_of, operation, session_of
 
 ANSWER = Answer("", "", "p", existing=False, seq=3, index=4, term=5, chain=b"c" * 32, clock=6)

@@ -16,7 +16,7 @@ from bulletin.core.board.history import (
     take,
     trim_page,
 )
-from bulletin.core.board.outcome import Post, StreamKind
+from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PAGE_BYTES_MAX, PAGE_POSTS_MAX
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX

@@ -3,7 +3,7 @@
 from hypothesis import given, settings, strategies as some
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import QUERY_WORDS_MAX, finds, phrases_of, words_of
+from bulletin.core.board.search import QUERY_WORDS_MAX, finds, phrases_of, words_of
 
 
 class WordsTests(SynchronousTestCase):

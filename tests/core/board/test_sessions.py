@@ -11,7 +11,7 @@ from bulletin.core.board.dedup import (
     Sessions,
     pack_sessions,
 )
-from bulletin.core.board.outcome import SessionsRow
+from bulletin.core.board.rows import SessionsRow
 from bulletin.core.limits import SESSIONS_PER_USER
 from tests.core.board.scripts import content_of, create, key_of, publish, send, session_of
 

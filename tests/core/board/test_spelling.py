@@ -2,8 +2,8 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import StreamKind, StreamState
-from bulletin.core.board.state import State
+from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.streams import State
 from bulletin.core.board.validation import is_blank, look
 
 USER, CHANNEL = StreamKind.INBOX, StreamKind.CHANNEL

@@ -3,8 +3,9 @@
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import StreamKind, StreamRow, StreamState
-from bulletin.core.board.state import LISTED_OVERHEAD, State
+from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.rows import StreamRow
+from bulletin.core.board.streams import LISTED_OVERHEAD, State
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 

@@ -12,15 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import Change, Kind, encode
 from bulletin.core.board.dedup import operation_record, pack_sessions
-from bulletin.core.board.outcome import (
-    NO_DIGEST,
-    Marks,
-    OperationRow,
-    PostRow,
-    SessionsRow,
-    StreamKind,
-    StreamRow,
-)
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.rows import NO_DIGEST, Marks, OperationRow, PostRow, SessionsRow, StreamRow
 from bulletin.core.board.state_machine import Board, CannotApply
 from bulletin.core.errors import Code
 from bulletin.core.limits import CLOCK_MAX, OPERATIONS_REMEMBERED

@@ -3,7 +3,7 @@
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.caller import Finished, Unreachable
 from bulletin.core.client.reader import (
     BACKOFF_MAX_SECONDS,

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.wire.texts import seconds_of, understand
+from bulletin.core.wire.timestamps import seconds_of, understand
 
 NOON = 1_704_110_400.0
 """The timestamp of 2024-01-01 12:00 UTC."""

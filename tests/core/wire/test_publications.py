@@ -4,7 +4,7 @@ import msgpack
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import File, Post, StreamKind
+from bulletin.core.board.model import File, Post, StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX, HEADS_PER_FRAME_MAX, MESSAGE_BYTES_MAX, PUBLICATION_BYTES_MAX
 from bulletin.core.wire.publications import (

@@ -8,7 +8,7 @@ import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire.envelope import Dialect, Encoding, Heading, seal

@@ -7,7 +7,7 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire.envelope import Dialect, Encoding, Heading

@@ -1,0 +1,100 @@
+"""How uploaded files are stored, and an index of them.
+
+Each file is a stream, and its pieces are posts whose text is base64. So the log replicates them to a quorum before they are
+acknowledged, and all code that copies, checks or backs up posts does the same for files. A file is removed with the post that
+it is attached to. Its metadata is a setting::
+
+    what      whose           which   value
+    arquivo   the file's id   –       the fields of `Stored`
+"""
+
+from collections import Counter
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.limits import PIECE_BYTES
+
+_FILE_STREAM_PREFIX: Final = "\x01"
+"""The prefix of the stream names of files. It is a control character, so no other name can have it."""
+
+
+def stream_of(file: str) -> str:
+    """Return the name of the stream that holds a file's pieces."""
+    return _FILE_STREAM_PREFIX + file
+
+
+def pieces_in(size: int) -> int:
+    """Return the number of pieces of a file with ``size`` bytes. An empty file has one piece."""
+    return max(1, -(-size // PIECE_BYTES))
+
+
+@attrs.frozen
+class Stored:
+    """The metadata of a file whose upload has started or finished.
+
+    :param owner: the uploading user; empty for all users without a password.
+    :param stream: the channel or inbox of the post that the file is attached to; empty while it is
+        unattached.
+    :param place: the file's index among the post's attachments.
+    """
+
+    owner: str
+    size: int
+    time: float
+    stream: str = ""
+    seq: int = 0
+    name: str = ""
+    type: str = ""
+    width: int = 0
+    height: int = 0
+    place: int = 0
+
+    def packed(self) -> list[Any]:
+        return list(attrs.astuple(self))
+
+
+class Files:
+    """An index of files by post and by owner, derived entirely from the settings."""
+
+    def __init__(self) -> None:
+        self.used: Final[Counter[str]] = Counter()
+        """The bytes that each owner's files take."""
+        self.waiting: Final[dict[str, float]] = {}
+        """The files that are not yet attached to a post, with the start times of their uploads."""
+        self.evictable: Final[dict[str, set[str]]] = {}
+        """The unattached, non-empty files of each owner."""
+        self._by_post: Final[dict[tuple[str, int], list[str]]] = {}
+
+    def put(self, id_: str, old: list[Any] | None, new: list[Any] | None) -> None:
+        if old is not None:
+            stored = Stored(*old)
+            self.used[stored.owner] -= stored.size
+            self.waiting.pop(id_, None)
+            self.evictable.get(stored.owner, set()).discard(id_)
+            post_files = self._by_post.get((stored.stream, stored.seq), [])
+            if id_ in post_files:
+                post_files.remove(id_)
+                if not post_files:
+                    del self._by_post[stored.stream, stored.seq]
+        if new is not None:
+            stored = Stored(*new)
+            self.used[stored.owner] += stored.size
+            if stored.stream:
+                self._by_post.setdefault((stored.stream, stored.seq), []).append(id_)
+            else:
+                self.waiting[id_] = stored.time
+                if stored.size:
+                    self.evictable.setdefault(stored.owner, set()).add(id_)
+
+    def of_post(self, stream: str, seq: int) -> list[str]:
+        return self._by_post.get((stream, seq), [])
+
+    def between(self, stream: str, after: int, last: int) -> list[str]:
+        """Return the ids of the files attached to a stream's posts with ``after < seq <= last``."""
+        seqs = range(after + 1, last + 1)
+        if len(seqs) <= len(self._by_post):
+            return [id_ for seq in seqs for id_ in self.of_post(stream, seq)]
+        return [
+            id_ for (name, seq), ids in self._by_post.items() if name == stream and seq in seqs for id_ in ids
+        ]

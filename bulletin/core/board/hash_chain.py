@@ -1,0 +1,62 @@
+"""The hash chain that makes changes to a stream's past posts detectable.
+
+Each post's hash covers its whole stream up to that post::
+
+    h(0) = SHA-256( [format, "bulletin", kind, name] )
+    h(n) = SHA-256( h(n-1)  ‖  heading(n)  ‖  SHA-256( salt ‖ text ) )
+    heading = [format, seq, id, user, proof, timestamp, sent, clock, received, uncertainty]
+
+Square brackets are MessagePack arrays, with the shortest form of each integer, 64-bit floats, and times in seconds. The text is included by its
+*salted* hash, so text and salt can be deleted later: the chain still verifies, and its hashes do not reveal short texts.
+
+The chain cannot show that later posts were cut off. Detecting that takes a receipt or another server.
+"""
+
+from hashlib import sha256
+from operator import attrgetter
+from typing import Any, Final
+
+import msgpack
+
+from bulletin.core.board.model import Post, StreamKind
+
+CHAIN_FORMAT: Final = 1
+
+HASH_BYTES: Final = 32
+
+_pack: Final = msgpack.Packer().pack
+
+
+def chain_start(kind: StreamKind, name: str) -> bytes:
+    """Return the 32-byte hash before a stream's first post. It is different for every stream of a board."""
+    return sha256(_pack((CHAIN_FORMAT, "bulletin", kind, name))).digest()
+
+
+def text_hash(salt: bytes, text: str) -> bytes:
+    """Return the 32-byte salted hash of a text. Salts have a fixed length, so the concatenation is unambiguous."""
+    return sha256(salt + text.encode()).digest()
+
+
+def original_text_hash(post: Post) -> bytes:
+    """Return the hash of a post's original text. After an edit or deletion, it is stored in place of the salt."""
+    return post.salt if len(post.salt) == HASH_BYTES else text_hash(post.salt, post.message)
+
+
+def chain_post(previous: bytes, heading: tuple[Any, ...], text: bytes) -> bytes:
+    """Return a stream's 32-byte chain hash after one more post.
+
+    :param previous: the chain hash before the post.
+    :param heading: the post's fields as listed in the module docstring, without the format.
+    :param text: the :func:`text_hash` of the post's text.
+    """
+    return sha256(previous + _pack((CHAIN_FORMAT, *heading)) + text).digest()
+
+
+_heading_of: Final = attrgetter(
+    "seq", "id", "user", "proof", "timestamp", "sent", "clock", "received", "uncertainty"
+)
+
+
+def chain_after(previous: bytes, post: Post) -> bytes:
+    """Return the chain hash that a post must have if it follows the hash ``previous``."""
+    return chain_post(previous, _heading_of(post), original_text_hash(post))

@@ -1,0 +1,107 @@
+"""The board's data model: streams, posts, and their attachments and reactions."""
+
+from enum import IntEnum
+
+import attrs
+
+from bulletin.core.board.commands import Proof
+from bulletin.core.value import value
+
+
+class StreamKind(IntEnum):
+    """The type of a stream: a channel, a user's inbox, or a file."""
+
+    CHANNEL = 1
+    INBOX = 2
+    FILE = 3
+    """The pieces of a file, in order (see :mod:`bulletin.core.board.attachments`)."""
+
+
+@value
+class File:
+    """A file attached to a post.
+
+    :param type: the media type, as declared by the sender.
+    :param size: the size in bytes.
+    :param width: the width of an image in pixels, or 0 for other files.
+    """
+
+    id: str
+    name: str
+    type: str
+    size: int
+    width: int = 0
+    height: int = 0
+
+
+Reactions = tuple[tuple[str, tuple[str, ...]], ...]
+"""The reactions to a post: each emoji with the users who chose it."""
+
+
+@value
+class Post:
+    """A post in a channel or an inbox.
+
+    :param stream: the name of the channel or the recipient.
+    :param seq: the post's number in its stream, starting at 1.
+    :param position: the log position of the command that created it.
+    :param user: the name that the sender claimed.
+    :param salt: 16 bytes that are hashed with the text.
+    :param timestamp: the sender's time, in seconds since the epoch.
+    :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
+    :param clock: the post's Lamport clock, which is unique and increasing across the whole board.
+    :param received: the board's time, in seconds since the epoch. It never decreases within a stream.
+    :param uncertainty: the error bound of ``received`` in seconds, or None if the clock was never
+        synchronised.
+    :param chain: the stream's chain hash after this post, 32 bytes (see
+        :mod:`bulletin.core.board.hash_chain`).
+    :param proof: how the sender was authenticated.
+    :param reply: the post that this one replies to: its ``seq`` in a channel, its ``clock`` in a private
+        conversation; or 0.
+    :param secret: the hash of the secret that lets the sender edit the post for a while, or empty.
+    :param edited: the time of the last edit, or None. Like ``deleted``, it comes from the post's
+        :class:`AmendmentRow`.
+    :param deleted: whether the post was deleted, in which case it has no text.
+    :param files: the attachments. Like the reactions, they are stored as settings, not in the post's row.
+    """
+
+    kind: StreamKind
+    stream: str
+    seq: int
+    position: int
+    id: str
+    user: str
+    message: str
+    salt: bytes
+    timestamp: float
+    sent: int | float | str | None
+    clock: int
+    received: float
+    uncertainty: float | None
+    chain: bytes
+    proof: Proof = Proof.OPEN
+    reply: int = 0
+    secret: bytes = b""
+    edited: float | None = None
+    deleted: bool = False
+    files: tuple[File, ...] = ()
+    reactions: Reactions = ()
+
+
+@attrs.define
+class StreamState:
+    """The head of a stream: its identity, and what the next post needs from the last one.
+
+    :param seq: the number of the last post, or 0 if there is none.
+    :param chain: the chain hash after that post. It is unused before the first post, when the hash follows
+        from kind and name.
+    :param received: the board's time of the last post.
+    """
+
+    number: int
+    kind: StreamKind
+    name: str
+    position: int
+    seq: int = 0
+    chain: bytes = b""
+    received: float = 0.0

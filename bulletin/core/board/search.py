@@ -1,0 +1,197 @@
+"""Full-text search: splits texts into words, parses queries, and matches them against posts.
+
+Search matches whole words, and ignores accents, case and punctuation: ``São-Paulo!`` becomes ``sao paulo``, and ``Straße`` becomes ``strasse``.
+Emoji, and scripts without spaces such as Chinese, Japanese and Thai, are split into single characters.
+
+A post must match every term of the query. A term without spaces (``example.com``, ``会議``) or in quotation marks is a phrase, whose
+words must be adjacent. The last word of a phrase also matches as a prefix (``reuni`` finds ``reunião``), unless it ends at a closing
+quotation mark or has only one letter. :func:`expression` implements these rules for SQLite's index, and :func:`finds` for a single post.
+"""
+
+import re
+import unicodedata
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.validation import is_blank
+from bulletin.core.value import value
+
+QUERY_WORDS_MAX: Final = 32
+"""Maximum number of words in a query. Further words are ignored."""
+
+WORD_LETTERS_MAX: Final = 64
+"""Words are truncated to this many letters."""
+
+_UNSPACED_SCRIPTS: Final = ("CJK", "HIRAGANA", "IDEOGRAPHIC", "KATAKANA", "KHMER", "LAO", "MYANMAR", "THAI")
+"""Prefixes of the Unicode character names of scripts that have no spaces between words."""
+
+_ASCII_REPLACEMENTS: Final = {"ł": "l", "ø": "o", "đ": "d", "ı": "i", "æ": "ae", "œ": "oe"}
+"""Replacements for letters that Unicode does not decompose, such as those with a stroke."""
+
+_QUOTES: Final = re.compile('["“”„‟«»]')
+
+_ZERO_WIDTH_SPACE: Final = "\u200b"
+"""The word separator of scripts that have no visible spaces."""
+
+_CACHED_CODE_POINTS: Final = 0x20000
+"""Only code points below this are cached. That covers most scripts and emoji, but not the rarest ideographs."""
+
+
+@value
+class SearchQuery:
+    """A validated search request.
+
+    :param channel: the only channel to search, or None to search everywhere.
+    :param hidden: channels that must not be searched.
+    :param inbox: the user whose sent and received private messages are searched too, or empty.
+    :param before: select only posts with a Lamport clock below this; or None.
+    """
+
+    text: str
+    channel: str | None
+    hidden: frozenset[str]
+    inbox: str
+    before: int | None
+    limit: int
+
+
+@value
+class Phrase:
+    """A sequence of words that must be adjacent in a matching post.
+
+    :param words: at least one word.
+    :param is_prefix: whether the last word also matches as a prefix.
+    """
+
+    words: tuple[str, ...]
+    is_prefix: bool
+
+
+class _FoldingTable(dict[int, str]):
+    """A translation table that folds each character to plain letters, to a word separator, or to nothing."""
+
+    def __missing__(self, code: int) -> str:
+        # Normalise one character at a time: for a whole text, the cost is quadratic in the accents on one
+        # letter.
+        parts = map(_fold, unicodedata.normalize("NFKD", chr(code)))
+        letters = "".join(parts).casefold()
+        letters = _ASCII_REPLACEMENTS.get(letters, letters)
+        if code < _CACHED_CODE_POINTS:
+            self[code] = letters
+        return letters
+
+
+def _fold(character: str) -> str:
+    """Fold a fully decomposed character to itself, to a word separator, or to nothing."""
+    category = unicodedata.category(character)
+    if is_blank(character):
+        return " " if character.isspace() or character == _ZERO_WIDTH_SPACE else ""
+    if category[0] == "M":  # an accent, or a vowel sign as in Hindi
+        return "" if unicodedata.combining(character) or category == "Me" else character
+    is_unspaced = unicodedata.name(character, "").startswith(_UNSPACED_SCRIPTS)
+    if category[0] in "LN" and not is_unspaced:
+        return character
+    return f" {character} " if is_unspaced or category == "So" else " "
+
+
+_FOLDING_TABLE: Final = _FoldingTable()
+
+
+def words_of(text: str) -> list[str]:
+    """Split a text into normalised words, which contain only characters that SQLite treats as letters."""
+    return [word[:WORD_LETTERS_MAX] for word in text.translate(_FOLDING_TABLE).split()]
+
+
+def phrases_of(text: str) -> tuple[Phrase, ...]:
+    """Parse the text of a query into phrases. The result is empty if the text has no words."""
+    phrases: dict[Phrase, None] = {}
+    words_left = QUERY_WORDS_MAX
+    for part, closed in _split_query(text):
+        words = tuple(words_of(part)[:words_left])
+        phrase = Phrase(words, not closed and len("".join(words[-1:])) > 1)
+        if words and phrase not in phrases:
+            phrases[phrase] = None
+            words_left -= len(words)
+    return tuple(phrases)
+
+
+def _split_query(text: str) -> Iterator[tuple[str, bool]]:
+    """Yield the raw text of each phrase, and whether it ends at a closing quotation mark."""
+    parts = _QUOTES.split(text)
+    for number, part in enumerate(parts):
+        if number % 2:
+            yield part, number < len(parts) - 1
+        else:
+            yield from ((word, False) for word in part.split())
+
+
+def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
+    """Return the text to index for a post, with the URLs of its attachments replaced by their file names.
+
+    :param files: the id and name of each attachment.
+    """
+    for id_, name in files:
+        path = f"/api/file/{id_}"
+        message = " ".join([*(word for word in message.split() if path not in word), name])
+    return message
+
+
+def finds(phrases: tuple[Phrase, ...], text: str) -> bool:
+    """Return whether a text contains all the phrases. Without phrases, nothing matches."""
+    words = words_of(text)
+    return bool(phrases) and all(_contains_phrase(words, phrase) for phrase in phrases)
+
+
+def _contains_phrase(words: list[str], phrase: Phrase) -> bool:
+    *first, last = phrase.words
+    for end in range(len(first), len(words)):
+        if (words[end].startswith(last) if phrase.is_prefix else words[end] == last) and (
+            words[end - len(first) : end] == first
+        ):
+            return True
+    return False
+
+
+def may_read(query: SearchQuery, post: Post) -> bool:
+    """Return whether a post is in a channel or conversation that the query searches."""
+    if post.kind is StreamKind.INBOX:
+        return query.channel is None and query.inbox != "" and query.inbox in (post.stream, post.user)
+    return post.stream not in query.hidden and query.channel in (None, post.stream)
+
+
+def places_of(post: Post) -> str:
+    """Return the index terms that identify a post's channel or conversation.
+
+    :func:`expression` uses them to filter like :func:`may_read`, except for hidden channels.
+    """
+    if post.kind is StreamKind.INBOX:
+        return f"{_PRIVATE_TERM} {_user_term(post.stream)} {_user_term(post.user)}"
+    return _channel_term(post.stream)
+
+
+_PRIVATE_TERM: Final = "private"
+
+
+def _channel_term(name: str) -> str:
+    return f"c{name.encode().hex()}"
+
+
+def _user_term(name: str) -> str:
+    return f"p{name.encode().hex()}"
+
+
+def expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
+    """Build the MATCH expression for an FTS5 table with the columns ``places`` and ``words``.
+
+    The caller must filter out hidden channels by number, because FTS5 takes seconds for an expression with
+    thousands of names.
+
+    :param phrases: the phrases of the query; at least one.
+    """
+    terms = " AND ".join(f'"{" ".join(phrase.words)}"{"*" * phrase.is_prefix}' for phrase in phrases)
+    words = f"words : ({terms})"
+    if query.channel is not None:
+        return f"{words} AND places : {_channel_term(query.channel)}"
+    excluded = f"({_PRIVATE_TERM} NOT {_user_term(query.inbox)})" if query.inbox else _PRIVATE_TERM
+    return f"{words} NOT places : {excluded}"

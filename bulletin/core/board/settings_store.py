@@ -1,0 +1,188 @@
+"""The current values of all settings, in memory. :mod:`bulletin.core.board.settings` defines the settings."""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.board.attachments import Files, Stored
+from bulletin.core.board.commands import secret_hash
+from bulletin.core.board.model import File, Post
+from bulletin.core.board.reactions import gathered, place_of
+from bulletin.core.board.rows import Row, SettingRow
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    ARCHIVED,
+    FILE,
+    GONE,
+    INVITE,
+    LEGACY_WEBHOOK_DEVICE,
+    MUTED,
+    OPEN,
+    PASSWORD,
+    POLICY,
+    PRIVATE,
+    REACTION,
+    REMOVED,
+    ROLE,
+    TITLE,
+    TOKEN,
+    WEBHOOK,
+)
+
+_RESTRICTING_SETTINGS: Final = frozenset(
+    (ADMINISTRATOR, ARCHIVED, INVITE, MUTED, PASSWORD, POLICY, PRIVATE, ROLE, TOKEN, WEBHOOK)
+)
+
+_EMPTY: Final[Mapping[str, Any]] = {}
+
+
+class Settings:
+    """The values of all settings, by ``what``, ``whose`` and ``which``. Only commands from the log change them.
+
+    :param stored: the settings in the database.
+    :param rows: the list to which a row is appended for each change.
+    """
+
+    def __init__(self, stored: Iterable[SettingRow], rows: list[Row]) -> None:
+        self._rows = rows
+        self._values: Final[dict[str, dict[str, dict[str, Any]]]] = {}
+        self.size = 0
+        """The number of values of all settings."""
+        self._token_owners: Final[dict[str, str]] = {}
+        """Maps token ids to their users."""
+        self.restricts = False
+        """Whether any setting restricts users. If none does, posts skip the permission check."""
+        self.files: Final = Files()
+        self._channels_by_title: Final[dict[str, str]] = {}
+        """Maps titles to their channels."""
+        self._webhook_names: Final[Counter[str]] = Counter()
+        """The number of webhooks that post under each name."""
+        for row in stored:
+            self._put(row)
+
+    def set(self, what: str, whose: str, which: str, value: Any) -> None:
+        """Set a value, or remove it if ``value`` is None."""
+        row = SettingRow(what, whose, which, value)
+        self._put(row)
+        self._rows.append(row)
+
+    def _put(self, row: SettingRow) -> None:
+        places = self._values.setdefault(row.what, {})
+        values = places.setdefault(row.whose, {})
+        if row.what == FILE:
+            self.files.put(row.whose, values.get(""), row.value)
+        elif row.what == TITLE:
+            self._channels_by_title.pop(values.get("", ""), None)
+            if row.value is not None:
+                self._channels_by_title[row.value] = row.whose
+        elif row.what == WEBHOOK:
+            self._count_webhook(values.get(row.which), -1)
+            self._count_webhook(row.value, 1)
+        self.size -= row.which in values
+        if row.value is not None:
+            self.size += 1
+            values[row.which] = row.value
+            self.restricts = self.restricts or row.what in _RESTRICTING_SETTINGS
+            if row.what == TOKEN:
+                self._token_owners[row.which] = row.whose
+            return
+        values.pop(row.which, None)
+        if not values:
+            del places[row.whose]
+        if not places:
+            del self._values[row.what]
+            self.restricts = not _RESTRICTING_SETTINGS.isdisjoint(self._values)
+        if row.what == TOKEN:
+            self._token_owners.pop(row.which, None)
+
+    def _count_webhook(self, webhook: list[Any] | None, step: int) -> None:
+        if webhook is not None:
+            name = webhook[0]
+            self._webhook_names[name] += step
+            if not self._webhook_names[name]:
+                del self._webhook_names[name]
+
+    def get(self, what: str, whose: str = "", which: str = "") -> Any:
+        return self._values.get(what, _EMPTY).get(whose, _EMPTY).get(which)
+
+    def all_of(self, what: str, whose: str = "") -> Mapping[str, Any]:
+        """Return a setting's values for one channel or user. The result is a live view, so do not keep it."""
+        return self.places(what).get(whose, _EMPTY)
+
+    def places(self, what: str) -> Mapping[str, Mapping[str, Any]]:
+        """Return a setting's values for all channels or users. The result is a live view, so do not keep it."""
+        return self._values.get(what, _EMPTY)
+
+    @property
+    def policy(self) -> str:
+        policy = self._values.get(POLICY)
+        return OPEN if policy is None else str(policy[""][""])
+
+    def protected(self, user: str) -> bool:
+        return user in self._values.get(PASSWORD, _EMPTY)
+
+    def known_password(self, user: str) -> bytes:
+        """Return the hash of a user's current password verifier, or empty bytes if the user has no password."""
+        verifier = self.get(PASSWORD, user)
+        return b"" if verifier is None else secret_hash(verifier)
+
+    def holder(self, token: str, time: float) -> str | None:
+        """Return the user that a token belongs to, or None if the token is unknown or has expired."""
+        user = self._token_owners.get(token)
+        return user if user is not None and self.get(TOKEN, user, token)[2] > time else None
+
+    def legacy_webhook_user(self, token: str) -> str | None:
+        """Return the user of a legacy webhook token, or None for any other token."""
+        user = self._token_owners.get(token)
+        return user if user is not None and self.get(TOKEN, user, token)[0] == LEGACY_WEBHOOK_DEVICE else None
+
+    def webhook_name(self, channel: str, id_: str) -> str | None:
+        """Return the name under which a webhook posts, or None if the channel has no such webhook."""
+        webhook = self.get(WEBHOOK, channel, id_)
+        return None if webhook is None else str(webhook[0])
+
+    def is_webhook_name(self, name: str) -> bool:
+        """Return whether any webhook posts under this name."""
+        return name in self._webhook_names
+
+    def gone(self, channel: str) -> int:
+        """Return the ``seq`` of the last post that was purged from a channel, or 0."""
+        value = self.get(GONE, channel)
+        return 0 if value is None else int(value[1])
+
+    def removed(self, channel: str) -> bool:
+        """Return whether a channel was deleted. Its stream is kept, so that a new one of that name continues the numbers."""
+        return channel in self._values.get(REMOVED, _EMPTY)
+
+    def archived(self, channel: str) -> bool:
+        return channel in self._values.get(ARCHIVED, _EMPTY)
+
+    def titled(self, title: str) -> str | None:
+        return self._channels_by_title.get(title)
+
+    def file(self, id_: str) -> Stored | None:
+        value = self.get(FILE, id_)
+        return None if value is None else Stored(*value)
+
+    def shown(self, post: Post) -> Post:
+        """Return a post with its attachments and reactions filled in."""
+        ids = self.files.of_post(post.stream, post.seq)
+        reactions = self.all_of(REACTION, place_of(post.stream, post.seq))
+        if post.deleted or not (ids or reactions):
+            return post
+        attached = sorted(
+            ((Stored(*self.get(FILE, id_)), id_) for id_ in ids), key=lambda pair: pair[0].place
+        )
+        files = [
+            File(id_, file.name, file.type, file.size, file.width, file.height) for file, id_ in attached
+        ]
+        return attrs.evolve(post, files=tuple(files), reactions=gathered(reactions))
+
+    def muted(self, user: str, channel: str, time: float) -> bool:
+        """Return whether a user is muted on the whole board, or in ``channel`` if that is not empty."""
+        mutes = self._values.get(MUTED)
+        if mutes is None:
+            return False
+        return any(mutes.get(place, _EMPTY).get(user, time) > time for place in ("", channel))

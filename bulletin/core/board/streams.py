@@ -1,0 +1,136 @@
+"""The users, channels and files of a board, each as the head of its stream. The posts are not kept in memory.
+
+A user's stream is their inbox. Users and channels share one namespace, because a stream's name is also its publication topic.
+
+Each stream takes about half a KiB of memory, and 120 bytes more if its name has capitals. So the default limits of 100,000
+users and 10,000 channels need at most about 70 MiB.
+"""
+
+from array import array
+from bisect import bisect_right
+from collections.abc import Iterable, Iterator
+from operator import attrgetter
+from typing import Final
+
+from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.rows import StreamRow
+from bulletin.core.board.validation import look
+from bulletin.core.limits import FILES_MAX
+
+LISTED_OVERHEAD: Final = 3
+"""Maximum encoding overhead of one name in a list: quotes and a comma, or a MessagePack header."""
+
+
+class _Listing:
+    """The streams of one kind, in order of creation."""
+
+    def __init__(self, streams_max: int) -> None:
+        self.streams_max: Final = streams_max
+        self.streams: Final[list[StreamState]] = []
+        self._ends: Final = array("q")
+        """The cumulative sizes of the names, so that the end of a page can be found by bisection."""
+        self.by_casefold: Final[dict[str, str]] = {}
+        """Maps a case-folded :func:`look` to the first name that differs from it."""
+
+    def add(self, stream: StreamState) -> None:
+        end = self._ends[-1] if self._ends else 0
+        self._ends.append(end + len(stream.name.encode()) + LISTED_OVERHEAD)
+        self.streams.append(stream)
+
+    def page(self, start: int, bytes_max: int) -> tuple[tuple[str, ...], bool]:
+        before = self._ends[start - 1] if start else 0
+        end = max(bisect_right(self._ends, before + bytes_max, lo=start), start + 1)
+        return tuple(stream.name for stream in self.streams[start:end]), end < len(self.streams)
+
+
+class State:
+    """The heads of all streams, indexed by name and by kind."""
+
+    def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamState]) -> None:
+        """Restore the streams from the database.
+
+        :raises ValueError: the streams are not numbered 1, 2, 3, …, or two have the same name.
+        """
+        self.streams: Final[dict[str, StreamState]] = {}
+        """The streams of all kinds, by name. Only :meth:`create` adds to it."""
+        self._by_visible_form: Final[dict[str, str]] = {}
+        """Maps a :func:`look` to the first name that has it but is spelled differently."""
+        self._listings: Final = {
+            StreamKind.INBOX: _Listing(users_max),
+            StreamKind.CHANNEL: _Listing(channels_max),
+            StreamKind.FILE: _Listing(FILES_MAX),
+        }
+        for head in streams:
+            if head.number != len(self.streams) + 1 or head.name in self.streams:
+                raise ValueError(f"stream {head.number} does not follow {len(self.streams)} others")
+            stream = self._add(head.kind, head.name, head.position)
+            if head.seq:
+                stream.seq, stream.chain, stream.received = head.seq, head.chain, head.received
+
+    def similar(self, kind: StreamKind, name: str) -> str | None:
+        """Return another existing name that could be confused with ``name``, or None.
+
+        A look-alike of any kind is preferred to a name of the same kind that differs only in case.
+        """
+        visible = look(name)
+        for other in (visible, self._by_visible_form.get(visible)):
+            if other != name and other in self.streams:
+                return other
+        folded = visible.casefold()
+        for other in (folded, self._listings[kind].by_casefold.get(folded, "")):
+            stream = self.streams.get(other)
+            if stream is not None and stream.kind is kind and other != name:
+                return other
+        return None
+
+    def full(self, kind: StreamKind) -> bool:
+        """Return whether the limit of streams of this kind is reached."""
+        listing = self._listings[kind]
+        return len(listing.streams) >= listing.streams_max
+
+    def create(self, kind: StreamKind, name: str, position: int) -> StreamRow:
+        """Create a stream, and return its row. The name must be unused, and the limit not reached."""
+        assert name not in self.streams
+        assert not self.full(kind)
+        stream = self._add(kind, name, position)
+        return StreamRow(stream.number, kind, name, position)
+
+    def names(self, kind: StreamKind, after: str | None, bytes_max: int) -> tuple[tuple[str, ...], bool]:
+        """Return one page of names in order of creation, and whether more follow.
+
+        :param after: the name after which the page starts, or None for the first page. An unknown name gives
+            an empty page.
+        :param bytes_max: the maximum total size, counting :data:`LISTED_OVERHEAD` per name. The page has at
+            least one name if any is left.
+        """
+        listing = self._listings[kind]
+        start = 0
+        if after is not None:
+            last = self.streams.get(after)
+            if last is None or last.kind is not kind:
+                return (), False
+            start = bisect_right(listing.streams, last.number, key=attrgetter("number"))
+        return listing.page(start, bytes_max) if start < len(listing.streams) else ((), False)
+
+    def heads(self, kind: StreamKind) -> Iterator[StreamState]:
+        """Iterate over the heads of the streams of one kind, in order of creation."""
+        return iter(self._listings[kind].streams)
+
+    def channels_since(self, user: str, limit: int) -> list[str]:
+        """Return the newest channels that were created after a user registered, up to ``limit``."""
+        number = self.streams[user].number
+        newest = self._listings[StreamKind.CHANNEL].streams[-limit:]
+        return [stream.name for stream in newest if stream.number > number]
+
+    def _add(self, kind: StreamKind, name: str, position: int) -> StreamState:
+        listing = self._listings[kind]
+        stream = StreamState(len(self.streams) + 1, kind, name, position)
+        self.streams[name] = stream
+        listing.add(stream)
+        visible = look(name)
+        folded = visible.casefold()
+        if visible != name:
+            self._by_visible_form.setdefault(visible, name)
+        if folded != name:
+            listing.by_casefold.setdefault(folded, name)
+        return stream
