@@ -391,5 +391,5 @@ class Refusal(Exception):
         return f"{self.word}: {self.sentence(ENGLISH)}"
 
 
-BY_WORD: Final[dict[str, Code]] = {code.value.code: code for code in Code}
-REASON_BY_WORD: Final[dict[str, Reason]] = {reason.word: reason for reason in Reason}
+CODE_BY_WIRE_NAME: Final[dict[str, Code]] = {code.value.code: code for code in Code}
+REASON_BY_WIRE_NAME: Final[dict[str, Reason]] = {reason.word: reason for reason in Reason}

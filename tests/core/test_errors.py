@@ -5,7 +5,15 @@ import string
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.errors import BY_WORD, ENGLISH, PORTUGUESE, REASON_BY_WORD, Code, Reason, Refusal
+from bulletin.core.errors import (
+    CODE_BY_WIRE_NAME,
+    ENGLISH,
+    PORTUGUESE,
+    REASON_BY_WIRE_NAME,
+    Code,
+    Reason,
+    Refusal,
+)
 
 INDEFINITE = {Code.ID_EXPIRED, Code.TIMED_OUT, Code.UNSPECIFIED}
 
@@ -35,9 +43,9 @@ class ErrorCodeTests(SynchronousTestCase):
 
     def test_codes_and_reasons_are_found_by_wire_name(self):
         for code in Code:
-            self.assertIs(BY_WORD[code.value.code], code)
+            self.assertIs(CODE_BY_WIRE_NAME[code.value.code], code)
         for reason in Reason:
-            self.assertIs(REASON_BY_WORD[reason.word], reason)
+            self.assertIs(REASON_BY_WIRE_NAME[reason.word], reason)
 
     def test_both_languages_use_the_same_placeholders(self):
         for code in Code:

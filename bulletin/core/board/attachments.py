@@ -54,7 +54,7 @@ class Stored:
         return list(attrs.astuple(self))
 
 
-class Files:
+class FileIndex:
     """An index of files by post and by owner, derived entirely from the settings."""
 
     def __init__(self) -> None:

@@ -13,8 +13,14 @@ import attrs
 from bulletin.core.board.attachments import Stored, pieces_in, stream_of
 from bulletin.core.board.commands import Change, Entrance, Extras, Kind, Piece, Proof, Reaction, WebhookChange
 from bulletin.core.board.model import StreamKind, StreamState
-from bulletin.core.board.permissions import administers, may_change, may_manage_webhooks, refusal, role_of
-from bulletin.core.board.reactions import EMOJIS_MAX, emoji_key, emoji_of, place_of
+from bulletin.core.board.permissions import (
+    administers,
+    may_change_setting,
+    may_manage_webhooks,
+    refusal,
+    role_of,
+)
+from bulletin.core.board.reactions import EMOJIS_MAX, emoji_key, emoji_of, reactions_subject
 from bulletin.core.board.rows import GoneRow, Row
 from bulletin.core.board.settings import (
     ACTS,
@@ -49,13 +55,13 @@ from bulletin.core.board.settings import (
     Place,
 )
 from bulletin.core.board.settings_store import Settings
-from bulletin.core.board.streams import State
+from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Refusal
 
 TOKENS_MAX: Final = 32
 """Maximum number of tokens per user. Beyond that, a new token replaces the oldest."""
 
-ACTS_MAX: Final = 1000
+AUDIT_LOG_ENTRIES_MAX: Final = 1000
 """Maximum number of entries in the audit log."""
 
 WEBHOOKS_MAX: Final = 100
@@ -88,13 +94,13 @@ class Actor(NamedTuple):
         return "" if self.proof is Proof.OPEN else self.user
 
 
-class Changes:
+class CommandHandlers:
     """Applies commands to the settings and to the streams that depend on them.
 
     :param rows: the list to which the rows to write are appended.
     """
 
-    def __init__(self, streams: State, settings: Settings, rows: list[Row]) -> None:
+    def __init__(self, streams: StreamIndex, settings: Settings, rows: list[Row]) -> None:
         self._streams = streams
         self._settings = settings
         self._rows = rows
@@ -140,13 +146,13 @@ class Changes:
 
     def set(self, actor: Actor, change: Change) -> None:
         self._check_names(change)
-        if not may_change(self._settings, actor.user, actor.proof, change):
+        if not may_change_setting(self._settings, actor.user, actor.proof, change):
             raise Refusal(Code.FORBIDDEN, "ajuste")
         if actor.revision >= 1 and change.what in (TOPIC, TITLE):
             self._check_topic_permission(actor, change.whose)
         what, whose, value = change.what, change.whose, change.value
         if what == GONE:
-            stream = self._streams.streams[whose]
+            stream = self._streams.by_name[whose]
             if not isinstance(value, int) or not self._settings.gone(whose) < value <= stream.seq:
                 raise Refusal(Code.NO_SUCH_POST, "valor")
             self.purge_posts(stream, value)
@@ -162,7 +168,7 @@ class Changes:
                 and what not in _UNAUDITED_SETTINGS
             )
             if what == REMOVED:
-                self._remove_channel(self._streams.streams[whose])
+                self._remove_channel(self._streams.by_name[whose])
             if is_audited:
                 audited_value = stored_value is not None if what in _REDACTED_SETTINGS else stored_value
                 is_user_setting = RULES[what].place is Place.USER
@@ -201,7 +207,7 @@ class Changes:
             raise Refusal(Code.NO_SUCH_USER, "qual")
 
     def _exists(self, kind: StreamKind, name: str) -> bool:
-        stream = self._streams.streams.get(name)
+        stream = self._streams.by_name.get(name)
         return stream is not None and stream.kind is kind and not self._settings.removed(name)
 
     def _store_value(self, actor: Actor, change: Change) -> Any:
@@ -217,7 +223,7 @@ class Changes:
             return None
         if what == TITLE and isinstance(value, str):
             other = settings.titled(value)
-            if other not in (None, whose) or (value in self._streams.streams and value != whose):
+            if other not in (None, whose) or (value in self._streams.by_name and value != whose):
                 raise Refusal(Code.NAME_IN_USE, "valor")
         if what in (ADMINISTRATOR, ROLE) and not settings.protected(which):
             raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
@@ -252,7 +258,7 @@ class Changes:
         :param entry: the values of the last four :data:`~bulletin.core.board.settings.ACT_FIELDS`.
         """
         entries = self._settings.all_of(ACTS)
-        if len(entries) >= ACTS_MAX:
+        if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
             self._settings.set(ACTS, "", _audit_entry_to_evict(entries), None)
         by = "" if actor.proof is Proof.ADMINISTRATOR else actor.user
         self._settings.set(ACTS, "", f"{actor.clock:014x}", [actor.time, by, *entry])
@@ -302,7 +308,7 @@ class Changes:
     def accept_piece(self, actor: Actor, file: str, piece: Piece, position: int) -> StreamState:
         """Validate a piece of an upload, and return the file's stream. The first piece creates the stream."""
         settings, name = self._settings, stream_of(file)
-        stream = self._streams.streams.get(name)
+        stream = self._streams.by_name.get(name)
         if stream is not None:
             stored = settings.file(file)
             if (
@@ -327,7 +333,7 @@ class Changes:
             self._drop_file(id_)
         self._rows.append(self._streams.create(StreamKind.FILE, name, position))
         settings.set(FILE, file, "", Stored(actor.owner, piece.size, actor.time).packed())
-        return self._streams.streams[name]
+        return self._streams.by_name[name]
 
     def _choose_evictions(self, actor: Actor, shortfall: int) -> list[str]:
         """Choose idle uploads of the actor whose eviction frees ``shortfall`` bytes.
@@ -337,7 +343,7 @@ class Changes:
         """
         idle = []
         for id_ in self._settings.files.evictable.get(actor.owner, ()):
-            stored, pieces = self._settings.file(id_), self._streams.streams[stream_of(id_)]
+            stored, pieces = self._settings.file(id_), self._streams.by_name[stream_of(id_)]
             assert stored is not None
             is_complete = pieces.seq >= pieces_in(stored.size)
             idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
@@ -373,7 +379,7 @@ class Changes:
                 stored is None
                 or stored.stream
                 or stored.owner != actor.owner
-                or self._streams.streams[stream_of(id_)].seq < pieces_in(stored.size)
+                or self._streams.by_name[stream_of(id_)].seq < pieces_in(stored.size)
             ):
                 raise Refusal(Code.NO_SUCH_FILE, "arquivos")
 
@@ -388,7 +394,7 @@ class Changes:
 
     def _drop_file(self, id_: str) -> None:
         self._settings.set(FILE, id_, "", None)
-        pieces = self._streams.streams[stream_of(id_)]
+        pieces = self._streams.by_name[stream_of(id_)]
         self._mark_purged(pieces, pieces.seq)
 
     # Purging posts
@@ -410,7 +416,7 @@ class Changes:
             self._drop_file(id_)
         reactions, seqs = settings.places(REACTION), range(after + 1, last + 1)
         if len(seqs) <= len(reactions):  # scanning all reactions of a large board is slow
-            places = [place_of(stream, seq) for seq in seqs]
+            places = [reactions_subject(stream, seq) for seq in seqs]
         else:
             split = [(place, *place.rsplit(" ", 1)) for place in reactions]
             places = [place for place, name, seq in split if name == stream and int(seq) in seqs]
@@ -431,7 +437,7 @@ class Changes:
         """Add a reaction to a post, or remove it. Both are idempotent."""
         if reaction.inbox and actor.user != stream.name:
             raise Refusal(Code.FORBIDDEN, "seq")
-        place = place_of(stream.name, reaction.seq)
+        place = reactions_subject(stream.name, reaction.seq)
         reactions = self._settings.all_of(REACTION, place)
         key_of = emoji_key if actor.revision >= 1 else str
         emojis = {*map(emoji_of, reactions), reaction.emoji}

@@ -355,7 +355,7 @@ def decode(data: bytes) -> Command:
     return command
 
 
-def detail_of(command: Command) -> Detail | None:
+def decode_detail(command: Command) -> Detail | None:
     """Decode a command's detail, or return None if it has none and needs none.
 
     :raises ValueError: a required detail is missing, or this version doesn't know it.

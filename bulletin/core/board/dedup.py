@@ -107,9 +107,9 @@ def pack_operations(last: OperationBlock | None, rows: Sequence[OperationRow]) -
         offset = (block_rows[0].ordinal - 1) % BLOCK_OPERATIONS
         keys = ends = records = b""
         if offset:
-            assert last is not None, "the operations before are not at hand"
+            assert last is not None, "the previous block is missing"
             keys, ends, records = last.keys, last.ends, last.records
-        assert len(keys) == offset * KEY_BYTES, "an operation is missing, or is there twice"
+        assert len(keys) == offset * KEY_BYTES, "the ordinals are not consecutive"
         added = [row.record for row in block_rows]
         _, *sizes = accumulate(map(len, added), initial=len(records))
         last = OperationBlock(
@@ -220,7 +220,7 @@ _USER: Final = int(Scope.USER)
 _SESSION_ID: Final = re.compile(r"([0-9A-Fa-f]+):(0|[1-9][0-9]{0,15})")
 
 
-def session_id(scope: int, user: str, id_: str) -> SessionId | None:
+def parse_session_id(scope: int, user: str, id_: str) -> SessionId | None:
     """Parse an id of the form ``SESSION:N``. Return None for any other form, and for a broker's id."""
     match = _SESSION_ID.fullmatch(id_) if scope == _USER else None
     if match is None:
@@ -251,7 +251,7 @@ def pack_sessions(sessions: Iterable[Sequence[Any]]) -> bytes:
     return packed
 
 
-class Sessions:
+class ClientSessions:
     """The highest evicted operation number of each user's recent client sessions.
 
     A user's sessions are one packed array of ``[session, highest, used]``, least recently used first.

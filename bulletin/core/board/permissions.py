@@ -92,7 +92,7 @@ def may_amend(
     return deletes and channel != "" and role_of(settings, user, auth, channel) in (OWNER, MODERATOR)
 
 
-def may_change(settings: Settings, user: str, auth: Proof, change: Change) -> bool:
+def may_change_setting(settings: Settings, user: str, auth: Proof, change: Change) -> bool:
     rule = RULES[change.what]
     if administers(settings, user, auth):
         return True

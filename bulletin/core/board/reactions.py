@@ -15,7 +15,7 @@ EMOJIS_MAX: Final = 20
 """Maximum number of different emojis on one post."""
 
 
-def place_of(stream: str, seq: int) -> str:
+def reactions_subject(stream: str, seq: int) -> str:
     """Return the subject (``whose``) under which a post's reactions are stored in the settings."""
     return f"{stream} {seq}"
 
@@ -29,7 +29,7 @@ def emoji_key(emoji: str) -> str:
     return emoji.replace("\ufe0f", "")
 
 
-def gathered(reactions: Mapping[str, int]) -> Reactions:
+def group_reactions(reactions: Mapping[str, int]) -> Reactions:
     """Group reactions by emoji, in order of first use. The longest spelling is shown, as it is the coloured one."""
     spellings: dict[str, str] = {}
     users: dict[str, dict[str, None]] = {}

@@ -5,7 +5,7 @@ from typing import Any, Final, Self
 from bulletin.core.board.model import Post, StreamKind, StreamState
 from bulletin.core.value import value
 
-NO_DIGEST: Final = b"\0" * 32
+INITIAL_DIGEST: Final = b"\0" * 32
 """The digest before any command has been applied."""
 
 
@@ -63,7 +63,7 @@ class OperationBlock:
 
 @value
 class SessionsRow:
-    """The packed client sessions of one user (see :class:`bulletin.core.board.dedup.Sessions`)."""
+    """The packed client sessions of one user (see :class:`bulletin.core.board.dedup.ClientSessions`)."""
 
     user: str
     packed: bytes
@@ -158,4 +158,4 @@ class RestoredBoard:
 
     @classmethod
     def empty(cls, users_max: int, channels_max: int) -> Self:
-        return cls(Marks(0, 0, 0, NO_DIGEST), users_max, channels_max, (), (), ())
+        return cls(Marks(0, 0, 0, INITIAL_DIGEST), users_max, channels_max, (), (), ())

@@ -6,10 +6,10 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.attachments import Files, Stored
+from bulletin.core.board.attachments import FileIndex, Stored
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.model import File, Post
-from bulletin.core.board.reactions import gathered, place_of
+from bulletin.core.board.reactions import group_reactions, reactions_subject
 from bulletin.core.board.rows import Row, SettingRow
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
@@ -54,7 +54,7 @@ class Settings:
         """Maps token ids to their users."""
         self.restricts = False
         """Whether any setting restricts users. If none does, posts skip the permission check."""
-        self.files: Final = Files()
+        self.files: Final = FileIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
         """Maps titles to their channels."""
         self._webhook_names: Final[Counter[str]] = Counter()
@@ -169,7 +169,7 @@ class Settings:
     def shown(self, post: Post) -> Post:
         """Return a post with its attachments and reactions filled in."""
         ids = self.files.of_post(post.stream, post.seq)
-        reactions = self.all_of(REACTION, place_of(post.stream, post.seq))
+        reactions = self.all_of(REACTION, reactions_subject(post.stream, post.seq))
         if post.deleted or not (ids or reactions):
             return post
         attached = sorted(
@@ -178,7 +178,7 @@ class Settings:
         files = [
             File(id_, file.name, file.type, file.size, file.width, file.height) for file, id_ in attached
         ]
-        return attrs.evolve(post, files=tuple(files), reactions=gathered(reactions))
+        return attrs.evolve(post, files=tuple(files), reactions=group_reactions(reactions))
 
     def muted(self, user: str, channel: str, time: float) -> bool:
         """Return whether a user is muted on the whole board, or in ``channel`` if that is not empty."""

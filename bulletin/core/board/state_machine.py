@@ -23,7 +23,7 @@ from typing import Final, Self
 import attrs
 import msgpack
 
-from bulletin.core.board.changes import Actor, Changes
+from bulletin.core.board.changes import Actor, CommandHandlers
 from bulletin.core.board.commands import (
     Amendment,
     Change,
@@ -38,15 +38,15 @@ from bulletin.core.board.commands import (
     Scope,
     WebhookChange,
     decode,
-    detail_of,
+    decode_detail,
 )
 from bulletin.core.board.dedup import (
+    ClientSessions,
     Remembered,
-    Sessions,
     content_hash,
     operation_key,
     operation_record,
-    session_id,
+    parse_session_id,
 )
 from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamKind, StreamState
@@ -55,7 +55,7 @@ from bulletin.core.board.permissions import may_amend, refusal
 from bulletin.core.board.rows import AmendmentRow, Applied, GoneRow, Marks, PostRow, RestoredBoard, Row
 from bulletin.core.board.settings import DELETED, EDITED, OWNER, REMOVED, ROLE, TOKEN
 from bulletin.core.board.settings_store import Settings
-from bulletin.core.board.streams import State
+from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import OPERATIONS_REMEMBERED
 from bulletin.core.log.interface import index_of
@@ -104,12 +104,12 @@ class Board:
         state = restored.marks
         self._rows: Final[list[Row]] = []
         """The rows produced so far by the command that is being applied."""
-        self._streams: Final = State(restored.users_max, restored.channels_max, restored.streams)
+        self._streams: Final = StreamIndex(restored.users_max, restored.channels_max, restored.streams)
         self._dedup_window: Final = Remembered(window, state.ordinal, restored.operations)
-        self._sessions: Final = Sessions(restored.sessions)
+        self._sessions: Final = ClientSessions(restored.sessions)
         self.settings: Final = Settings(restored.settings, self._rows)
         """The current settings. Only commands may change them."""
-        self._handlers: Final = Changes(self._streams, self.settings, self._rows)
+        self._handlers: Final = CommandHandlers(self._streams, self.settings, self._rows)
         self._clock = state.clock
         self._digest = state.digest
         self._applied = state.applied
@@ -133,18 +133,18 @@ class Board:
             machine must not be used again.
         """
         index = index_of(position)
-        assert position > self._position, "operations go back"
-        assert index > self._applied, "the entry was applied before"
+        assert position > self._position, "positions must increase"
+        assert index > self._applied, "the entry is already applied"
         try:
             command = decode(payload)
-            detail = detail_of(command) if command.detail or command.kind > _SEND else None
+            detail = decode_detail(command) if command.detail or command.kind > _SEND else None
         except ValueError as error:
             raise CannotApply(position, str(error)) from error
         self._position = position
         scope, user, id_ = command.scope, command.user, command.id
         key = operation_key(scope, user if scope is _USER else "", id_)
         content = content_hash(command)
-        session = session_id(scope, user, id_) if ":" in id_ else None
+        session = parse_session_id(scope, user, id_) if ":" in id_ else None
         original = self._dedup_window.find(key, id_)
         duplicate, post, changed = False, None, None
         rows: tuple[Row, ...] = ()
@@ -187,7 +187,7 @@ class Board:
                 answer.chain,
                 answer.clock,
                 self._dedup_window.ordinal,
-                len(self._streams.streams),
+                len(self._streams.by_name),
             )
         )
         self._digest = sha256(self._digest + digest_input).digest()
@@ -201,13 +201,13 @@ class Board:
 
     def applied_entry(self, index: int) -> None:
         """Mark the entry at ``index`` as fully applied. Its commands must have been passed to :meth:`apply`."""
-        assert index >= self._applied, "entries go back"
-        assert index >= index_of(self._position), "an operation of a later entry was applied before"
+        assert index >= self._applied, "indexes must not decrease"
+        assert index >= index_of(self._position), "a later entry is already partly applied"
         self._applied = index
 
     def marks(self) -> Marks:
         """Return the applied state after the last entry. Do not call this in the middle of an entry."""
-        assert index_of(self._position) <= self._applied, "an entry is applied in part"
+        assert index_of(self._position) <= self._applied, "an entry is only partly applied"
         return Marks(
             self._applied,
             self._clock,
@@ -246,7 +246,7 @@ class Board:
 
     def last(self, stream: str) -> int:
         """Return the number of a stream's last post, or 0 if it has none."""
-        return self._streams.streams[stream].seq
+        return self._streams.by_name[stream].seq
 
     def heads(self, kind: StreamKind = StreamKind.CHANNEL) -> Iterator[StreamState]:
         """Iterate over the heads of the streams of one kind, in order of creation.
@@ -277,7 +277,7 @@ class Board:
 
     def head(self, kind: StreamKind, name: str) -> StreamState | None:
         """Return the head of a channel or an inbox, or None if it doesn't exist."""
-        stream = self._streams.streams.get(name)
+        stream = self._streams.by_name.get(name)
         if stream is None or stream.kind is not kind or (kind is _CHANNEL and self.settings.removed(name)):
             return None
         return stream
@@ -344,7 +344,7 @@ class Board:
 
     def _check_name(self, kind: StreamKind, name: str, field: str) -> None:
         """Refuse a name that belongs to a stream of another kind, or a new name if the board is full."""
-        stream = self._streams.streams.get(name)
+        stream = self._streams.by_name.get(name)
         if stream is None:
             if self._streams.full(kind):
                 raise Refusal(Code.FULL, field)
@@ -362,7 +362,7 @@ class Board:
             self._handlers.log_in(Actor(name, auth, command.time, self._clock), detail)
         else:
             self._check_permission(command, auth)
-        if name not in self._streams.streams:
+        if name not in self._streams.by_name:
             self._rows.append(self._streams.create(kind, name, position))
         elif creates and self.settings.removed(name):
             # Continue the old numbering: readers would take lower numbers for a reset of the board.
@@ -392,7 +392,7 @@ class Board:
             self._check_permission(command, auth)
         if isinstance(extras, Extras):
             self._handlers.check_extras(Actor(user, auth, command.time, self._clock), stream, extras)
-        if user not in self._streams.streams:
+        if user not in self._streams.by_name:
             self._rows.append(self._streams.create(_INBOX, user, position))
         return self._append(command, auth, stream, position, extras if isinstance(extras, Extras) else None)
 

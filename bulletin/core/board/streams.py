@@ -17,7 +17,7 @@ from bulletin.core.board.rows import StreamRow
 from bulletin.core.board.validation import look
 from bulletin.core.limits import FILES_MAX
 
-LISTED_OVERHEAD: Final = 3
+NAME_OVERHEAD_BYTES: Final = 3
 """Maximum encoding overhead of one name in a list: quotes and a comma, or a MessagePack header."""
 
 
@@ -34,7 +34,7 @@ class _Listing:
 
     def add(self, stream: StreamState) -> None:
         end = self._ends[-1] if self._ends else 0
-        self._ends.append(end + len(stream.name.encode()) + LISTED_OVERHEAD)
+        self._ends.append(end + len(stream.name.encode()) + NAME_OVERHEAD_BYTES)
         self.streams.append(stream)
 
     def page(self, start: int, bytes_max: int) -> tuple[tuple[str, ...], bool]:
@@ -43,7 +43,7 @@ class _Listing:
         return tuple(stream.name for stream in self.streams[start:end]), end < len(self.streams)
 
 
-class State:
+class StreamIndex:
     """The heads of all streams, indexed by name and by kind."""
 
     def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamState]) -> None:
@@ -51,7 +51,7 @@ class State:
 
         :raises ValueError: the streams are not numbered 1, 2, 3, …, or two have the same name.
         """
-        self.streams: Final[dict[str, StreamState]] = {}
+        self.by_name: Final[dict[str, StreamState]] = {}
         """The streams of all kinds, by name. Only :meth:`create` adds to it."""
         self._by_visible_form: Final[dict[str, str]] = {}
         """Maps a :func:`look` to the first name that has it but is spelled differently."""
@@ -61,8 +61,8 @@ class State:
             StreamKind.FILE: _Listing(FILES_MAX),
         }
         for head in streams:
-            if head.number != len(self.streams) + 1 or head.name in self.streams:
-                raise ValueError(f"stream {head.number} does not follow {len(self.streams)} others")
+            if head.number != len(self.by_name) + 1 or head.name in self.by_name:
+                raise ValueError(f"stream {head.number} does not follow {len(self.by_name)} others")
             stream = self._add(head.kind, head.name, head.position)
             if head.seq:
                 stream.seq, stream.chain, stream.received = head.seq, head.chain, head.received
@@ -74,11 +74,11 @@ class State:
         """
         visible = look(name)
         for other in (visible, self._by_visible_form.get(visible)):
-            if other != name and other in self.streams:
+            if other != name and other in self.by_name:
                 return other
         folded = visible.casefold()
         for other in (folded, self._listings[kind].by_casefold.get(folded, "")):
-            stream = self.streams.get(other)
+            stream = self.by_name.get(other)
             if stream is not None and stream.kind is kind and other != name:
                 return other
         return None
@@ -90,7 +90,7 @@ class State:
 
     def create(self, kind: StreamKind, name: str, position: int) -> StreamRow:
         """Create a stream, and return its row. The name must be unused, and the limit not reached."""
-        assert name not in self.streams
+        assert name not in self.by_name
         assert not self.full(kind)
         stream = self._add(kind, name, position)
         return StreamRow(stream.number, kind, name, position)
@@ -100,13 +100,13 @@ class State:
 
         :param after: the name after which the page starts, or None for the first page. An unknown name gives
             an empty page.
-        :param bytes_max: the maximum total size, counting :data:`LISTED_OVERHEAD` per name. The page has at
+        :param bytes_max: the maximum total size, counting :data:`NAME_OVERHEAD_BYTES` per name. The page has at
             least one name if any is left.
         """
         listing = self._listings[kind]
         start = 0
         if after is not None:
-            last = self.streams.get(after)
+            last = self.by_name.get(after)
             if last is None or last.kind is not kind:
                 return (), False
             start = bisect_right(listing.streams, last.number, key=attrgetter("number"))
@@ -118,14 +118,14 @@ class State:
 
     def channels_since(self, user: str, limit: int) -> list[str]:
         """Return the newest channels that were created after a user registered, up to ``limit``."""
-        number = self.streams[user].number
+        number = self.by_name[user].number
         newest = self._listings[StreamKind.CHANNEL].streams[-limit:]
         return [stream.name for stream in newest if stream.number > number]
 
     def _add(self, kind: StreamKind, name: str, position: int) -> StreamState:
         listing = self._listings[kind]
-        stream = StreamState(len(self.streams) + 1, kind, name, position)
-        self.streams[name] = stream
+        stream = StreamState(len(self.by_name) + 1, kind, name, position)
+        self.by_name[name] = stream
         listing.add(stream)
         visible = look(name)
         folded = visible.casefold()

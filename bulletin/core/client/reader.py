@@ -283,7 +283,7 @@ class Reader:
         progress.fetching = False
         page = finished.outcome
         if not isinstance(page, PublishedPage):
-            assert isinstance(page, Refusal | Unreachable), "a page was asked for"
+            assert isinstance(page, Refusal | Unreachable), "the request was for a page"
             self._on_failure(stream, progress, page)
         else:
             progress.failures, progress.refused = 0, False

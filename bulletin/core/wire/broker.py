@@ -1,7 +1,8 @@
 """The messages between brokers and servers. One frame carries all requests or replies of one reactor turn."""
 
+import typing
 from collections.abc import Iterable, Iterator
-from typing import Annotated, Any, Final, NamedTuple, Protocol as Shape, TypeVar
+from typing import Annotated, Any, Final, NamedTuple, TypeVar
 
 import attrs
 
@@ -64,7 +65,7 @@ class Reply(NamedTuple):
 
 
 @attrs.frozen
-class Arrays:
+class TupleList:
     """A validator for lists of requests or replies. Each is a plain array for speed, as a frame has hundreds.
 
     :param third_max: the maximum of the third element: a request's time left, or a reply's result.
@@ -84,7 +85,7 @@ class Arrays:
         return tuple(map(self.cls._make, raw))
 
 
-class _Sized(Shape):
+class _Sized(typing.Protocol):
     @property
     def body(self) -> bytes: ...
 
@@ -129,7 +130,7 @@ class ServerHeartbeat:
 class Replies:
     """A batch of replies from a server."""
 
-    replies: Annotated[tuple[Reply, ...], Field("respostas", Arrays(Reply, LATER))]
+    replies: Annotated[tuple[Reply, ...], Field("respostas", TupleList(Reply, LATER))]
     clock: Annotated[int, CLOCK]
     timestamp: Annotated[float, TIMESTAMP]
 
@@ -151,7 +152,7 @@ class Requests:
     """A batch of requests for one session of a server."""
 
     session: Annotated[int, _SESSION]
-    requests: Annotated[tuple[Request, ...], Field("pedidos", Arrays(Request, MILLISECONDS_MAX))]
+    requests: Annotated[tuple[Request, ...], Field("pedidos", TupleList(Request, MILLISECONDS_MAX))]
     clock: Annotated[int, CLOCK]
     timestamp: Annotated[float, TIMESTAMP]
 

@@ -81,7 +81,7 @@ class Envelope:
         return key
 
 
-def encoding_of(body: bytes) -> Encoding:
+def detect_encoding(body: bytes) -> Encoding:
     """Detect a body's encoding: JSON if it starts with ``{`` after any whitespace, otherwise MessagePack."""
     first = body[:1]
     if first == _JSON_START or (
@@ -91,7 +91,7 @@ def encoding_of(body: bytes) -> Encoding:
     return _MSGPACK
 
 
-def unreadable(body: bytes) -> Heading:
+def fallback_header(body: bytes) -> Heading:
     """Return the header for the reply to a body that is undecodable or too large."""
     encoding = Encoding.JSON if body[:1] == _JSON_START else Encoding.MSGPACK
     return Heading(Dialect.SERVICE, encoding, UNREADABLE)
@@ -127,7 +127,7 @@ def open_envelope(
 
     :raises Refusal: the body is undecodable, exceeds a limit, or is not a map.
     """
-    encoding = encoding_of(body)
+    encoding = detect_encoding(body)
     decode = unpack if encoding is _MSGPACK else unpack_json
     outer = decode(body, bytes_max=bytes_max, nesting_max=nesting_max, items_max=items_max, lenient=True)
     if type(outer) is not dict:
@@ -145,8 +145,8 @@ def open_envelope(
     return Envelope(dialect, encoding, outer.get(name_key), inner if isinstance(inner, dict) else None, outer)
 
 
-def seal(
-    heading: Heading,
+def encode_envelope(
+    header: Heading,
     inner: dict[str, Any],
     clock: int | None,
     timestamp: float | None,
@@ -158,14 +158,14 @@ def seal(
     """
     inner["timestamp"] = timestamp
     inner["clock"] = clock
-    name_key, inner_key = _KEYS[heading.dialect]
-    outer = {name_key: heading.name, inner_key: inner, "timestamp": timestamp, "clock": clock}
+    name_key, inner_key = _KEYS[header.dialect]
+    outer = {name_key: header.name, inner_key: inner, "timestamp": timestamp, "clock": clock}
     if outer_fields is not None:
         outer.update(outer_fields)
-    return pack(outer) if heading.encoding is _MSGPACK else pack_json(outer)
+    return pack(outer) if header.encoding is _MSGPACK else pack_json(outer)
 
 
-def clock_of(raw: object) -> int | None:
+def parse_clock(raw: object) -> int | None:
     """Return a field's value as a Lamport clock, or None if it is not an integer.
 
     :raises Refusal: ``INVALID_CLOCK`` if the integer is out of range.
@@ -177,7 +177,7 @@ def clock_of(raw: object) -> int | None:
     return raw
 
 
-def repeatable(name: object) -> str:
+def echoable_name(name: object) -> str:
     """Return an operation's name if a reply can safely echo it, otherwise ``error``.
 
     Some clients search a reply for certain words. So a name is not echoed if it is long, is not printable, or

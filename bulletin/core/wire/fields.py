@@ -6,7 +6,7 @@
     class ServerHeartbeat:
         name: Annotated[str, Field("user", Text(NAME_BYTES_MAX))]
 
-    TO_BROKER: Final = Protocol[ToBroker]({"heartbeat": ServerHeartbeat, "reply": Replies})
+    TO_BROKER: Final = MessageCodec[ToBroker]({"heartbeat": ServerHeartbeat, "reply": Replies})
 """
 
 from collections.abc import Callable, Mapping
@@ -33,10 +33,10 @@ class Field:
 
     :param names: the field's name and aliases, separated by spaces. The first one that is neither null nor
         empty is used. If there is no name, the value's own fields are inlined into the message
-        (:class:`Beside`).
+        (:class:`InlineObject`).
     :param check: called with the raw value and the field's name; returns the validated value, or raises a
         refusal.
-    :param absent: the default for a missing field, which is omitted when encoding. Without a default, the
+    :param default: the default for a missing field, which is omitted when encoding. Without a default, the
         field is required.
     :param pack: converts the value to its wire form, if that differs.
     :param number: whether the field holds a number, so that text from a form or query string must be
@@ -48,7 +48,7 @@ class Field:
         self,
         names: str,
         check: Callable[[Any, str], Any],
-        absent: Any = _REQUIRED,
+        default: Any = _REQUIRED,
         *,
         pack: Callable[[Any], Any] | None = None,
         number: bool = False,
@@ -57,8 +57,8 @@ class Field:
         self.names = tuple(names.split(" "))
         self.name, *self.aliases = self.names
         self.check = check
-        self.absent = absent
-        self.required = absent is _REQUIRED
+        self.default = default
+        self.required = default is _REQUIRED
         self.pack = pack
         self.number = number
         self.always = always or self.required
@@ -72,7 +72,7 @@ class Field:
             raw = fields.get(name)
             if raw or (raw is not None and raw != ""):
                 return self.check(raw, name)
-        return self.missing(fields) if self.required else self.absent
+        return self.missing(fields) if self.required else self.default
 
     def missing(self, fields: Fields) -> Any:
         """Raise the refusal for a request in which this field is missing or empty."""
@@ -82,7 +82,7 @@ class Field:
         raise Refusal(Code.INVALID_FIELD, self.name, Reason.MISSING)
 
 
-class Beside(Field):
+class InlineObject(Field):
     """An optional object whose fields are inlined into the enclosing message."""
 
     def __init__(self, cls: type) -> None:
@@ -92,7 +92,7 @@ class Beside(Field):
     def read(self, fields: Fields) -> Any:
         """Return the object, or None if one of its fields is missing or invalid."""
         try:
-            return make(self.cls, fields)
+            return from_fields(self.cls, fields)
         except Refusal:
             return None
 
@@ -108,13 +108,13 @@ string: Final = partial(of_type, str)
 """A validator that accepts any string."""
 
 
-Row = tuple[tuple[str, Field], ...]
+Schema = tuple[tuple[str, Field], ...]
 """The wire fields of a class, as pairs of attribute name and field."""
 
-_SCHEMAS: Final[dict[type, Row]] = {}
+_SCHEMAS: Final[dict[type, Schema]] = {}
 
 
-def fields_of(cls: type) -> Row:
+def fields_of(cls: type) -> Schema:
     """Return the wire fields that a class declares in its annotations. The result is cached."""
     schema = _SCHEMAS.get(cls)
     if schema is None:
@@ -125,7 +125,7 @@ def fields_of(cls: type) -> Row:
     return schema
 
 
-def make(cls: type[T], fields: Fields) -> T:
+def from_fields(cls: type[T], fields: Fields) -> T:
     """Build an instance of ``cls`` from decoded fields.
 
     :raises Refusal: for the first field that is missing or invalid.
@@ -139,11 +139,11 @@ def make(cls: type[T], fields: Fields) -> T:
                 values.append(field.check(raw, name))
                 break
         else:
-            values.append(field.read(fields) if field.required or not field.name else field.absent)
+            values.append(field.read(fields) if field.required or not field.name else field.default)
     return cls(*values)
 
 
-def sent(value: object, schema: Row | None = None, *, aliases: bool = False) -> dict[str, Any]:
+def sent(value: object, schema: Schema | None = None, *, aliases: bool = False) -> dict[str, Any]:
     """Return the map of wire fields for an object.
 
     :param schema: the fields to encode, if not those of the object's class.
@@ -152,7 +152,7 @@ def sent(value: object, schema: Row | None = None, *, aliases: bool = False) -> 
     fields: dict[str, Any] = {}
     for attribute, field in schema or fields_of(type(value)):
         attribute_value = getattr(value, attribute)
-        if field.always or attribute_value != field.absent:
+        if field.always or attribute_value != field.default:
             if field.pack is not None:
                 attribute_value = field.pack(attribute_value)
             if not field.name:
@@ -239,7 +239,7 @@ class OneOf:
 FLAG: Final = OneOf((False, True))
 
 
-def each(
+def list_of(
     check: Callable[[Any, str], T], items_max: int | None = None
 ) -> Callable[[object, str], tuple[T, ...]]:
     """Return a validator for a list whose items pass ``check``.
@@ -256,25 +256,25 @@ def each(
     return check_all
 
 
-def fields_in(cls: type[T]) -> Callable[[object, str], T]:
+def object_of(cls: type[T]) -> Callable[[object, str], T]:
     """Return a validator that builds an instance of ``cls`` from a map."""
-    return lambda raw, field: make(cls, of_type(dict, raw, field))
+    return lambda raw, field: from_fields(cls, of_type(dict, raw, field))
 
 
 @attrs.frozen
-class Rows:
+class ObjectList:
     """A validator for a list of up to ``items_max`` objects. Use it through :func:`rows`, which also encodes."""
 
     cls: type
     items_max: int
 
     def __call__(self, raw: object, field: str) -> tuple[Any, ...]:
-        return each(fields_in(self.cls), self.items_max)(raw, field)
+        return list_of(object_of(self.cls), self.items_max)(raw, field)
 
 
 def rows(name: str, cls: type, items_max: int, **options: Any) -> Field:
     """Return a field that holds a list of up to ``items_max`` instances of ``cls``."""
-    return Field(name, Rows(cls, items_max), pack=lambda values: list(map(sent, values)), **options)
+    return Field(name, ObjectList(cls, items_max), pack=lambda values: list(map(sent, values)), **options)
 
 
 CLOCK: Final = Field("clock", Integer(0, CLOCK_MAX))

@@ -27,15 +27,15 @@ from bulletin.core.limits import (
     PUBLICATION_ITEMS_MAX,
 )
 from bulletin.core.value import value
-from bulletin.core.wire.envelope import clock_of
+from bulletin.core.wire.envelope import parse_clock
 from bulletin.core.wire.fields import (
     Field,
     Fields,
     Integer,
     Real,
-    each,
     fields_of,
-    make,
+    from_fields,
+    list_of,
     of_type,
     sent,
     string,
@@ -60,7 +60,7 @@ Frames = tuple[bytes, bytes]
 
 
 def _clock(raw: object, field: str) -> int:
-    clock = clock_of(raw)
+    clock = parse_clock(raw)
     if clock is None:
         raise Refusal(Code.INVALID_FIELD, field, Reason.MISSING)
     return clock
@@ -76,7 +76,7 @@ def _file(raw: object, field: str) -> File:
 
 
 def _reactions(raw: object, field: str) -> Reactions:
-    read = each(validation.name)
+    read = list_of(validation.name)
     return tuple((emoji, read(users, field)) for emoji, users in of_type(dict, raw, field).items())
 
 
@@ -141,10 +141,11 @@ class Published:
     received: Annotated[float, Field("recebido", _TIME)]
     uncertainty: Annotated[float | None, Field("incerteza", _TIME, None, always=True)]
     edited: Annotated[float | None, Field("editada edited", _TIME, None)] = None
-    deleted: Annotated[bool, Field("removida deleted", lambda raw, _: raw is True, absent=False)] = False
+    deleted: Annotated[bool, Field("removida deleted", lambda raw, _: raw is True, default=False)] = False
     reply: Annotated[int, Field("responde", _COUNT, 0)] = 0
     files: Annotated[
-        tuple[File, ...], Field("arquivos", each(_file), (), pack=lambda files: list(map(_pack_file, files)))
+        tuple[File, ...],
+        Field("arquivos", list_of(_file), (), pack=lambda files: list(map(_pack_file, files))),
     ] = ()
     reactions: Annotated[Reactions, Field("reacoes", _reactions, (), pack=dict)] = ()
 
@@ -187,7 +188,7 @@ class Changes:
     heads: Annotated[tuple[Head, ...], _HeadsField()]
     clock: Annotated[int, _CLOCK]
     timestamp: Annotated[float, _TIMESTAMP]
-    settings: Annotated[tuple[str, ...], Field("settings", each(validation.name), ())] = ()
+    settings: Annotated[tuple[str, ...], Field("settings", list_of(validation.name), ())] = ()
 
 
 @value
@@ -218,7 +219,7 @@ _RARE_FIELDS: Final = tuple(row for row in fields_of(Published) if row not in _C
 """The fields that most posts do not have."""
 
 _rare_values: Final = attrgetter(*(name for name, _ in _RARE_FIELDS))
-_RARE_DEFAULTS: Final = {name: field.absent for name, field in _RARE_FIELDS}
+_RARE_DEFAULTS: Final = {name: field.default for name, field in _RARE_FIELDS}
 _RARE_DEFAULT_VALUES: Final = tuple(_RARE_DEFAULTS.values())
 
 
@@ -251,7 +252,7 @@ def flat(post: Post | Published) -> dict[str, Any]:
     rare = _rare_values(post)
     if rare != _RARE_DEFAULT_VALUES:
         for (_, field), rare_value in zip(_RARE_FIELDS, rare, strict=True):
-            if rare_value != field.absent:
+            if rare_value != field.default:
                 packed = rare_value if field.pack is None else field.pack(rare_value)
                 fields |= dict.fromkeys(field.names, packed)
     return fields
@@ -337,7 +338,7 @@ def read(topic: bytes, body: bytes) -> Publication:
         service, cls = event
         if fields.get("service") != service:
             raise Refusal(Code.INVALID_FIELD, "service", Reason.UNKNOWN_VALUE)
-        return make(cls, of_type(dict, fields.get("data"), "data"))
+        return from_fields(cls, of_type(dict, fields.get("data"), "data"))
     post = read_flat(fields)
     if topic_of(post.stream) != topic:
         raise Refusal(Code.INVALID_FIELD, "topic", Reason.UNKNOWN_VALUE)

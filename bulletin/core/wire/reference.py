@@ -18,20 +18,20 @@ from bulletin.core.wire.envelope import (
     Encoding,
     Envelope,
     Heading,
-    clock_of,
+    encode_envelope,
+    fallback_header,
     open_envelope,
-    seal,
-    unreadable,
+    parse_clock,
 )
 from bulletin.core.wire.fields import (
     FLAG,
-    Beside,
     Field,
+    InlineObject,
     Integer,
     Octets,
     OneOf,
     Real,
-    make,
+    from_fields,
     rows,
     sent,
 )
@@ -171,7 +171,7 @@ class ListedServer:
     rank: Annotated[int, _RANK]
     endpoint: Annotated[str, Field("endereco", Text(ENDPOINT_BYTES_MAX), "", always=True)]
     member: Annotated[bytes | None, _MEMBER] = None
-    alive: Annotated[bool, Field("vivo", FLAG, absent=True)] = True
+    alive: Annotated[bool, Field("vivo", FLAG, default=True)] = True
 
 
 @value
@@ -192,8 +192,8 @@ class HeartbeatRequest(ReferenceRequest):
     user: Annotated[str, _USER]
     member: Annotated[bytes | None, _MEMBER]
     cluster: Annotated[bytes | None, Field("cluster", _ID, None)]
-    log: Annotated[LogState | None, Beside(LogState)] = None
-    condition: Annotated[Condition | None, Beside(Condition)] = None
+    log: Annotated[LogState | None, InlineObject(LogState)] = None
+    condition: Annotated[Condition | None, InlineObject(Condition)] = None
     roster: Annotated[bytes | None, Field("servidores", Octets(1, DOCUMENT_BYTES_MAX), None)] = None
 
 
@@ -208,7 +208,7 @@ class HeartbeatReply(ReferenceReply):
 
     known: Annotated[bool, _KNOWN]
     document: Annotated[bytes | None, _DOCUMENT]
-    members: Annotated[tuple[ListedServer, ...], rows("list", ListedServer, SERVERS_MAX, absent=())] = ()
+    members: Annotated[tuple[ListedServer, ...], rows("list", ListedServer, SERVERS_MAX, default=())] = ()
 
 
 @value
@@ -229,8 +229,8 @@ class MemberRow:
     alive: Annotated[bool, Field("vivo", FLAG)]
     age: Annotated[float | None, Field("idade", _DURATION, None)] = None
     beats: Annotated[int, Field("batidas", _COUNT, 0, always=True)] = 0
-    log: Annotated[LogState | None, Beside(LogState)] = None
-    condition: Annotated[Condition | None, Beside(Condition)] = None
+    log: Annotated[LogState | None, InlineObject(LogState)] = None
+    condition: Annotated[Condition | None, InlineObject(Condition)] = None
 
 
 @value
@@ -404,9 +404,9 @@ class Addressed:
 
 def encode(message: Addressed) -> bytes:
     body = message.body
-    heading = Heading(message.dialect, message.encoding, _NAMES.get(type(body), message.name or UNREADABLE))
+    header = Heading(message.dialect, message.encoding, _NAMES.get(type(body), message.name or UNREADABLE))
     if isinstance(body, Refusal):
-        fields = fields_of_refusal(heading, body, body.sentence(ENGLISH))
+        fields = fields_of_refusal(header, body, body.sentence(ENGLISH))
         fields["msg"] = fields["message"]
     else:
         is_reply = isinstance(body, ReferenceReply) and not isinstance(body, Probe | Adjustment)
@@ -415,7 +415,7 @@ def encode(message: Addressed) -> bytes:
         fields["pedido"] = message.nonce
     if message.encoding is Encoding.JSON:
         fields = _with_hex(fields)
-    return seal(heading, fields, message.clock, message.timestamp)
+    return encode_envelope(header, fields, message.clock, message.timestamp)
 
 
 def _with_hex(value: Any) -> Any:
@@ -431,22 +431,22 @@ def _with_hex(value: Any) -> Any:
 
 def read_request(frame: bytes) -> Addressed:
     """Decode a request. If it is invalid, the result's body is the refusal to reply with."""
-    heading = unreadable(frame)
+    header = fallback_header(frame)
     try:
         envelope = _open(frame, REQUEST_BYTES_MAX)
     except Refusal as refusal:
-        return Addressed(refusal, heading.dialect, None, None, None, heading.encoding, heading.name)
+        return Addressed(refusal, header.dialect, None, None, None, header.encoding, header.name)
     cls = REQUESTS.get(envelope.name) if isinstance(envelope.name, str) else None
-    name = heading.name if cls is None else str(envelope.name)
+    name = header.name if cls is None else str(envelope.name)
     clock = nonce = None
     body: ReferenceRequest | Refusal
     try:
         fields = _inner_map(envelope)
         nonce = _NONCE.read(fields)
-        clock = clock_of(_inner_or_outer(envelope, "clock"))
+        clock = parse_clock(_inner_or_outer(envelope, "clock"))
         if cls is None:
             raise Refusal(Code.UNKNOWN_OPERATION)
-        body = make(cls, fields)
+        body = from_fields(cls, fields)
     except Refusal as refusal:
         body = refusal
     timestamp = seconds_of(_inner_or_outer(envelope, "timestamp"))
@@ -465,11 +465,11 @@ def decode_reply(frame: bytes) -> Addressed:
     if fields.get("status") == "erro":
         body = read_refusal(fields)
     elif name in REPLIES:
-        body = make(REPLIES[name], fields)
+        body = from_fields(REPLIES[name], fields)
     else:
         raise Refusal(Code.UNKNOWN_OPERATION)
     clock, timestamp = (
-        clock_of(_inner_or_outer(envelope, "clock")),
+        parse_clock(_inner_or_outer(envelope, "clock")),
         seconds_of(_inner_or_outer(envelope, "timestamp")),
     )
     return Addressed(body, envelope.dialect, clock, timestamp, _NONCE.read(fields), envelope.encoding, name)

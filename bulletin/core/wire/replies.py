@@ -17,7 +17,7 @@ import attrs
 from bulletin.core.board import validation
 from bulletin.core.board.history import Page
 from bulletin.core.codec import pack
-from bulletin.core.errors import BY_WORD, REASON_BY_WORD, Code, Reason, Refusal
+from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
     BESIDE_ITEMS_MAX,
     CLOCK_MAX,
@@ -30,10 +30,10 @@ from bulletin.core.wire.envelope import (
     Dialect,
     Encoding,
     Heading,
-    clock_of,
+    echoable_name,
+    encode_envelope,
     open_envelope,
-    repeatable,
-    seal,
+    parse_clock,
 )
 from bulletin.core.wire.fields import (
     FLAG,
@@ -41,10 +41,10 @@ from bulletin.core.wire.fields import (
     Integer,
     Octets,
     Real,
-    each,
-    fields_in,
     fields_of,
-    make,
+    from_fields,
+    list_of,
+    object_of,
     of_type,
     sent,
     string,
@@ -99,8 +99,8 @@ _COUNT: Final = Integer(0, CLOCK_MAX)
 _EXISTING: Final = Field("existente", FLAG)
 _MORE: Final = Field("mais more", FLAG)
 _SEQ: Final = Field("seq", _COUNT)
-_NAMES: Final = each(validation.name)
-_SEQS: Final = each(lambda seq, field: None if seq is None else _COUNT(seq, field))
+_NAMES: Final = list_of(validation.name)
+_SEQS: Final = list_of(lambda seq, field: None if seq is None else _COUNT(seq, field))
 
 
 # Results.
@@ -190,16 +190,18 @@ class Posted(Reply):
 
     id: Annotated[str, Field("id", validation.operation_id)]
     seq: Annotated[int, _SEQ]
-    receipt: Annotated[Receipt, Field("recibo", fields_in(Receipt), pack=sent)]
+    receipt: Annotated[Receipt, Field("recibo", object_of(Receipt), pack=sent)]
 
 
 @value
 class PublishedPage(Reply):
-    """A page of history as a client receives it: a :class:`~bulletin.core.board.history.Page` without internal fields."""
+    """A page of history as a client receives it: a :class:`~bulletin.core.board.history.HistoryPage` without internal fields."""
 
     posts: Annotated[
         tuple[Published, ...],
-        Field("messages", each(lambda post, _: read_flat(post)), pack=lambda posts: list(map(flat, posts))),
+        Field(
+            "messages", list_of(lambda post, _: read_flat(post)), pack=lambda posts: list(map(flat, posts))
+        ),
     ]
     more: Annotated[bool, _MORE]
     gone: Annotated[int, Field("apagado_ate", _COUNT, 0)] = 0
@@ -224,7 +226,7 @@ class FileRead(Reply):
     name: Annotated[str, Field("nome", _text)]
     type: Annotated[str, Field("tipo type", _text, "", always=True)]
     size: Annotated[int, Field("tamanho size", _COUNT)]
-    pieces: Annotated[tuple[str, ...], Field("partes parts", each(_text))]
+    pieces: Annotated[tuple[str, ...], Field("partes parts", list_of(_text))]
     more: Annotated[bool, _MORE]
 
 
@@ -279,7 +281,7 @@ class WebhookList(Reply):
         tuple[Webhook, ...],
         Field(
             "ganchos webhooks",
-            each(fields_in(Webhook)),
+            list_of(object_of(Webhook)),
             pack=lambda webhooks: [sent(webhook, aliases=True) for webhook in webhooks],
         ),
     ]
@@ -305,14 +307,14 @@ _CONFIRMATIONS: Final[dict[type, str]] = {
 """The ``msg`` of a success reply in the native dialect, by result class. The default is "Anotado."."""
 
 
-def fields_of_result(heading: Heading, result: Result) -> dict[str, Any]:
+def fields_of_result(header: Heading, result: Result) -> dict[str, Any]:
     """Return the inner map of a success reply, without clock and timestamp."""
-    short = heading.name in _SHORT_SUCCESS and heading.dialect is Dialect.SERVICE
+    short = header.name in _SHORT_SUCCESS and header.dialect is Dialect.SERVICE
     inner: dict[str, Any] = {"status": SUCCESS_SHORT if short else SUCCESS}
-    if heading.id is not None:
-        inner["id"] = heading.id
+    if header.id is not None:
+        inner["id"] = header.id
     inner |= sent(result, fields_of(PublishedPage) if type(result) is Page else None, aliases=True)
-    if heading.name.startswith("history_"):
+    if header.name.startswith("history_"):
         inner["publications"] = inner["messages"]
     elif isinstance(result, ChannelNames):
         inner["seqs"] = result.seqs  # sent even if empty: a missing field means an older server
@@ -321,27 +323,27 @@ def fields_of_result(heading: Heading, result: Result) -> dict[str, Any]:
     return inner
 
 
-def write(heading: Heading, result: Result, clock: int, timestamp: float) -> bytes:
+def write(header: Heading, result: Result, clock: int, timestamp: float) -> bytes:
     """Encode a success reply.
 
     :param clock: the sender's Lamport clock, already ticked for this send.
     :param timestamp: the sender's time, in seconds since the epoch.
     """
-    inner = fields_of_result(heading, result)
-    if heading.dialect is _NATIVE:
+    inner = fields_of_result(header, result)
+    if header.dialect is _NATIVE:
         inner["msg"] = _CONFIRMATIONS.get(type(result), "Anotado.")
-        return seal(heading, inner, clock, timestamp)
+        return encode_envelope(header, inner, clock, timestamp)
     outer_fields: dict[str, Any] = {"success": True}
     lists = [key for key in ("channels", "users", "messages", "publications") if key in inner]
     # Don't repeat posts in JSON: clients that search the raw text would find each twice. Other lists are
     # repeated for compatibility.
-    skip_repeat = heading.encoding is Encoding.JSON and lists == ["messages"]
+    skip_repeat = header.encoding is Encoding.JSON and lists == ["messages"]
     if lists and not skip_repeat and len(inner[lists[0]]) <= BESIDE_ITEMS_MAX:
-        outer_fields |= {key: inner[key] for key in (lists if heading.name == _OLD_HISTORY else lists[:1])}
-    return seal(heading, inner, clock, timestamp, outer_fields)
+        outer_fields |= {key: inner[key] for key in (lists if header.name == _OLD_HISTORY else lists[:1])}
+    return encode_envelope(header, inner, clock, timestamp, outer_fields)
 
 
-def fields_of_refusal(heading: Heading, refusal: Refusal, message: str) -> dict[str, Any]:
+def fields_of_refusal(header: Heading, refusal: Refusal, message: str) -> dict[str, Any]:
     """Return the inner map of an error reply, without clock and timestamp.
 
     :param message: the error message for users.
@@ -361,27 +363,25 @@ def fields_of_refusal(heading: Heading, refusal: Refusal, message: str) -> dict[
         inner["motivo"] = refusal.reason.word
     if refusal.similar is not None:
         inner["parecido"] = refusal.similar
-    if heading.dialect is Dialect.NATIVE:
+    if header.dialect is Dialect.NATIVE:
         inner["msg"] = message
-    if heading.id is not None:
-        inner["id"] = heading.id
+    if header.id is not None:
+        inner["id"] = header.id
     return inner
 
 
-def refuse(heading: Heading, refusal: Refusal, clock: int, timestamp: float) -> bytes:
+def refuse(header: Heading, refusal: Refusal, clock: int, timestamp: float) -> bytes:
     """Encode an error reply. The arguments are those of :func:`write`."""
     similar = refusal.similar
-    if similar is not None and heading.encoding is Encoding.JSON and repeatable(similar) != similar:
+    if similar is not None and header.encoding is Encoding.JSON and echoable_name(similar) != similar:
         refusal = attrs.evolve(refusal, similar=None)
-    inner = fields_of_refusal(heading, refusal, refusal.sentence())
-    outer_fields = (
-        {} if heading.dialect is Dialect.NATIVE else {"success": False, "message": inner["message"]}
-    )
-    return seal(heading, inner, clock, timestamp, outer_fields)
+    inner = fields_of_refusal(header, refusal, refusal.sentence())
+    outer_fields = {} if header.dialect is Dialect.NATIVE else {"success": False, "message": inner["message"]}
+    return encode_envelope(header, inner, clock, timestamp, outer_fields)
 
 
 @value
-class Received:
+class DecodedReply:
     """A decoded reply.
 
     :param heading: the dialect, encoding, operation name and request id of the reply.
@@ -414,15 +414,15 @@ def read_refusal(fields: dict[str, Any]) -> Refusal:
     """Decode a refusal. An unknown code from a newer server still keeps its ``definite`` flag."""
     word, reason = fields.get("erro"), fields.get("motivo")
     return Refusal(
-        BY_WORD.get(word, Code.UNSPECIFIED) if isinstance(word, str) else Code.UNSPECIFIED,
+        CODE_BY_WIRE_NAME.get(word, Code.UNSPECIFIED) if isinstance(word, str) else Code.UNSPECIFIED,
         _printable_text(fields, "campo") or None,
-        REASON_BY_WORD.get(reason) if isinstance(reason, str) else None,
+        REASON_BY_WIRE_NAME.get(reason) if isinstance(reason, str) else None,
         FLAG(fields.get("definitivo"), "definitivo"),
         _suggested_name(fields.get("parecido")),
     )
 
 
-def read(body: bytes) -> Received:
+def read(body: bytes) -> DecodedReply:
     """Decode a reply.
 
     :raises Refusal: the body is not a valid reply. No other exception is raised.
@@ -432,26 +432,26 @@ def read(body: bytes) -> Received:
     )
     fields = of_type(dict, envelope.inner, envelope.inner_key)
     id_ = fields.get("id")
-    heading = Heading(
+    header = Heading(
         envelope.dialect,
         envelope.encoding,
-        repeatable(envelope.name),
+        echoable_name(envelope.name),
         None if id_ is None else validation.operation_id(id_, "id"),
     )
-    clock, timestamp = clock_of(fields.get("clock")), seconds_of(fields.get("timestamp"))
+    clock, timestamp = parse_clock(fields.get("clock")), seconds_of(fields.get("timestamp"))
     status = fields.get("status")
     if status == ERROR:
-        return Received(
-            heading, clock, timestamp, read_refusal(fields), _printable_text(fields, "description")
+        return DecodedReply(
+            header, clock, timestamp, read_refusal(fields), _printable_text(fields, "description")
         )
     if status not in (SUCCESS, SUCCESS_SHORT):
         raise Refusal(
             Code.INVALID_FIELD, "status", Reason.MISSING if status is None else Reason.UNKNOWN_VALUE
         )
-    cls = RESULTS.get(heading.name)
+    cls = RESULTS.get(header.name)
     if cls is None:
         raise Refusal(Code.UNKNOWN_OPERATION)
-    result = make(cls, fields)
+    result = from_fields(cls, fields)
     if isinstance(result, ChannelNames) and len(result.seqs) not in {0, len(result.names)}:
         raise Refusal(Code.INVALID_FIELD, "seqs", Reason.OUT_OF_RANGE)
-    return Received(heading, clock, timestamp, result)
+    return DecodedReply(header, clock, timestamp, result)

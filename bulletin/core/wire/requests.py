@@ -23,7 +23,7 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.settings import READ, RULES, TOKEN, TOPIC, Level, Place
-from bulletin.core.errors import BY_WORD, Code, Reason, Refusal
+from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
     CLOCK_MAX,
     FILES_PER_POST,
@@ -39,21 +39,21 @@ from bulletin.core.wire.envelope import (
     Encoding,
     Envelope,
     Heading,
-    clock_of,
+    echoable_name,
+    encode_envelope,
+    fallback_header,
     open_envelope,
-    repeatable,
-    seal,
-    unreadable,
+    parse_clock,
 )
 from bulletin.core.wire.fields import (
     Field,
     Fields,
     OneOf,
-    Row,
-    each,
-    fields_in,
+    Schema,
     fields_of,
-    make,
+    from_fields,
+    list_of,
+    object_of,
     of_type,
     sent,
     string,
@@ -78,8 +78,8 @@ from bulletin.core.wire.replies import (
     WebhookCreated,
     WebhookList,
 )
-from bulletin.core.wire.texts import in_one_line, located, with_line_feeds
-from bulletin.core.wire.timestamps import understand
+from bulletin.core.wire.texts import in_one_line, locate_invalid_character, with_line_feeds
+from bulletin.core.wire.timestamps import parse_first_timestamp
 
 PRESENT_SECONDS: Final = 20.0
 """The interval at which a client announces presence. After three missed intervals, the user is shown as away."""
@@ -119,7 +119,7 @@ def _is_true(raw: object, _field: str) -> bool:
 
 
 def _number(
-    names: str, minimum: int, maximum: int, absent: int | None = None, *, required: bool = False
+    names: str, minimum: int, maximum: int, default: int | None = None, *, required: bool = False
 ) -> Field:
     """Return an integer field that refuses values below ``minimum`` and clamps those above ``maximum``."""
 
@@ -132,7 +132,7 @@ def _number(
             raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
         return min(raw, maximum)
 
-    return Field(names, check, number=True) if required else Field(names, check, absent, number=True)
+    return Field(names, check, number=True) if required else Field(names, check, default, number=True)
 
 
 def _file(raw: object, field: str) -> str:
@@ -159,7 +159,7 @@ def _emoji(raw: object, field: str) -> str:
 def _files(raw: object, field: str) -> tuple["Attached", ...]:
     if not isinstance(raw, list) or len(raw) > FILES_PER_POST:
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-    return each(fields_in(Attached))(raw, field)
+    return list_of(object_of(Attached))(raw, field)
 
 
 _WEBHOOK_KEY: Final = re.compile(f"{TOKEN_MARK}[A-Za-z0-9_-]{{32,128}}")
@@ -181,7 +181,7 @@ def _setting(raw: object, field: str) -> str:
 
 
 _LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
-_CAREFUL: Final = Field("conferir", _is_true, absent=False)
+_CAREFUL: Final = Field("conferir", _is_true, default=False)
 _USER: Final = Field("user", validation.own_name)
 _OPTIONAL_USER: Final = Field("user", validation.name, "")
 _SENDER: Final = Field("user src from", validation.own_name)
@@ -289,7 +289,7 @@ def operation(
     result: type[Reply],
     read: Callable[[Fields], Write | Query] | None = None,
     safe: bool | None = None,
-    extra_fields: Row = (),
+    extra_fields: Schema = (),
 ) -> Callable[[type[Request]], type[Request]]:
     """Return a class decorator that adds a request to the table of operations.
 
@@ -302,7 +302,7 @@ def operation(
         fields = [field for _, field in (*extra_fields, *fields_of(cls))]
         cls.operation = Operation(
             names,
-            read or partial(make, cls),
+            read or partial(from_fields, cls),
             issubclass(cls, Query) if safe is None else safe,
             frozenset(name for field in fields if field.number for name in field.names),
         )
@@ -336,7 +336,7 @@ class Enter(Write):
 
 def _read_login(fields: Fields) -> Write:
     _, password, new, _ = (field.read(fields) for _, field in fields_of(Enter)[:4])
-    return make(Login if password is None and new is None else Enter, fields)
+    return from_fields(Login if password is None and new is None else Enter, fields)
 
 
 @operation(
@@ -413,7 +413,7 @@ class Send(Write):
 
 def _read_upload(fields: Fields) -> "Upload":
     """Read an upload, and check the piece's length. All but the last must be full, so that offsets are computable."""
-    request = make(Upload, fields)
+    request = from_fields(Upload, fields)
     try:
         length = len(b64decode(request.data, validate=True))
     except ValueError:
@@ -553,7 +553,7 @@ class React(Write):
     stream: str
     seq: Annotated[int, _SEQ]
     emoji: Annotated[str, Field("emoji", _emoji)]
-    removes: Annotated[bool, Field("remover remove", _is_true, absent=False)] = False
+    removes: Annotated[bool, Field("remover remove", _is_true, default=False)] = False
 
 
 def _read_set(fields: Fields) -> "Set":
@@ -606,7 +606,7 @@ class ShowSettings(Query):
 
     user: Annotated[str, _OPTIONAL_USER]
     channel: Annotated[str, _OPTIONAL_CHANNEL]
-    acts: Annotated[bool, Field("registro log", _is_true, absent=False)] = False
+    acts: Annotated[bool, Field("registro log", _is_true, default=False)] = False
 
 
 @operation("presente", "present", result=Noted, safe=False)
@@ -665,7 +665,7 @@ class PublishByWebhook(Write):
 def result_of(request: Write, answer: Answer) -> Result | Refusal:
     """Convert the state machine's answer to a write into the result for the client."""
     if answer.code:
-        code = BY_WORD[answer.code]
+        code = CODE_BY_WIRE_NAME[answer.code]
         if isinstance(request, PublishByWebhook) and code in (Code.NAME_IN_USE, Code.FULL):
             # Without a valid key, the state machine treats the webhook's name as a new user's, and checks
             # that first.
@@ -728,7 +728,7 @@ def read(body: bytes) -> Incoming:
     try:
         envelope = open_envelope(body)
     except Refusal as refusal:
-        return Incoming(unreadable(body), None, None, None, refusal.as_value())
+        return Incoming(fallback_header(body), None, None, None, refusal.as_value())
     return read_envelope(envelope)
 
 
@@ -743,23 +743,23 @@ def read_envelope(envelope: Envelope) -> Incoming:
         raw = inner.get("id")
         if raw is not None and raw != "":
             id_ = validation.operation_id(raw, "id")
-        clock = clock_of(inner.get("clock"))
+        clock = parse_clock(inner.get("clock"))
         if clock is None:  # fall back to the outer map
-            clock = clock_of(outer.get("clock"))
+            clock = parse_clock(outer.get("clock"))
         request = _read_request(envelope, inner)
     except Refusal as refusal:
-        request = located(refusal.as_value(), inner)
-    timestamp, sent = understand(
+        request = locate_invalid_character(refusal.as_value(), inner)
+    timestamp, sent = parse_first_timestamp(
         inner.get("timestamp"), inner.get("time"), outer.get("timestamp"), outer.get("time")
     )
     name = envelope.name
     if type(name) is not str or name not in BY_NAME:
-        name = repeatable(name)
+        name = echoable_name(name)
     token = inner.get("ficha") or inner.get("token")
     if token is not None and not (type(token) is str and token.startswith(TOKEN_MARK) and token.isascii()):
         token = None
-    heading = Heading(envelope.dialect, envelope.encoding, name, id_)
-    return Incoming(heading, clock, timestamp, sent, request, token)
+    header = Heading(envelope.dialect, envelope.encoding, name, id_)
+    return Incoming(header, clock, timestamp, sent, request, token)
 
 
 def may_be_query(body: bytes) -> bool:
@@ -787,7 +787,7 @@ def _wire_fields(request: Write | Query) -> dict[str, Any]:
 
 def explained(refusal: Refusal, request: Write | Query) -> Refusal:
     """Add the invalid character to the refusal of our own request, since replies don't include it."""
-    return located(refusal, _wire_fields(request))
+    return locate_invalid_character(refusal, _wire_fields(request))
 
 
 def write(
@@ -812,5 +812,5 @@ def write(
         inner["id"] = id
     if token is not None:
         inner["ficha"] = token
-    heading = Heading(dialect, encoding, operation_of(request).name_in(dialect))
-    return seal(heading, inner, clock, timestamp)
+    header = Heading(dialect, encoding, operation_of(request).name_in(dialect))
+    return encode_envelope(header, inner, clock, timestamp)

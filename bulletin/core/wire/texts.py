@@ -9,7 +9,7 @@ import attrs
 from bulletin.core.board.validation import CONTROL, CONTROL_IN_TEXT
 from bulletin.core.errors import Character, Reason, Refusal
 
-from bulletin.core.wire.timestamps import seconds_of  # noqa: F401 - MOVED
+from bulletin.core.wire.timestamps import seconds_of  # isort: skip # noqa: F401 - MOVED
 
 MULTILINE_FIELDS: Final = ("message", "content", "texto", "text")
 """The fields whose text may have several lines."""
@@ -32,7 +32,7 @@ def in_one_line(text: str) -> str:
     return _BREAKS.sub(" ", text).strip() if _BREAKS.search(text) else text
 
 
-def located(refusal: Refusal, fields: Mapping[str, Any]) -> Refusal:
+def locate_invalid_character(refusal: Refusal, fields: Mapping[str, Any]) -> Refusal:
     """Return the refusal with the invalid character and its position added, if it is about one."""
     text = fields.get(refusal.field or "")
     if refusal.reason not in (Reason.CONTROL_CHARACTER, Reason.NOT_UNICODE) or not isinstance(text, str):

@@ -50,7 +50,7 @@ def _parse_iso(text: str) -> float | None:
     return _within_calendar((moment - _EPOCH).total_seconds())
 
 
-def understand(*values: object) -> tuple[float | None, int | float | str | None]:
+def parse_first_timestamp(*values: object) -> tuple[float | None, int | float | str | None]:
     """Parse the first of the values that is a valid timestamp.
 
     :returns: the seconds since the epoch, and the original value unless it already was a float of seconds.

@@ -10,7 +10,7 @@ from bulletin.core.board.dedup import (
     content_hash,
     operation_key,
     pack_operations,
-    session_id,
+    parse_session_id,
 )
 from bulletin.core.board.model import StreamKind, StreamState
 from bulletin.core.board.rows import OperationRow, PostRow, RestoredBoard, SessionsRow, SettingRow, StreamRow
@@ -31,7 +31,7 @@ def key_of(operation_id):
 
 
 def session_of(operation_id):
-    return session_id(operation_id.scope, operation_id.user, operation_id.id)
+    return parse_session_id(operation_id.scope, operation_id.user, operation_id.id)
 
 
 content_of = content_hash

@@ -3,30 +3,30 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.attachments import Stored, stream_of
-from bulletin.core.board.changes import ACTS_MAX, Actor, Changes
+from bulletin.core.board.changes import AUDIT_LOG_ENTRIES_MAX, Actor, CommandHandlers
 from bulletin.core.board.commands import Change, Proof
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.reactions import place_of
+from bulletin.core.board.reactions import reactions_subject
 from bulletin.core.board.settings import ACTS, ENTRIES_MAX, FILE, MUTED, REACTION
 from bulletin.core.board.settings_store import Settings
-from bulletin.core.board.streams import State
+from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Refusal
 
 
 class CommandHandlerTests(SynchronousTestCase):
     def setUp(self):
         self.rows = []
-        self.state = State(2 * ENTRIES_MAX, 9, ())
+        self.streams = StreamIndex(2 * ENTRIES_MAX, 9, ())
         self.settings = Settings((), self.rows)
-        self.changes = Changes(self.state, self.settings, self.rows)
+        self.handlers = CommandHandlers(self.streams, self.settings, self.rows)
 
     def test_expired_mutes_make_room_for_new_ones(self):
-        self.state.create(StreamKind.CHANNEL, "geral", 1)
+        self.streams.create(StreamKind.CHANNEL, "geral", 1)
         for name in ("ana", *map(str, range(ENTRIES_MAX))):
-            self.state.create(StreamKind.INBOX, name, 1)
+            self.streams.create(StreamKind.INBOX, name, 1)
 
         def mute(user, time):
-            self.changes.set(Actor("", Proof.ADMINISTRATOR, time, 1), Change(MUTED, "geral", user, 60))
+            self.handlers.set(Actor("", Proof.ADMINISTRATOR, time, 1), Change(MUTED, "geral", user, 60))
 
         for number in range(ENTRIES_MAX):
             mute(str(number), float(number // 500))
@@ -41,30 +41,30 @@ class CommandHandlerTests(SynchronousTestCase):
         for others in (1, 100):
             for name in ("geral", "outro"):
                 for seq in range(1, others + 9):
-                    self.settings.set(REACTION, place_of(name, seq), "👍 ana", 1)
+                    self.settings.set(REACTION, reactions_subject(name, seq), "👍 ana", 1)
                     id_ = f"{name} {seq}"
-                    if stream_of(id_) not in self.state.streams:
-                        self.state.create(StreamKind.FILE, stream_of(id_), 1)
+                    if stream_of(id_) not in self.streams.by_name:
+                        self.streams.create(StreamKind.FILE, stream_of(id_), 1)
                     self.settings.set(FILE, id_, "", Stored("", 5, 1.0, name, seq).packed())
             before = {what: set(self.settings.places(what)) for what in (REACTION, FILE)}
-            self.changes.remove_files_and_reactions("geral", 3, 20)
+            self.handlers.remove_files_and_reactions("geral", 3, 20)
             for what, places in before.items():
                 purged = {place for place in places if place in {f"geral {seq}" for seq in range(4, 21)}}
                 self.assertEqual(places - set(self.settings.places(what)), purged)
 
     def audit(self, clock, user="ana"):
         self.rows.clear()
-        self.changes.audit(Actor(user, Proof.TOKEN, 0.0, clock), "topico", "geral", "", True)
+        self.handlers.audit(Actor(user, Proof.TOKEN, 0.0, clock), "topico", "geral", "", True)
 
     def test_full_audit_log_evicts_its_oldest_entry(self):
-        for clock in range(1, ACTS_MAX + 2):
+        for clock in range(1, AUDIT_LOG_ENTRIES_MAX + 2):
             self.audit(clock)
-        self.assertEqual(len(self.settings.all_of(ACTS)), ACTS_MAX)
-        self.assertEqual([int(row.which, 16) for row in self.rows], [1, ACTS_MAX + 1])
+        self.assertEqual(len(self.settings.all_of(ACTS)), AUDIT_LOG_ENTRIES_MAX)
+        self.assertEqual([int(row.which, 16) for row in self.rows], [1, AUDIT_LOG_ENTRIES_MAX + 1])
 
     def test_busy_user_cannot_evict_the_audit_entries_of_others(self):
-        for clock in range(1, 3 * ACTS_MAX):
+        for clock in range(1, 3 * AUDIT_LOG_ENTRIES_MAX):
             self.audit(clock, "bia" if clock <= 10 else "ana")
         entries = self.settings.all_of(ACTS)
-        self.assertEqual(len(entries), ACTS_MAX)
+        self.assertEqual(len(entries), AUDIT_LOG_ENTRIES_MAX)
         self.assertEqual(sum(user == "bia" for _, user, *_ in entries.values()), 10)

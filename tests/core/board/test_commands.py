@@ -17,7 +17,7 @@ from bulletin.core.board.commands import (
     Reaction,
     Scope,
     decode,
-    detail_of,
+    decode_detail,
     encode,
 )
 from bulletin.core.limits import CLOCK_MAX
@@ -68,8 +68,8 @@ class CommandsTests(SynchronousTestCase):
     def test_details_survive_a_round_trip(self):
         for command, kind, detail in DETAILS:
             read = decode(encode(evolve(command, kind=kind, detail=detail.pack())))
-            self.assertEqual(detail_of(read), detail)
-        self.assertIsNone(detail_of(POST))
+            self.assertEqual(decode_detail(read), detail)
+        self.assertIsNone(decode_detail(POST))
 
     def test_missing_or_unknown_detail_is_rejected(self):
         for command in (
@@ -79,7 +79,7 @@ class CommandsTests(SynchronousTestCase):
             evolve(POST, kind=Kind.UPLOAD, detail=msgpack.packb([1, 2, 3])),
             evolve(POST, kind=Kind.UPLOAD, detail=b"\xc1"),
         ):
-            self.assertRaises(ValueError, detail_of, command)
+            self.assertRaises(ValueError, decode_detail, command)
 
     def test_known_revision_is_decoded_and_unknown_one_is_rejected(self):
         command = evolve(POST, kind=Kind.UPLOAD, detail=Piece(1, 3).pack(), revision=REVISION)

@@ -7,8 +7,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.commands import OperationId, Scope
 from bulletin.core.board.dedup import (
     NUMBER_MAX,
+    ClientSessions,
     SessionId,
-    Sessions,
     pack_sessions,
 )
 from bulletin.core.board.rows import SessionsRow
@@ -74,7 +74,7 @@ class HashTests(SynchronousTestCase):
 
 class ExpiryTests(SynchronousTestCase):
     def test_ids_up_to_the_highest_evicted_number_are_expired(self):
-        sessions = Sessions(())
+        sessions = ClientSessions(())
         self.assertFalse(sessions.is_expired(SessionId("ana", "a", 0)))
         sessions.record_eviction(SessionId("ana", "a", 5), 100)
         sessions.record_eviction(SessionId("ana", "a", 3), 101)
@@ -82,19 +82,19 @@ class ExpiryTests(SynchronousTestCase):
             self.assertEqual(sessions.is_expired(SessionId("ana", "a", number)), expected)
 
     def test_eviction_does_not_expire_other_sessions_or_users(self):
-        sessions = Sessions(())
+        sessions = ClientSessions(())
         sessions.record_eviction(SessionId("ana", "a", 5), 100)
         for other in (SessionId("bia", "a", 1), SessionId("ana", "A", 1), SessionId("ana", "0a", 1)):
             self.assertFalse(sessions.is_expired(other))
 
     def test_eviction_returns_the_updated_sessions_row(self):
-        sessions = Sessions(())
+        sessions = ClientSessions(())
         for number, ordinal in ((5, 100), (3, 101)):
             row = sessions.record_eviction(SessionId("ana", "a", number), ordinal)
             self.assertEqual(row, SessionsRow("ana", pack_sessions([("a", 5, ordinal)])))
 
     def test_least_recently_used_session_is_dropped_at_the_limit(self):
-        sessions = Sessions(())
+        sessions = ClientSessions(())
         for n in range(SESSIONS_PER_USER):
             sessions.record_eviction(SessionId("ana", f"{n:x}", 5), 100 + n)
         sessions.record_eviction(SessionId("ana", "0", 6), 200)
@@ -106,7 +106,7 @@ class ExpiryTests(SynchronousTestCase):
         self.assertTrue(sessions.is_expired(SessionId("ana", "2", 5)))
 
     def test_session_limit_applies_per_user(self):
-        sessions = Sessions(())
+        sessions = ClientSessions(())
         sessions.record_eviction(SessionId("ana", "a", 5), 1)
         for n in range(40):
             sessions.record_eviction(SessionId("bia", f"{n:x}", 5), 2 + n)
@@ -114,7 +114,7 @@ class ExpiryTests(SynchronousTestCase):
 
     def test_two_session_rows_for_one_user_are_rejected(self):
         row = SessionsRow("ana", pack_sessions([("a", 1, 1)]))
-        self.assertRaises(ValueError, Sessions, [row, SessionsRow("bia", b""), row])
+        self.assertRaises(ValueError, ClientSessions, [row, SessionsRow("bia", b""), row])
 
     @settings(deadline=None, derandomize=True, max_examples=60)
     @given(
@@ -128,13 +128,13 @@ class ExpiryTests(SynchronousTestCase):
         st.randoms(use_true_random=False),
     )
     def test_restored_sessions_behave_like_the_original(self, evictions, cut, random):
-        original = Sessions(())
+        original = ClientSessions(())
         rows = {}
         for ordinal, eviction in enumerate(evictions[:cut], 1):
             rows[eviction.user] = original.record_eviction(eviction, ordinal)
         shuffled = list(rows.values())
         random.shuffle(shuffled)
-        restored = Sessions(shuffled)
+        restored = ClientSessions(shuffled)
         for ordinal, eviction in enumerate(evictions[cut:], cut + 1):
             self.assertEqual(restored.is_expired(eviction), original.is_expired(eviction))
             self.assertEqual(

@@ -66,7 +66,7 @@ class SettingsTests(SynchronousTestCase):
         self.patch(changes, "ENTRIES_MAX", 2)
         self.patch(changes, "SETTINGS_MAX", 20)
         self.patch(changes, "TOKENS_MAX", 2)
-        self.patch(changes, "ACTS_MAX", 3)
+        self.patch(changes, "AUDIT_LOG_ENTRIES_MAX", 3)
 
     def test_settings_restored_at_any_point_give_the_same_outcomes(self):
         answers = Counter()

@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind, StreamState
-from bulletin.core.board.streams import State
+from bulletin.core.board.streams import StreamIndex
 from bulletin.core.board.validation import is_blank, look
 
 USER, CHANNEL = StreamKind.INBOX, StreamKind.CHANNEL
@@ -29,10 +29,10 @@ class SimilarTests(SynchronousTestCase):
         """Look up a similar name, and check that restored and newly created streams give the same result."""
         streams = [(USER, user) for user in users] + [(CHANNEL, channel) for channel in channels]
         heads = [StreamState(at, kind, name, at, 0, b"", 0.0) for at, (kind, name) in enumerate(streams, 1)]
-        later = State(9, 9, ())
+        later = StreamIndex(9, 9, ())
         for each, known in streams:
             later.create(each, known, 1)
-        found = {state.similar(kind, name) for state in (State(9, 9, heads), later)}
+        found = {state.similar(kind, name) for state in (StreamIndex(9, 9, heads), later)}
         self.assertEqual(len(found), 1)
         return found.pop()
 

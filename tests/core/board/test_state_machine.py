@@ -13,7 +13,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.commands import Change, Kind, encode
 from bulletin.core.board.dedup import operation_record, pack_sessions
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.rows import NO_DIGEST, Marks, OperationRow, PostRow, SessionsRow, StreamRow
+from bulletin.core.board.rows import INITIAL_DIGEST, Marks, OperationRow, PostRow, SessionsRow, StreamRow
 from bulletin.core.board.state_machine import Board, CannotApply
 from bulletin.core.errors import Code
 from bulletin.core.limits import CLOCK_MAX, OPERATIONS_REMEMBERED
@@ -376,7 +376,7 @@ class DeduplicationTests(SynchronousTestCase):
 
 class AppliedStateTests(SynchronousTestCase):
     def test_new_state_machine_has_an_empty_applied_state(self):
-        self.assertEqual(Board.empty(9, 9).marks(), Marks(0, 0, 0, NO_DIGEST))
+        self.assertEqual(Board.empty(9, 9).marks(), Marks(0, 0, 0, INITIAL_DIGEST))
 
     def test_empty_entry_advances_the_applied_index(self):
         driver = new_driver()

@@ -5,13 +5,13 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind, StreamState
 from bulletin.core.board.rows import StreamRow
-from bulletin.core.board.streams import LISTED_OVERHEAD, State
+from bulletin.core.board.streams import NAME_OVERHEAD_BYTES, StreamIndex
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 
 
 def streams_of(*names, kind=INBOX):
-    streams = State(100, 100, ())
+    streams = StreamIndex(100, 100, ())
     for name in names:
         streams.create(kind, name, 1)
     return streams
@@ -19,13 +19,13 @@ def streams_of(*names, kind=INBOX):
 
 class StreamsTests(SynchronousTestCase):
     def test_users_and_channels_share_one_numbering(self):
-        streams = State(2, 2, ())
+        streams = StreamIndex(2, 2, ())
         self.assertEqual(streams.create(INBOX, "zoe", 5), StreamRow(1, INBOX, "zoe", 5))
         self.assertEqual(streams.create(CHANNEL, "geral", 6), StreamRow(2, CHANNEL, "geral", 6))
         self.assertEqual(streams.create(INBOX, "ana", 7), StreamRow(3, INBOX, "ana", 7))
 
     def test_each_stream_kind_has_its_own_limit(self):
-        streams = State(1, 2, ())
+        streams = StreamIndex(1, 2, ())
         streams.create(INBOX, "ana", 1)
         self.assertTrue(streams.full(INBOX))
         self.assertFalse(streams.full(CHANNEL))
@@ -42,7 +42,7 @@ class StreamsTests(SynchronousTestCase):
             StreamState(1, INBOX, "ana", 5, 3, b"c" * 32, 9.5),
             StreamState(2, CHANNEL, "geral", 6),
         )
-        streams = State(9, 9, heads)
+        streams = StreamIndex(9, 9, heads)
         self.assertEqual((*streams.heads(INBOX), *streams.heads(CHANNEL)), heads)
 
     def test_heads_with_a_gap_or_duplicate_name_are_rejected(self):
@@ -51,7 +51,7 @@ class StreamsTests(SynchronousTestCase):
 
         for heads in ([head(2, "ana")], [head(1, "ana"), head(3, "bia")], [head(1, "ana"), head(2, "ana")]):
             with self.subTest(heads):
-                self.assertRaises(ValueError, State, 9, 9, heads)
+                self.assertRaises(ValueError, StreamIndex, 9, 9, heads)
 
 
 class ListingTests(SynchronousTestCase):
@@ -73,8 +73,8 @@ class ListingTests(SynchronousTestCase):
 
     def test_listing_limit_counts_bytes_not_characters(self):
         streams = streams_of("é" * 10, "b", "c")
-        first = 20 + LISTED_OVERHEAD
-        second = 1 + LISTED_OVERHEAD
+        first = 20 + NAME_OVERHEAD_BYTES
+        second = 1 + NAME_OVERHEAD_BYTES
         self.assertEqual(streams.names(INBOX, None, first + second - 1), (("é" * 10,), True))
         self.assertEqual(streams.names(INBOX, None, first + second), (("é" * 10, "b"), True))
 
@@ -91,7 +91,7 @@ class ListingTests(SynchronousTestCase):
         more = bool(names)
         while more:
             page, more = streams.names(CHANNEL, seen[-1] if seen else None, bytes_max)
-            size = sum(len(name.encode()) + LISTED_OVERHEAD for name in page)
+            size = sum(len(name.encode()) + NAME_OVERHEAD_BYTES for name in page)
             self.assertTrue(len(page) == 1 or size <= bytes_max)
             seen += page
         self.assertEqual(seen, names)

@@ -40,10 +40,10 @@ class Harness:
 
     def answer(self, outcome=None, *, broker=0, body=None, clock=7):
         """Deliver a broker's reply to ``body``, or by default to the last request sent."""
-        heading = requests.read(body or self.sent[-1][1]).heading
+        header = requests.read(body or self.sent[-1][1]).heading
         outcome = LoggedIn(existing=False) if outcome is None else outcome
         write = replies.refuse if isinstance(outcome, Refusal) else replies.write
-        self.caller.receive(broker, [write(heading, outcome, clock, WALL)])
+        self.caller.receive(broker, [write(header, outcome, clock, WALL)])
 
     @property
     def brokers(self):
@@ -320,8 +320,8 @@ class InvalidReplyTests(SynchronousTestCase):
         other = requests.write(CreateChannel("", "x"), clock=1, timestamp=1.0, id="00ff:1")
         harness.answer(ChannelCreated(existing=False), body=other)
         harness.answer(body=requests.write(Login("ana"), clock=1, timestamp=1.0, id="abcd:1"))
-        heading = requests.read(harness.sent[0][1]).heading
-        harness.caller.receive(0, [replies.write(heading, LoggedIn(existing=False), 7, WALL), b""])
+        header = requests.read(harness.sent[0][1]).heading
+        harness.caller.receive(0, [replies.write(header, LoggedIn(existing=False), 7, WALL), b""])
         self.assertEqual(harness.finished, [])
 
     @settings(deadline=None, max_examples=100, derandomize=True)

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from bulletin.core.board.validation import Text
 from bulletin.core.wire import broker
-from bulletin.core.wire.fields import Beside, Field, Integer, Octets, OneOf, Real, Rows, fields_of
+from bulletin.core.wire.fields import Field, InlineObject, Integer, ObjectList, Octets, OneOf, Real, fields_of
 from bulletin.core.wire.reference import is_status_ok
 
 
@@ -16,7 +16,7 @@ def messages(cls: type) -> st.SearchStrategy[Any]:
 
 
 def _values(field: Field) -> st.SearchStrategy[Any]:
-    if isinstance(field, Beside):
+    if isinstance(field, InlineObject):
         return st.none() | messages(field.cls)
     match field.check:
         case Integer(low, high):
@@ -29,9 +29,9 @@ def _values(field: Field) -> st.SearchStrategy[Any]:
             strategy = st.binary(min_size=low, max_size=min(high, low + 50))
         case OneOf(options):
             strategy = st.sampled_from([*options])
-        case Rows(cls):
+        case ObjectList(cls):
             strategy = st.lists(messages(cls), max_size=3).map(tuple)
-        case broker.Arrays(cls, third_max):
+        case broker.TupleList(cls, third_max):
             octets = st.binary(min_size=broker.ID_BYTES, max_size=broker.ID_BYTES)
             attempts, thirds = st.integers(1, broker.ATTEMPT_MAX), st.integers(0, third_max)
             strategy = st.lists(st.builds(cls, octets, attempts, thirds, st.binary()), max_size=3).map(tuple)
@@ -39,4 +39,4 @@ def _values(field: Field) -> st.SearchStrategy[Any]:
             strategy = st.booleans()
         case check:
             raise AssertionError(f"{check} needs a strategy")
-    return strategy if field.required else st.just(field.absent) | strategy
+    return strategy if field.required else st.just(field.default) | strategy

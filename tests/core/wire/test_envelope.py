@@ -12,11 +12,11 @@ from bulletin.core.wire.envelope import (
     Encoding,
     Envelope,
     Heading,
-    clock_of,
+    echoable_name,
+    encode_envelope,
+    fallback_header,
     open_envelope,
-    repeatable,
-    seal,
-    unreadable,
+    parse_clock,
 )
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
@@ -109,13 +109,13 @@ class DecodingTests(SynchronousTestCase):
             (b" {", Encoding.MSGPACK),
             (b"[1]", Encoding.MSGPACK),
         ):
-            self.assertEqual(unreadable(body), Heading(Dialect.SERVICE, encoding, "error"))
+            self.assertEqual(fallback_header(body), Heading(Dialect.SERVICE, encoding, "error"))
 
 
 class EncodingTests(SynchronousTestCase):
     def test_clock_and_timestamp_are_in_both_inner_and_outer_map(self):
         for dialect, encoding in COMBINATIONS:
-            body = seal(Heading(dialect, encoding, "login"), {"user": "ana"}, 7, 1.5)
+            body = encode_envelope(Heading(dialect, encoding, "login"), {"user": "ana"}, 7, 1.5)
             name_key, inner_key = dialect.value
             outer = {
                 name_key: "login",
@@ -129,14 +129,14 @@ class EncodingTests(SynchronousTestCase):
             )
 
     def test_timestamp_is_encoded_as_float64(self):
-        body = seal(Heading(Dialect.NATIVE, Encoding.MSGPACK, "login"), {}, 7, 2.0)
+        body = encode_envelope(Heading(Dialect.NATIVE, Encoding.MSGPACK, "login"), {}, 7, 2.0)
         self.assertEqual(body.count(b"\xa9timestamp\xcb\x40\x00\x00\x00\x00\x00\x00\x00"), 2)
 
 
 class EchoedNameTests(SynchronousTestCase):
     def test_safe_operation_name_is_echoed_unchanged(self):
         for name in ("login", "enviar mensagens para um usuario especifico", "apagar canal", "olá", "x" * 64):
-            self.assertEqual(repeatable(name), name)
+            self.assertEqual(echoable_name(name), name)
 
     def test_unsafe_operation_name_is_replaced_with_error(self):
         for name in (
@@ -153,16 +153,16 @@ class EchoedNameTests(SynchronousTestCase):
             "\ud800",
             b"login",
         ):
-            self.assertEqual(repeatable(name), "error")
+            self.assertEqual(echoable_name(name), "error")
 
 
 class ClockTests(SynchronousTestCase):
     def test_only_an_integer_is_read_as_a_clock(self):
         for value in (None, float("nan"), 1.0, "7", "", True, False, [], {}):
-            self.assertIsNone(clock_of(value))
+            self.assertIsNone(parse_clock(value))
         for value in (0, 1, CLOCK_MAX):
-            self.assertEqual(clock_of(value), value)
+            self.assertEqual(parse_clock(value), value)
 
     def test_clock_out_of_range_is_refused(self):
         for value in (-1, CLOCK_MAX + 1, 2**64, -(2**63)):
-            self.assertEqual(self.assertRaises(Refusal, clock_of, value).code, Code.INVALID_CLOCK)
+            self.assertEqual(self.assertRaises(Refusal, parse_clock, value).code, Code.INVALID_CLOCK)

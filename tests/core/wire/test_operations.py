@@ -5,7 +5,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.wire.envelope import repeatable
+from bulletin.core.wire.envelope import echoable_name
 from bulletin.core.wire.requests import BY_NAME
 
 PROTOCOL = Path(__file__).parents[3] / "docs/protocol.md"
@@ -20,6 +20,6 @@ class OperationTableTests(SynchronousTestCase):
 
     def test_operation_names_are_safe_to_echo(self):
         for name in BY_NAME:
-            self.assertEqual(repeatable(name), name)
+            self.assertEqual(echoable_name(name), name)
             for word in ("erro", "OK", "sucesso"):
                 self.assertNotIn(word, name)

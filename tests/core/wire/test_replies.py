@@ -12,12 +12,13 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, requests
-from bulletin.core.wire.envelope import Dialect, Encoding, Heading, unreadable
+from bulletin.core.wire.envelope import Dialect, Encoding, Heading, fallback_header
 from bulletin.core.wire.publications import flat
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
     ChannelNames,
+    DecodedReply,
     FileRead,
     LoggedIn,
     Noted,
@@ -25,7 +26,6 @@ from bulletin.core.wire.replies import (
     Posted,
     PublishedPage,
     Receipt,
-    Received,
     SettingsShown,
     UserNames,
     Webhook,
@@ -68,9 +68,9 @@ def decode(body):
 class RepliesCase(SynchronousTestCase):
     def inner(self, name, result, dialect, encoding=Encoding.MSGPACK):
         """Encode a reply, check its common fields, and return the inner map without them."""
-        heading = Heading(dialect, encoding, name)
+        header = Heading(dialect, encoding, name)
         encode = refuse if isinstance(result, Refusal) else write
-        body = encode(heading, result, 9, 1.5)
+        body = encode(header, result, 9, 1.5)
         self.assertEqual(body[:1] == b"{", encoding is Encoding.JSON)
         outer = decode(body)
         name_key, inner_key = dialect.value
@@ -220,7 +220,9 @@ class ErrorTests(RepliesCase):
 
     def test_undecodable_request_is_answered_in_the_service_dialect(self):
         for body, encoding in ((b"{", Encoding.JSON), (b"\xc1", Encoding.MSGPACK), (b"", Encoding.MSGPACK)):
-            reply = refuse(unreadable(body), Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE), 9, 1.5)
+            reply = refuse(
+                fallback_header(body), Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE), 9, 1.5
+            )
             self.assertEqual(reply[:1] == b"{", encoding is Encoding.JSON)
             outer = decode(reply)
             self.assertEqual((outer["service"], outer["data"]["status"]), ("error", "erro"))
@@ -301,15 +303,15 @@ class DecodingTests(SynchronousTestCase):
     def test_refusal_is_decoded_with_its_message(self):
         refusal = Refusal(Code.INVALID_FIELD, "user", Reason.EMPTY)
         for dialect, encoding in COMBINATIONS:
-            heading = Heading(dialect, encoding, "login", "k:1")
-            received = read(refuse(heading, refusal, 9, 1.5))
-            self.assertEqual(received, Received(heading, 9, 1.5, refusal, refusal.sentence()))
+            header = Heading(dialect, encoding, "login", "k:1")
+            received = read(refuse(header, refusal, 9, 1.5))
+            self.assertEqual(received, DecodedReply(header, 9, 1.5, refusal, refusal.sentence()))
 
     def test_definite_flag_is_taken_from_the_reply(self):
         for definite in (False, True):
             refusal = Refusal(Code.NO_LEADER, definite=definite)
-            heading = Heading(Dialect.NATIVE, Encoding.MSGPACK, "login")
-            self.assertEqual(read(refuse(heading, refusal, 9, 1.5)).result, refusal)
+            header = Heading(Dialect.NATIVE, Encoding.MSGPACK, "login")
+            self.assertEqual(read(refuse(header, refusal, 9, 1.5)).result, refusal)
 
     def test_unknown_error_code_is_decoded_as_unspecified(self):
         inner = {
@@ -378,16 +380,16 @@ class DecodingTests(SynchronousTestCase):
         self.assertRaises(Refusal, read, body.replace(b"plano.pdf", b"plan\xd7.pdf"))
 
     def test_decoded_page_has_no_internal_fields(self):
-        heading = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar historico")
-        received = read(write(heading, Page((post(), post(INBOX)), more=True), 9, 1.5))
+        header = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar historico")
+        received = read(write(header, Page((post(), post(INBOX)), more=True), 9, 1.5))
         self.assertEqual(
             received.result, PublishedPage((published(post()), published(post(INBOX))), more=True)
         )
 
     def test_list_of_100000_users_can_be_decoded(self):
-        heading = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar usuarios")
+        header = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar usuarios")
         names = UserNames(tuple(f"{n:020}" for n in range(100_000)))
-        self.assertEqual(read(write(heading, names, 9, 1.5)).result, names)
+        self.assertEqual(read(write(header, names, 9, 1.5)).result, names)
 
 
 TUPLES = st.lists(NAMES, max_size=6).map(tuple)
@@ -425,9 +427,9 @@ class PropertyTests(SynchronousTestCase):
     def test_reply_survives_a_round_trip(self, case, combination, which, clock, timestamp):
         operation, result = case
         names = BY_NAME[operation].names
-        heading = Heading(*combination, names[which % len(names)], "k:1")
+        header = Heading(*combination, names[which % len(names)], "k:1")
         self.assertEqual(
-            read(write(heading, result, clock, timestamp)), Received(heading, clock, timestamp, result)
+            read(write(header, result, clock, timestamp)), DecodedReply(header, clock, timestamp, result)
         )
 
     @given(

@@ -11,7 +11,7 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.wire.envelope import Dialect, Encoding, Heading, seal
+from bulletin.core.wire.envelope import Dialect, Encoding, Heading, encode_envelope
 from bulletin.core.wire.publications import flat, read_flat
 from bulletin.core.wire.requests import (
     BY_NAME,
@@ -163,7 +163,7 @@ class OperationTests(RequestsCase):
 class QueryDetectionTests(SynchronousTestCase):
     def test_queries_are_told_from_writes_without_decoding(self):
         for dialect, encoding, name in itertools.product(Dialect, Encoding, BY_NAME):
-            body = seal(Heading(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
+            body = encode_envelope(Heading(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
             is_query = BY_NAME[name].safe or name in {"presente", "present"}
             with self.subTest(name=name):
                 self.assertEqual(may_be_query(body), is_query)

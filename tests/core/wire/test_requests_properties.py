@@ -119,14 +119,14 @@ class ArbitraryInputTests(SynchronousTestCase):
         """Assert the guarantees that ``read`` gives for any body."""
         incoming = read(body)
         self.assertIsInstance(incoming, Incoming)
-        heading = incoming.heading
-        for text in (heading.name, heading.id or ""):
-            self.assertTrue(text.isprintable() or text == heading.id)
+        header = incoming.heading
+        for text in (header.name, header.id or ""):
+            self.assertTrue(text.isprintable() or text == header.id)
             self.assertLessEqual(len(text.encode("utf-8")), 256)
         self.assertTrue(incoming.clock is None or 0 <= incoming.clock <= CLOCK_MAX)
         if not isinstance(incoming.request, Refusal):
             clock, timestamp = incoming.clock or 0, incoming.timestamp or 0.0
-            again = read(write(incoming.request, clock=clock, timestamp=timestamp, id=heading.id))
+            again = read(write(incoming.request, clock=clock, timestamp=timestamp, id=header.id))
             self.assertEqual(again.request, incoming.request)
 
     @given(st.binary(max_size=120) | st.binary(max_size=60).map(lambda junk: b"{" + junk))
@@ -207,8 +207,8 @@ class RoundTripTests(SynchronousTestCase):
         dialect, encoding = combination
         body = write(request, clock=clock, timestamp=timestamp, id=id_, dialect=dialect, encoding=encoding)
         name = operation_of(request).name_in(dialect)
-        heading = Heading(dialect, encoding, name, id_)
-        self.assertEqual(read(body), Incoming(heading, clock, timestamp, None, request))
+        header = Heading(dialect, encoding, name, id_)
+        self.assertEqual(read(body), Incoming(header, clock, timestamp, None, request))
 
     def test_post_requests_encode_to_the_expected_json(self):
         body = write(Publish("ana", "geral", "olá"), clock=7, timestamp=1.5, encoding=Encoding.JSON)

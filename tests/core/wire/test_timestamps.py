@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.wire.timestamps import seconds_of, understand
+from bulletin.core.wire.timestamps import parse_first_timestamp, seconds_of
 
 NOON = 1_704_110_400.0
 """The timestamp of 2024-01-01 12:00 UTC."""
@@ -59,14 +59,14 @@ class FirstTimestampTests(SynchronousTestCase):
             self.assertIsNone(seconds_of(outside), outside)
 
     def test_first_valid_timestamp_is_used(self):
-        self.assertEqual(understand(None, "agora", 1.5, 2.5), (1.5, None))
-        self.assertEqual(understand(), (None, None))
-        self.assertEqual(understand(None, "agora", True), (None, None))
+        self.assertEqual(parse_first_timestamp(None, "agora", 1.5, 2.5), (1.5, None))
+        self.assertEqual(parse_first_timestamp(), (None, None))
+        self.assertEqual(parse_first_timestamp(None, "agora", True), (None, None))
 
     def test_original_form_is_kept_unless_it_is_float_seconds(self):
         for value in (1_700_000_000, 1_700_000_000_250, 1_700_000_000_250.0, "2024-01-01T12:00:00Z"):
-            self.assertEqual(understand(value), (seconds_of(value), value))
-            self.assertIs(understand(value)[1], value)
+            self.assertEqual(parse_first_timestamp(value), (seconds_of(value), value))
+            self.assertIs(parse_first_timestamp(value)[1], value)
 
     @given(
         st.none()
@@ -79,7 +79,7 @@ class FirstTimestampTests(SynchronousTestCase):
     )
     @settings(deadline=None, max_examples=200, derandomize=True, database=None)
     def test_every_parsed_timestamp_converts_to_a_datetime(self, value):
-        seconds, sent = understand(value)
+        seconds, sent = parse_first_timestamp(value)
         if seconds is None:
             self.assertIsNone(sent)
         else:
