@@ -1,0 +1,97 @@
+"""Tests for creating, restoring and listing streams."""
+
+from hypothesis import given, settings, strategies as st
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.rows import StreamRow
+from bulletin.core.board.streams import NAME_OVERHEAD_BYTES, StreamIndex
+
+CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
+
+
+def streams_of(*names, kind=INBOX):
+    streams = StreamIndex(100, 100, ())
+    for name in names:
+        streams.create(kind, name, 1)
+    return streams
+
+
+class StreamsTests(SynchronousTestCase):
+    def test_users_and_channels_share_one_numbering(self):
+        streams = StreamIndex(2, 2, ())
+        self.assertEqual(streams.create(INBOX, "zoe", 5), StreamRow(1, INBOX, "zoe", 5))
+        self.assertEqual(streams.create(CHANNEL, "geral", 6), StreamRow(2, CHANNEL, "geral", 6))
+        self.assertEqual(streams.create(INBOX, "ana", 7), StreamRow(3, INBOX, "ana", 7))
+
+    def test_each_stream_kind_has_its_own_limit(self):
+        streams = StreamIndex(1, 2, ())
+        streams.create(INBOX, "ana", 1)
+        self.assertTrue(streams.full(INBOX))
+        self.assertFalse(streams.full(CHANNEL))
+        streams.create(CHANNEL, "geral", 2)
+        streams.create(CHANNEL, "rust", 3)
+        self.assertTrue(streams.full(CHANNEL))
+
+    def test_stream_name_cannot_be_used_twice(self):
+        streams = streams_of("ana")
+        self.assertRaises(AssertionError, streams.create, CHANNEL, "ana", 2)
+
+    def test_restored_heads_equal_the_stored_ones(self):
+        heads = (
+            StreamState(1, INBOX, "ana", 5, 3, b"c" * 32, 9.5),
+            StreamState(2, CHANNEL, "geral", 6),
+        )
+        streams = StreamIndex(9, 9, heads)
+        self.assertEqual((*streams.heads(INBOX), *streams.heads(CHANNEL)), heads)
+
+    def test_heads_with_a_gap_or_duplicate_name_are_rejected(self):
+        def head(number, name):
+            return StreamState(number, INBOX, name, 5, 0, b"", 0.0)
+
+        for heads in ([head(2, "ana")], [head(1, "ana"), head(3, "bia")], [head(1, "ana"), head(2, "ana")]):
+            with self.subTest(heads):
+                self.assertRaises(ValueError, StreamIndex, 9, 9, heads)
+
+
+class ListingTests(SynchronousTestCase):
+    def test_names_are_listed_in_order_of_registration(self):
+        streams = streams_of("zoe", "ana", "mia")
+        self.assertEqual(streams.names(INBOX, None, 1000), (("zoe", "ana", "mia"), False))
+        self.assertEqual(streams.names(CHANNEL, None, 1000), ((), False))
+
+    def test_listing_continues_after_the_given_name(self):
+        streams = streams_of("zoe", "ana", "mia")
+        self.assertEqual(streams.names(INBOX, "zoe", 1000), (("ana", "mia"), False))
+        self.assertEqual(streams.names(INBOX, "mia", 1000), ((), False))
+
+    def test_listing_after_an_unknown_name_is_empty(self):
+        streams = streams_of("zoe", "ana")
+        streams.create(CHANNEL, "geral", 3)
+        self.assertEqual(streams.names(INBOX, "nobody", 1000), ((), False))
+        self.assertEqual(streams.names(INBOX, "geral", 1000), ((), False))
+
+    def test_listing_limit_counts_bytes_not_characters(self):
+        streams = streams_of("é" * 10, "b", "c")
+        first = 20 + NAME_OVERHEAD_BYTES
+        second = 1 + NAME_OVERHEAD_BYTES
+        self.assertEqual(streams.names(INBOX, None, first + second - 1), (("é" * 10,), True))
+        self.assertEqual(streams.names(INBOX, None, first + second), (("é" * 10, "b"), True))
+
+    def test_listing_has_at_least_one_name_whatever_the_limit(self):
+        streams = streams_of("ana", "bia")
+        self.assertEqual(streams.names(INBOX, None, 0), (("ana",), True))
+        self.assertEqual(streams.names(INBOX, "ana", 0), (("bia",), False))
+
+    @settings(deadline=None, derandomize=True, max_examples=100)
+    @given(st.lists(st.text("aé€", min_size=1, max_size=8), unique=True, max_size=12), st.integers(0, 60))
+    def test_consecutive_pages_list_every_name_once(self, names, bytes_max):
+        streams = streams_of(*names, kind=CHANNEL)
+        seen = []
+        more = bool(names)
+        while more:
+            page, more = streams.names(CHANNEL, seen[-1] if seen else None, bytes_max)
+            size = sum(len(name.encode()) + NAME_OVERHEAD_BYTES for name in page)
+            self.assertTrue(len(page) == 1 or size <= bytes_max)
+            seen += page
+        self.assertEqual(seen, names)
