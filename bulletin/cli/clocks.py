@@ -1,4 +1,4 @@
-"""``clocks``: a table of the servers' physical clocks, as the reference measures them."""
+"""The ``clocks`` command, which shows the servers' physical clocks as the reference measures them."""
 
 import shutil
 from collections.abc import Iterable
@@ -6,7 +6,7 @@ from datetime import tzinfo
 from typing import Any, Final
 
 import wcwidth
-from twisted.internet.defer import Deferred, TimeoutError as NothingCame
+from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutError
 
 from bulletin.cli.foreground import Client
 from bulletin.cli.output import Show, moment
@@ -44,44 +44,44 @@ _HEADINGS: Final = (
     N_("round trip, ms"),
     N_("age, s"),
 )
-WORDS: Final = 3
-"""The first columns, which have words and are always shown."""
-GAP: Final = "  "
+TEXT_COLUMNS: Final = 3
+"""The number of leading columns that hold text. They are left-aligned and never dropped."""
+COLUMN_GAP: Final = "  "
 
 
 async def clocks(client: Client, reference: str | None, *, once: bool, watch: bool, **_: Any) -> int:
-    """Show how exact the servers' clocks are, once or every second."""
+    """Show the accuracy of the servers' clocks, once or every second."""
     if once and watch:
         raise Mistake(N_("use either --once or --watch, not both"))
     client.stay()
     show, timeout = client.show, client.options["timeout"]
     endpoint = reference or beside(client.options["broker"][0], REFERENCE_PORTS_ON, "--reference")
-    again = watch or (show.console.out.isatty() and not once and not show.json)
+    repeat = watch or (show.console.out.isatty() and not once and not show.json)
     answer: Deferred[ClocksReply] = Deferred()
 
-    def heard(body: object) -> None:
+    def on_reply(body: object) -> None:
         if isinstance(body, ClocksReply) and not answer.called:
             answer.callback(body)
 
-    connection = Reference(client, endpoint, client.link.clock, heard, 1)
-    latest, heard_at = None, client.now().monotonic
-    drawn = 0
-    while latest is not None or client.now().monotonic - heard_at < timeout:
+    connection = Reference(client, endpoint, client.link.clock, on_reply, 1)
+    latest, replied_at = None, client.now().monotonic
+    lines_drawn = 0
+    while latest is not None or client.now().monotonic - replied_at < timeout:
         connection.ask(ClocksRequest())
         try:
             latest = await answer.addTimeout(min(REFRESH_SECONDS, timeout), client.reactor)
-            heard_at, silent = client.now().monotonic, 0.0
-        except NothingCame:
-            silent = client.now().monotonic - heard_at
-        if latest is not None and (not silent or silent >= 2 * REFRESH_SECONDS):
-            drawn = _draw(show, latest, silent, drawn)
-            if not again:
+            replied_at, stale_seconds = client.now().monotonic, 0.0
+        except DeferredTimeoutError:
+            stale_seconds = client.now().monotonic - replied_at
+        if latest is not None and (not stale_seconds or stale_seconds >= 2 * REFRESH_SECONDS):
+            lines_drawn = _draw(show, latest, stale_seconds, lines_drawn)
+            if not repeat:
                 return DONE
-        if not silent:
+        if not stale_seconds:
             await client.link.pause(REFRESH_SECONDS)
         answer = Deferred()
-    sentence = N_("The reference did not answer within {seconds:g} s ({endpoint}).")
-    show.notice(sentence, seconds=timeout, endpoint=endpoint)
+    message = N_("The reference did not answer within {seconds:g} s ({endpoint}).")
+    show.notice(message, seconds=timeout, endpoint=endpoint)
     if connection.locked_out:
         show.notice(N_("It needs the board's key file: --keys FILE"))
     else:
@@ -91,39 +91,39 @@ async def clocks(client: Client, reference: str | None, *, once: bool, watch: bo
     return NO_ANSWER
 
 
-def _draw(show: Show, reply: ClocksReply, silent: float, drawn: int) -> int:
-    """Show a table, or an object for each clock to a program.
+def _draw(show: Show, reply: ClocksReply, stale_seconds: float, lines_drawn: int) -> int:
+    """Print the table, or one object per clock in JSON mode, and return the number of lines drawn.
 
-    On a terminal, each table replaces the last one: the cursor goes up, and the lines below it are cleared.  So an interruption
-    leaves nothing to restore.
+    On a terminal, the cursor moves up and the previous table is erased. No terminal mode is changed, so an
+    interruption leaves nothing to restore.
 
-    :param silent: how many seconds ago this was.
-    :param drawn: lines of the last table.
-    :returns: lines of this one.
+    :param stale_seconds: the age of the reply, or 0 if it is fresh.
+    :param lines_drawn: the height of the previous table.
     """
     if show.json:
-        for row in reply.clocks if not silent else ():
+        for row in reply.clocks if not stale_seconds else ():
             show.record(time=reply.time, rodadas=reply.rounds, **sent(row))
         return 0
     terminal = show.console.out.isatty()
     width = shutil.get_terminal_size().columns - 1 if terminal else None
     lines = list(table_of(reply, show.language, show.zone, width))
-    if silent:
-        sentence = N_("The reference has not answered for {seconds:.0f} s. These are its last values:")
-        lines[0] = show.language.say(sentence, seconds=silent)
+    if stale_seconds:
+        message = N_("The reference has not answered for {seconds:.0f} s. These are its last values:")
+        lines[0] = show.language.say(message, seconds=stale_seconds)
     if width is not None:
         lines = [wcwidth.clip(line, 0, width) for line in lines]
-    before = f"\x1b[{drawn}F\x1b[J" if terminal else "\n"
-    show.line((before if drawn else "") + "\n".join(lines))
+    before = f"\x1b[{lines_drawn}F\x1b[J" if terminal else "\n"
+    show.line((before if lines_drawn else "") + "\n".join(lines))
     return len(lines)
 
 
 def table_of(
     reply: ClocksReply, language: Language, zone: tzinfo | None = None, width: int | None = None
 ) -> Iterable[str]:
-    """The lines: the board's time, headings, and one for each clock.
+    """Yield the lines of the table: the board's time, the headings, and a row for each clock.
 
-    :param width: cells of a line; columns of numbers that do not fit are left out whole, since half a number is another one.
+    :param width: the terminal's width. Numeric columns that don't fit are dropped, because a truncated number
+        would mislead.
     """
     yield language.count(
         "The board's time is {time}, after {number} round.",
@@ -134,16 +134,21 @@ def table_of(
     rows = [tuple(map(language.say, _HEADINGS)), *(_cells(row, language) for row in reply.clocks)]
     columns = []
     for number, cells in enumerate(zip(*rows, strict=True)):
-        wide = max(map(wcwidth.wcswidth, cells))
-        columns.append([(wcwidth.ljust if number < WORDS else wcwidth.rjust)(cell, wide) for cell in cells])
+        column_width = max(map(wcwidth.wcswidth, cells))
+        columns.append(
+            [
+                (wcwidth.ljust if number < TEXT_COLUMNS else wcwidth.rjust)(cell, column_width)
+                for cell in cells
+            ]
+        )
     while (
         width is not None
-        and len(columns) > WORDS
-        and wcwidth.wcswidth(GAP.join(column[0] for column in columns)) > width
+        and len(columns) > TEXT_COLUMNS
+        and wcwidth.wcswidth(COLUMN_GAP.join(column[0] for column in columns)) > width
     ):
         columns.pop()
     for line in zip(*columns, strict=True):
-        yield GAP.join(line).rstrip()
+        yield COLUMN_GAP.join(line).rstrip()
 
 
 def _cells(row: ClockRow, language: Language) -> tuple[str, ...]:
@@ -151,14 +156,14 @@ def _cells(row: ClockRow, language: Language) -> tuple[str, ...]:
         harmless(row.name),
         language.say(_STATES[row.state]),
         "" if row.standing is None else language.say(_STANDINGS[row.standing]),
-        _number(row.offset, "+.3f", 1000),
-        _number(row.error, ".3f", 1000),
-        _number(row.bound, ".3f", 1000),
-        _number(row.left, "+.3f", 1000),
-        _number(row.trip, ".3f", 1000),
-        _number(row.age, ".1f"),
+        _format_number(row.offset, "+.3f", 1000),
+        _format_number(row.error, ".3f", 1000),
+        _format_number(row.bound, ".3f", 1000),
+        _format_number(row.left, "+.3f", 1000),
+        _format_number(row.trip, ".3f", 1000),
+        _format_number(row.age, ".1f"),
     )
 
 
-def _number(value: float | None, form: str, factor: int = 1) -> str:
-    return "-" if value is None else format(factor * value, form)
+def _format_number(value: float | None, spec: str, factor: int = 1) -> str:
+    return "-" if value is None else format(factor * value, spec)

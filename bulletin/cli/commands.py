@@ -1,4 +1,4 @@
-"""The client's commands, a row of the table each; then the options for all of them."""
+"""The table of the client's commands, and the parser for their global options."""
 
 import sys
 from collections.abc import Awaitable, Callable, Collection, Sequence
@@ -42,8 +42,8 @@ from bulletin.transport.endpoints import proxies_beside, shown
 
 COUNT_MAX: Final = 10**9
 
-TAILED_MAX: Final = 900
-"""Channels that ``tail`` follows at most: a proxy takes 1000 topics of a subscriber."""
+TAIL_CHANNELS_MAX: Final = 900
+"""Maximum channels that ``tail`` follows. A proxy allows 1000 topics per subscriber."""
 
 CHANNEL: Final = Argument(N_("CHANNEL"), "channel")
 USER: Final = Argument(N_("USER"), "user")
@@ -51,16 +51,16 @@ POST_TEXT: Final = Argument(N_("TEXT"), "text", free=True)
 NUMBER: Final = Argument(
     N_("NUMBER"), "seq", Kind(lambda text: integer(1, COUNT_MAX).parse(text.removeprefix("#")))
 )
-"""The number of a post, perhaps with the ``#`` with which it is shown."""
+"""The number of a post, with an optional leading ``#``."""
 
 
-def _emoji(text: str) -> str:
+def _parse_emoji(text: str) -> str:
     if text.isascii():
         raise Mistake(N_("{given} is no emoji, such as 👍"), given=shown(text))
     return text
 
 
-EMOJI: Final = Argument("EMOJI", "emoji", Kind(_emoji))
+EMOJI: Final = Argument("EMOJI", "emoji", Kind(_parse_emoji))
 
 SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("begin after the post with this number"))
 BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("the last posts before this number"))
@@ -72,7 +72,7 @@ RECEIPT: Final = Option("receipt", FLAG, N_("also show what can prove later that
 REPLY: Final = Option("reply", integer(1, COUNT_MAX), N_("the number of the post that this one answers"))
 
 
-def _readable(text: str) -> tuple[Path, ...]:
+def _parse_readable_paths(text: str) -> tuple[Path, ...]:
     paths = tuple(Path(each).expanduser() for each in text.split("\0"))
     for path in paths:
         try:
@@ -84,18 +84,20 @@ def _readable(text: str) -> tuple[Path, ...]:
     return paths
 
 
-FILE: Final = Option("file", Kind(_readable, many=True), N_("a file to send with it; may be repeated"))
-_ASKED: Final = Kind(bool, flag=True)
-"""The variable of ``--password`` has the password itself."""
+FILE: Final = Option(
+    "file", Kind(_parse_readable_paths, many=True), N_("a file to send with it; may be repeated")
+)
+_PASSWORD_FLAG: Final = Kind(bool, flag=True)
+"""A flag that any value sets, because the variable of ``--password`` holds the password itself."""
 
 
-def limit(default: int) -> Option:
-    """How many posts to show."""
+def limit_option(default: int) -> Option:
+    """Return the ``--limit`` option with this default."""
     return Option("limit", integer(1, PAGE_POSTS_MAX), N_("how many posts at most"), str(default))
 
 
 COMMANDS: Final[list[Command]] = []
-"""The table, in the order of the help."""
+"""The client's commands, in the order in which the help lists them."""
 
 command = partial(table.command, COMMANDS)
 
@@ -108,7 +110,7 @@ command = partial(table.command, COMMANDS)
     follows=True,
 )
 async def interactive(client: Client) -> int:
-    raise AssertionError(client)  # makeService replaces it: its module needs this table
+    raise AssertionError(client)  # makeService substitutes the session, whose module imports this table
 
 
 INTERACTIVE: Final = COMMANDS[-1]
@@ -122,7 +124,9 @@ command(
     ),
     USER,
     options=(
-        Option("password", _ASKED, N_("ask for your password; if your name has none, you choose one")),
+        Option(
+            "password", _PASSWORD_FLAG, N_("ask for your password; if your name has none, you choose one")
+        ),
         Option("new-password", FLAG, N_("change your password; other devices are logged out")),
         Option("invite", TEXT, N_("the invitation code, if the board wants one")),
     ),
@@ -152,11 +156,11 @@ async def channels(client: Client, *, local: bool) -> None:
 
 @command("create", N_("create a channel, unless it exists"), "", CHANNEL)
 async def create(client: Client, channel: str) -> None:
-    new = await client.board.create(channel)
+    is_new = await client.board.create(channel)
     name = client.board.spelled(channel)
-    sentence = N_("Channel {channel} created.") if new else N_("Channel {channel} exists already.")
-    client.show.say(sentence, channel=harmless(name))
-    client.show.record(channel=name, existente=not new)
+    message = N_("Channel {channel} created.") if is_new else N_("Channel {channel} exists already.")
+    client.show.say(message, channel=harmless(name))
+    client.show.record(channel=name, existente=not is_new)
 
 
 @command(
@@ -169,31 +173,31 @@ async def create(client: Client, channel: str) -> None:
     short="post",
     user=True,
 )
-async def publish(client: Client, channel: str, text: str, reply: int | None, **more: Any) -> None:
+async def publish(client: Client, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
-    await _post(client, post, channel, N_("Published as number {seq} of {stream}."), **more)
+    await _post(client, post, channel, N_("Published as number {seq} of {stream}."), **options)
 
 
 @command(
     "send", N_("send a private message"), "", USER, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), user=True
 )
-async def send(client: Client, user: str, text: str, reply: int | None, **more: Any) -> None:
+async def send(client: Client, user: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.send, user, text, reply=reply or 0)
-    await _post(client, post, user, N_("Sent to {stream} as number {seq}."), **more)
+    await _post(client, post, user, N_("Sent to {stream} as number {seq}."), **options)
 
 
 async def _post(
     client: Client,
     post: Callable[..., Awaitable[Posted]],
     stream: str,
-    sentence: str,
+    message: str,
     *,
-    id: str | None,  # noqa: A002 - the option's name
+    id: str | None,  # noqa: A002 - the name of the option
     file: Sequence[Path] | None,
     receipt: bool,
 ) -> None:
     posted = await client.post(post, id, file or ())
-    client.show.posted(sentence, client.board.spelled(stream), posted, receipt=receipt)
+    client.show.posted(message, client.board.spelled(stream), posted, receipt=receipt)
 
 
 @command(
@@ -201,11 +205,11 @@ async def _post(
     N_("show posts of a channel"),
     N_("Shows posts of a channel. Without --since and --before, these are the last ones."),
     CHANNEL,
-    options=(SINCE, BEFORE, limit(PAGE_POSTS_DEFAULT), LOCAL),
+    options=(SINCE, BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
     short="read",
 )
 async def history(client: Client, channel: str, **page: Any) -> None:
-    await _show(client, partial(client.board.history, channel), **page)
+    await _show_page(client, partial(client.board.history, channel), **page)
 
 
 @command(
@@ -216,32 +220,32 @@ async def history(client: Client, channel: str, **page: Any) -> None:
         Option("with", TEXT, N_("your conversation with this user; --since and --before are clock values")),
         SINCE,
         BEFORE,
-        limit(PAGE_POSTS_DEFAULT),
+        limit_option(PAGE_POSTS_DEFAULT),
         LOCAL,
     ),
     user=True,
 )
 async def inbox(client: Client, **page: Any) -> None:
     partner = page.pop("with")
-    await _show(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
+    await _show_page(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
 
 
-async def _show(
+async def _show_page(
     client: Client,
     read: Callable[..., Awaitable[PublishedPage]],
     since: int | None,
     before: int | None,
     *,
     mixed: bool = False,
-    **more: Any,
+    **options: Any,
 ) -> None:
-    """Show a page.
+    """Fetch and print a page of posts.
 
-    :param mixed: whether its posts are of several streams: then clocks tell where it ends.
+    :param mixed: whether the posts come from several streams. The cursor is then a Lamport clock.
     """
     if since is not None and before is not None:
         raise Mistake(N_("use either --since or --before, not both"))
-    page = await read(since=since, before=before, **more)
+    page = await read(since=since, before=before, **options)
     for post in page.posts:
         client.show.post(post, stream=mixed)
     if page.more and page.posts:
@@ -267,22 +271,22 @@ async def tail(
     if not client.options["exact"]:
         channels = tuple(map(tidy, channels))
     channels = tuple(dict.fromkeys(channels))
-    if len(channels) > TAILED_MAX:
-        raise Mistake(N_("this command takes at most {most} channels"), most=TAILED_MAX)
+    if len(channels) > TAIL_CHANNELS_MAX:
+        raise Mistake(N_("this command takes at most {most} channels"), most=TAIL_CHANNELS_MAX)
     if since is not None and len(channels) > 1:
         raise Mistake(N_("--since works with one channel only"))
-    waits = N_("New posts are shown when it is back.")
-    connection = Connection(client.link, client.now, client.show.notice, client.show.language, waits)
-    client.link.linked = connection.linked
-    client.every(1.0, connection.tick)
+    outage_hint = N_("New posts are shown when it is back.")
+    monitor = Connection(client.link, client.now, client.show.notice, client.show.language, outage_hint)
+    client.link.linked = monitor.linked
+    client.every(1.0, monitor.tick)
     client.stay()
-    begun: set[Stream] = set()
+    started: set[Stream] = set()
     async for event in client.board.events(*channels, since=since, last=limit):
-        connection.heard(event.why if isinstance(event, Failed) else None)
+        monitor.heard(event.why if isinstance(event, Failed) else None)
         if isinstance(event, Failed):
-            _look_at_failure(client, event, begun, several=len(channels) > 1)
+            _raise_unless_transient(client, event, started, several=len(channels) > 1)
             continue
-        begun.add(event.stream)
+        started.add(event.stream)
         _show_event(client.show, event, several=len(channels) > 1)
         if count is not None and isinstance(event, Delivered):
             count -= 1
@@ -290,14 +294,16 @@ async def tail(
                 return
 
 
-def _look_at_failure(client: Client, event: Failed, begun: Collection[Stream], *, several: bool) -> None:
-    """Ignore a failure that may pass, if posts of the channel were shown before.
+def _raise_unless_transient(
+    client: Client, event: Failed, started: Collection[Stream], *, several: bool
+) -> None:
+    """Raise an error for a failed stream, unless the failure is transient and the stream has worked before.
 
-    :raises Refused: the board refuses the channel.
-    :raises NoAnswer: no answer came for a channel that has shown nothing yet.
+    :raises Refused: the board refuses to serve the channel.
+    :raises NoAnswer: the first read of the channel timed out.
     """
     why, stream = event.why, event.stream
-    if stream in begun and (isinstance(why, Unreachable) or why.retry_after is not None):
+    if stream in started and (isinstance(why, Unreachable) or why.retry_after is not None):
         return
     if isinstance(why, Unreachable):
         raise NoAnswer(write=False)
@@ -328,7 +334,7 @@ def _show_event(show: Show, event: Event, *, several: bool) -> None:
     options=(
         Option("channel", TEXT, N_("search only this channel")),
         attrs.evolve(BEFORE, doc=N_("go on with older posts; the search before says how")),
-        limit(20),
+        limit_option(20),
         LOCAL,
     ),
     portuguese="buscar",
@@ -354,7 +360,7 @@ async def search(host: Host, words: tuple[str, ...], **options: Any) -> None:
 )
 async def edit(client: Client, channel: str, seq: int, text: str) -> None:
     await client.board.edit(channel, seq, text)
-    _amended(client, N_("Number {seq} of {stream} has the new text."), channel, seq)
+    _confirm_change(client, N_("Number {seq} of {stream} has the new text."), channel, seq)
 
 
 @command(
@@ -369,11 +375,11 @@ async def edit(client: Client, channel: str, seq: int, text: str) -> None:
 )
 async def delete(client: Client, channel: str, seq: int) -> None:
     await client.board.delete(channel, seq)
-    _amended(client, N_("Number {seq} of {stream} is deleted."), channel, seq)
+    _confirm_change(client, N_("Number {seq} of {stream} is deleted."), channel, seq)
 
 
-def _amended(client: Client, sentence: str, channel: str, seq: int) -> None:
-    client.show.say(sentence, stream=harmless(client.board.spelled(channel)), seq=seq)
+def _confirm_change(client: Client, message: str, channel: str, seq: int) -> None:
+    client.show.say(message, stream=harmless(client.board.spelled(channel)), seq=seq)
     client.show.record(seq=seq)
 
 
@@ -389,7 +395,7 @@ def _amended(client: Client, sentence: str, channel: str, seq: int) -> None:
 )
 async def react(client: Client, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
     await client.board.react(channel, seq, emoji, remove=remove)
-    _amended(
+    _confirm_change(
         client,
         N_("Number {seq} of {stream} no longer has your reaction.")
         if remove
@@ -411,8 +417,8 @@ async def react(client: Client, channel: str, seq: int, emoji: str, *, remove: b
 )
 async def download(host: Host, channel: str, seq: int, to: Path | None = None) -> None:
     def renamed(name: str, path: Path) -> None:
-        sentence = N_("{name} is saved as {file}, because its name is unsafe, too long or taken.")
-        host.show.notice(sentence, name=name, file=path.name)
+        message = N_("{name} is saved as {file}, because its name is unsafe, too long or taken.")
+        host.show.notice(message, name=name, file=path.name)
 
     try:
         paths = await host.board.download(channel, seq, to or Path(), renamed=renamed)
@@ -505,7 +511,7 @@ command(
     ),
 )
 async def clocks(client: Client, **options: Any) -> int:
-    from bulletin.cli.clocks import clocks as show_clocks  # noqa: PLC0415 - the other commands start faster without it
+    from bulletin.cli.clocks import clocks as show_clocks  # noqa: PLC0415 - lazy, for a faster start
 
     return await show_clocks(client, **options)
 
@@ -540,7 +546,7 @@ class Options(Program):
         "COMMAND --help explains a command."
     )
     nameless: ClassVar[str] = N_("--user NAME is required for {command} (or set BULLETIN_USER)")
-    """The complaint when a command needs ``--user``."""
+    """The error message for a command that requires ``--user``."""
 
     def check(self) -> None:
         super().check()

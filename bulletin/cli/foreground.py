@@ -34,36 +34,36 @@ from bulletin.runtime.text_input import can_ask, locale_encoding
 
 T = TypeVar("T")
 
-SHOWN_BYTES: Final = 4 * MIB
-"""The progress of a larger file is shown."""
+PROGRESS_BYTES_MIN: Final = 4 * MIB
+"""Upload progress is shown for files that are larger than this."""
 
 _log: Final = Logger()
 
 
 def standard_console() -> Console:
-    """The process's real outputs: twistd makes ``sys.stdout`` and ``sys.stderr`` parts of its log."""
-    # Where the shell closed an output, the next socket would get its number.
+    """Open file descriptors 1 and 2 directly, because twistd redirects ``sys.stdout`` and ``sys.stderr``."""
+    # Occupy any standard descriptor that the shell has closed, or the next socket would get its number.
     while (descriptor := os.open(os.devnull, os.O_RDONLY)) <= 2:
         pass
     os.close(descriptor)
     return Console(os.fdopen(1, "wb", closefd=False), os.fdopen(2, "wb", closefd=False), locale_encoding())
 
 
-def written(status: int, console: Console, language: Language) -> int:
-    """The exit status: a result that could not be written is a failure, unless its reader has seen enough."""
-    lost = console.lost
-    if status != DONE or lost is None or lost.errno == errno.EPIPE:
+def _final_status(status: int, console: Console, language: Language) -> int:
+    """Return the final exit status. Failing to write the result is an error, except for a broken pipe."""
+    error = console.lost
+    if status != DONE or error is None or error.errno == errno.EPIPE:
         return status
-    _log.error("Cannot write the result: {why}", why=lost)
-    console.complain(language.say(N_("Cannot write the result: {why}"), why=lost.strerror))
+    _log.error("Cannot write the result: {why}", why=error)
+    console.complain(language.say(N_("Cannot write the result: {why}"), why=error.strerror))
     return REFUSED
 
 
 class Job(Role):
-    """Runs a coroutine; an interruption cancels it.
+    """A service that runs one coroutine, and cancels it when the process is interrupted.
 
-    :param show: for results and messages.
-    :param arguments: see :class:`Role`.
+    :param show: prints results and messages.
+    :param arguments: passed to :class:`Role`.
     """
 
     label = "client"
@@ -82,7 +82,7 @@ class Job(Role):
     async def run(self) -> int:
         """Do the work, and return the exit status.
 
-        :raises Complaint: it can't be done; the user is told why.
+        :raises Complaint: the work failed for a reason that is shown to the user.
         """
 
     def open(self) -> None:
@@ -93,25 +93,25 @@ class Job(Role):
         return self._running
 
     def cancel(self) -> None:
-        """End the coroutine early."""
+        """Cancel the coroutine."""
         if self._running is not None:
             self._running.cancel()
 
-    def wait_in_thread(self, act: Callable[[], T]) -> Deferred[T]:
-        """Call a function that may wait for ever.  Its thread ends with the process."""
+    def wait_in_thread(self, function: Callable[[], T]) -> Deferred[T]:
+        """Call a function that may block forever, in a daemon thread that doesn't delay the exit."""
         done: Deferred[T] = Deferred()
-        Thread(target=lambda: self.reactor.callFromThread(done.callback, act()), daemon=True).start()
+        Thread(target=lambda: self.reactor.callFromThread(done.callback, function()), daemon=True).start()
         return done
 
     async def read_line(self) -> bytes:
-        """What a person types, up to the end of the line; empty after Ctrl-D."""
-        # sys.stdin would be locked when the process ends.
+        """Read a line from the terminal. The result is empty after Ctrl-D."""
+        # Bypass sys.stdin, whose lock the blocked thread would still hold when the process exits.
         return await self.wait_in_thread(lambda: os.read(0, 4096))
 
     async def confirm(self, question: str, **values: object) -> None:
-        """Ask the person at the terminal before something that can't be undone.
+        """Ask for confirmation at the terminal before an irreversible action.
 
-        :raises Complaint: the answer is not yes, or there is no terminal.
+        :raises Complaint: the user declined, or there is no terminal.
         """
         if not can_ask():
             raise Complaint(N_("This needs a confirmation, but there is no terminal. Add --yes."))
@@ -125,50 +125,50 @@ class Job(Role):
             status = await self.run()
         except CancelledError:
             status = self.interrupted
-        except Complaint as complaint:
-            show.notice(complaint.sentence, **complaint.values)
+        except Complaint as error:
+            show.notice(error.sentence, **error.values)
             status = REFUSED
         except Exception:  # noqa: BLE001 - logged and reported
             _log.failure("The command failed")
             show.console.complain(failed(show.language, self.program))
             status = REFUSED
-        self.done.callback(written(status, show.console, show.language))
+        self.done.callback(_final_status(status, show.console, show.language))
 
 
 class Foreground(Service):
-    """Runs a role as the process's only work.
+    """Runs a role in the foreground, and exits the process with the role's status.
 
-    :param role: starts when the reactor runs: by then a signal is a clean end.
+    :param role: started once the reactor runs, so that a signal always causes a clean shutdown.
     :param done: fires with the exit status.
-    :param reactor: in place of the global one, in tests.
+    :param reactor: replaces the global reactor in tests.
     """
 
     def __init__(self, role: Role, done: Deferred[int], reactor: Any = None) -> None:
         self.reactor = reactor
         self.status = DONE
         self._role = role
-        done.addCallback(self._ended)
+        done.addCallback(self._on_done)
 
     def startService(self) -> None:
         super().startService()
         self.reactor = self.reactor or take_reactor()
         shutdown.stop_on_signals(self.reactor, overdue=INTERRUPTED)
         self.reactor.addSystemEventTrigger("before", "shutdown", self._role.stopService)
-        self.reactor.addSystemEventTrigger("after", "shutdown", self._leave)
-        self.reactor.callWhenRunning(self._begin)
+        self.reactor.addSystemEventTrigger("after", "shutdown", self._exit_process)
+        self.reactor.callWhenRunning(self._start_role)
 
-    def _begin(self) -> None:
+    def _start_role(self) -> None:
         try:
             self._role.startService()
-        except StartError:  # which has been said
-            self._ended(WRONG_USAGE)
+        except StartError:  # the role has already printed the error
+            self._on_done(WRONG_USAGE)
 
-    def _ended(self, status: int) -> None:
+    def _on_done(self, status: int) -> None:
         self.status = status
         self.reactor.callWhenRunning(shutdown.stop, self.reactor)
 
-    def _leave(self) -> NoReturn:
-        """End the process; twistd itself would end it with 0, or by the signal that stopped it."""
+    def _exit_process(self) -> NoReturn:
+        """Exit with our status. Otherwise twistd would exit with 0, or by the signal that stopped it."""
         os._exit(self.status)
 
 
@@ -184,14 +184,17 @@ ADVICE: Final = {
     Code.NO_LEADER: N_("If this goes on, start the servers that have stopped."),
     Code.NO_SERVERS: N_("If this goes on, start the servers that have stopped."),
 }
-"""What to do after a refusal, where no other name is suggested.  ``{users}`` stands for the command ``users`` as it is typed here."""
+"""The hint for each error code, shown unless a similar name is suggested instead.
+
+A placeholder such as ``{users}`` is replaced by the full command line of that command.
+"""
 
 
 class Client(Job):
-    """Runs one command.
+    """Runs one client command against a board, and explains its failures.
 
-    :param options: the command, and what was given for it.
-    :param random_bytes: in place of the system's randomness, in tests.
+    :param options: the parsed command line.
+    :param random_bytes: the source of the session id; tests replace it.
     """
 
     def __init__(
@@ -208,56 +211,56 @@ class Client(Job):
         self.board = Board(self.link, options["user"] or "", careful=not options["exact"])
         self.board.secret = options.secret
         self._posting = False
-        """Whether there is a post that may have been accepted or not."""
+        """Whether a post has been sent and may have taken effect."""
 
     def open(self) -> None:
-        self.link.open(heard=lambda event: self.board.heard(event))  # noqa: PLW0108 - a session has another board
+        self.link.open(heard=lambda event: self.board.heard(event))  # noqa: PLW0108 - a session replaces self.board
         super().open()
 
     async def run(self) -> int:
         try:
             return await self.options.run(self)
         except Refused as refused:
-            await self._explain(refused)
+            await self._report_refusal(refused)
             return REFUSED
         except NoAnswer as no_answer:
             self.show.notice(not_there(self.link), brokers=", ".join(self.link.reach.brokers))
-            self._say_in_doubt(no_answer.write)
+            self._report_unknown_outcome(no_answer.write)
             return NO_ANSWER
         except CancelledError:
-            self._say_in_doubt(self._posting)
+            self._report_unknown_outcome(self._posting)
             raise
 
-    # What commands use
+    # Helpers for commands
 
     async def post(
         self, send: Callable[..., Awaitable[Posted]], id_: str | None, files: Sequence[Path]
     ) -> Posted:
-        """Post something.  If it fails, the user is told how to find out whether it was posted.
+        """Send a post. If its outcome is unknown, the user is later told how to retry it safely.
 
-        :param send: posts it under an ``id``.
-        :param id_: of an earlier try, or None.
+        :param send: sends the post, given its ``id``.
+        :param id_: the id of an earlier attempt, or None.
         """
         self._posting = True
         try:
-            more = {"files": files, "progress": self._progress} if files else {}
-            return await send(id=id_, **more)
+            extras = {"files": files, "progress": self._show_progress} if files else {}
+            return await send(id=id_, **extras)
         except Refused as refused:
             refusal = refused.refusal
             if id_ is not None and refusal.retry_after is not None:
-                # It speaks of this sending alone: the earlier try may have taken effect, or may yet.
+                # The refusal covers only this attempt. The earlier one may have taken effect, or still may.
                 refused.refusal = attrs.evolve(refusal, definite=False)
             self._posting = not refused.refusal.definite
             raise
 
-    def _progress(self, name: str, size: int, done: int) -> None:
-        if size > SHOWN_BYTES and self.show.console.err.isatty():
+    def _show_progress(self, name: str, size: int, done: int) -> None:
+        if size > PROGRESS_BYTES_MIN and self.show.console.err.isatty():
             self.show.console.complain(f"\r{harmless(name)} {done / size:4.0%}", "\n" if done == size else "")
 
     def stay(self, interrupted: int = DONE) -> None:
-        """Run until an interruption, or until nobody reads the output any more: that is a good end.
+        """Mark the command as long-running: it ends when it is interrupted or its output is closed.
 
-        :param interrupted: the exit status after an interruption.
+        :param interrupted: the exit status after an interruption. A closed output always gives 0.
         """
         self.interrupted = interrupted
         self.every(1.0, self._watch_output)
@@ -270,50 +273,55 @@ class Client(Job):
             self.interrupted = DONE
             self.cancel()
 
-    # What went wrong
+    # Error reporting
 
-    def _say_in_doubt(self, write: bool) -> None:
+    def _report_unknown_outcome(self, write: bool) -> None:
         if write and self.link.has_sent:
-            again = with_id(self.options, self.board.last_id) if self._posting else None
-            self.show.console.complain(in_doubt(self.show.language, again))
+            retry_command = with_id(self.options, self.board.last_id) if self._posting else None
+            self.show.console.complain(in_doubt(self.show.language, retry_command))
 
-    async def _explain(self, refused: Refused) -> None:
+    async def _report_refusal(self, refused: Refused) -> None:
         show, refusal = self.show, refused.refusal
-        near = await self.board.near(refused)
+        suggestion = await self.board.near(refused)
         id_ = self.board.last_id if self._posting else None
-        again = None if id_ is None else with_id(self.options, id_)
-        show.refused(refusal, refusal_words(refusal, refused.sentence, show.language, again, near), id_)
+        retry_command = None if id_ is None else with_id(self.options, id_)
+        show.refused(
+            refusal, refusal_words(refusal, refused.sentence, show.language, retry_command, suggestion), id_
+        )
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
-            self._advise(N_("If you have a password, log in first: {login} --password"), refused)
+            self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:
             await say_until(self.board, show, self.options.given.get("channel") or "", self.now().wall)
-        elif near is None and refusal.code in ADVICE:
-            self._advise(ADVICE[refusal.code], refused)
+        elif suggestion is None and refusal.code in ADVICE:
+            self._show_hint(ADVICE[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))
 
-    def _advise(self, sentence: str, refused: Refused) -> None:
-        """Show a sentence of `ADVICE`, its commands with the names that are known."""
-        known = {"user": self.board.user, "channel": refused.name}
-        typed, language = [*invocation.words(), *sys.argv[1:]], self.show.language
-        before = typed[: -len(self.options.words) - 1]  # with the options that say which board
+    def _show_hint(self, template: str, refused: Refused) -> None:
+        """Print a hint, with its placeholders replaced by commands that can be pasted into a shell."""
+        names = {"user": self.board.user, "channel": refused.name}
+        argv, language = [*invocation.words(), *sys.argv[1:]], self.show.language
+        before = argv[: -len(self.options.words) - 1]  # keeps the options that select the board
         commands = {}
-        for place in re.findall(r"\{(\w+)\}", sentence):
-            command = self.options.find(place)
+        for placeholder in re.findall(r"\{(\w+)\}", template):
+            command = self.options.find(placeholder)
             arguments = (
-                shlex.quote(harmless(name)) if (name := known.get(each.key)) else each.shown(language)
-                for each in command.arguments
-                if not each.optional
+                shlex.quote(harmless(name)) if (name := names.get(argument.key)) else argument.shown(language)
+                for argument in command.arguments
+                if not argument.optional
             )
-            commands[place] = " ".join((shlex.join(before), self.options.called(command), *arguments))
-        self.show.notice(sentence, **commands)
+            commands[placeholder] = " ".join((shlex.join(before), self.options.called(command), *arguments))
+        self.show.notice(template, **commands)
 
 
 def with_id(options: Program, id_: str) -> str:
-    """This process's command, for a shell, with the id of its post: given again, it takes effect once."""
-    typed = [*invocation.words(), *sys.argv[1:]]
+    """Return this process's command line with ``--id`` added, so that running it again posts at most once."""
+    argv = [*invocation.words(), *sys.argv[1:]]
     words, arguments, text = options.words, options.arguments, options.given["text"]
-    before, own = typed[: -len(words)], words[: -len(arguments)]  # the text may be missing beside a file
-    user = [] if options["user"] in typed else ["--user", options["user"]]
-    again = [] if options["id"] else ["--id", id_]
-    return shlex.join([*before, *user, *again, *own, arguments[0], text])
+    before, command_options = (
+        argv[: -len(words)],
+        words[: -len(arguments)],
+    )  # the text may be omitted with --file
+    user_option = [] if options["user"] in argv else ["--user", options["user"]]
+    id_option = [] if options["id"] else ["--id", id_]
+    return shlex.join([*before, *user_option, *id_option, *command_options, arguments[0], text])

@@ -1,4 +1,4 @@
-"""What can be changed in a channel, by the words for it; and how a channel's settings are shown."""
+"""The subcommands of ``channel``, which change a channel's settings, and the display of those settings."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -57,12 +57,12 @@ CHANGES: Final[dict[str, tuple[tuple[str, ...], str]]] = {
         N_("keep so many of the newest posts, and delete the others for good; 0: keep them all"),
     ),
 }
-"""What each needs, and what it does."""
+"""The arguments and the description of each subcommand."""
 
 FOR_EVER: Final = 10**10
-"""Seconds: the most that the board takes."""
+"""The duration of a ban, which is the longest mute that the board accepts."""
 
-_FIXED: Final[dict[str, tuple[str, Value]]] = {
+_FIXED_VALUES: Final[dict[str, tuple[str, Value]]] = {
     "archive": (ARCHIVED, True),
     "unarchive": (ARCHIVED, None),
     "delete": (REMOVED, True),
@@ -76,74 +76,74 @@ _FIXED: Final[dict[str, tuple[str, Value]]] = {
     "unmute": (MUTED, None),
     "unban": (MUTED, None),
 }
-"""The values of changes for which nothing is typed."""
+"""The setting and the value of each subcommand that takes no value from the user."""
 
-_SECONDS: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
+_SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 
 def changes(language: Language) -> list[tuple[str, str]]:
-    """The words for them, for the help of the command ``channel``."""
+    """Return the name and the description of each subcommand, for the help of ``channel``."""
     rows = []
-    for name, (needs, phrase) in CHANGES.items():
-        usage = " ".join(map(language.say, needs))
-        rows.append((name, f"{usage}: {language.say(phrase)}" if usage else language.say(phrase)))
+    for name, (arguments, summary) in CHANGES.items():
+        usage = " ".join(map(language.say, arguments))
+        rows.append((name, f"{usage}: {language.say(summary)}" if usage else language.say(summary)))
     return rows
 
 
 def change_of(words: Sequence[str], program: Program) -> tuple[str, Value, str]:
-    """The setting, its new value, and the user that it is about, or an empty text.
+    """Parse a subcommand, and return the setting, its new value, and the user it applies to (or "").
 
-    :param words: behind the channel's name.
-    :raises Mistake: they are no change.
+    :param words: the words that follow the channel's name.
+    :raises Mistake: the words are not a valid subcommand.
     """
     change, *words = words
     change = change.lower()
     if change not in CHANGES:
         raise program.unknown(change, CHANGES)
-    needs, _ = CHANGES[change]
-    if needs == ("TEXT",) and words:
+    arguments, _ = CHANGES[change]
+    if arguments == ("TEXT",) and words:
         words = [" ".join(words)]
-    if len(words) != len(needs):
-        shown_ = map(program.language.say, ("CHANNEL", change, *needs))
+    if len(words) != len(arguments):
+        usage = map(program.language.say, ("CHANNEL", change, *arguments))
         raise Mistake(
-            N_("type it like this: {usage}"), usage=f"{program.typed_line} {' '.join(shown_)}".strip()
+            N_("type it like this: {usage}"), usage=f"{program.typed_line} {' '.join(usage)}".strip()
         )
-    given = dict(zip(needs, words, strict=True))
-    setting, value = setting_of(change, given)
-    return setting, value, given.get("USER", "")
+    values = dict(zip(arguments, words, strict=True))
+    setting, value = setting_of(change, values)
+    return setting, value, values.get("USER", "")
 
 
-def setting_of(change: str, given: Mapping[str, str]) -> tuple[str, Value]:
-    """What a change sets, and to what; see :mod:`bulletin.core.board.settings`.
+def setting_of(change: str, values: Mapping[str, str]) -> tuple[str, Value]:
+    """Return the setting that a subcommand changes, and its new value; see :mod:`bulletin.core.board.settings`.
 
-    :param given: what it needs, by name.
+    :param values: the subcommand's arguments, by placeholder.
     """
-    if change in _FIXED:
-        return _FIXED[change]
+    if change in _FIXED_VALUES:
+        return _FIXED_VALUES[change]
     if change == "mute":
-        return MUTED, seconds(given["TIME"])
+        return MUTED, seconds(values["TIME"])
     if change in {"topic", "title"}:
-        return TOPIC if change == "topic" else TITLE, given["TEXT"].strip() or None
-    number = integer(0, CLOCK_MAX).parse(given["NUMBER"])
+        return TOPIC if change == "topic" else TITLE, values["TEXT"].strip() or None
+    number = integer(0, CLOCK_MAX).parse(values["NUMBER"])
     return KEEP_DAYS if change == "keep-days" else KEEP_POSTS, number or None
 
 
 def seconds(text: str) -> int:
-    """A time that somebody typed.
+    """Parse a duration such as ``10m`` or ``2h`` into seconds.
 
-    :raises Mistake: it is none.
+    :raises Mistake: the text is not a duration.
     """
-    found = re.fullmatch(f"([1-9][0-9]{{0,4}})({'|'.join(_SECONDS)})", text.strip().lower())
-    if found is None:
+    match = re.fullmatch(f"([1-9][0-9]{{0,4}})({'|'.join(_SECONDS_PER_UNIT)})", text.strip().lower())
+    if match is None:
         raise Mistake(N_("{given} is not a time. Write it like 10m, 2h or 1d"), given=shown(text))
-    return int(found[1]) * _SECONDS[found[2]]
+    return int(match[1]) * _SECONDS_PER_UNIT[match[2]]
 
 
 def describe(language: Language, channel: str, settings: Mapping[str, Any], now: float) -> Iterator[str]:
-    """A channel's settings for a person.
+    """Yield the lines that describe a channel's settings.
 
-    :param settings: as the board shows them.
-    :param now: seconds since the epoch.
+    :param settings: the result of `Board.settings`.
+    :param now: the current Unix time.
     """
     say = language.say
     topic = settings[TOPIC] or say(N_("no topic"))
@@ -163,14 +163,14 @@ def describe(language: Language, channel: str, settings: Mapping[str, Any], now:
         yield language.count("Only the last post is kept.", "Only the last {number} posts are kept.", posts)
     if OWNER not in settings[ROLE].values():
         yield say(N_("This channel has no owner. An administrator of the board can choose one."))
-    for role, sentence in (
+    for role, message in (
         (OWNER, N_("Owners: {users}")),
         (MODERATOR, N_("Moderators: {users}")),
         (MEMBER, N_("Members: {users}")),
     ):
-        users = ", ".join(harmless(user) for user, of_user in settings[ROLE].items() if of_user == role)
+        users = ", ".join(harmless(user) for user, user_role in settings[ROLE].items() if user_role == role)
         if users:
-            yield say(sentence, users=users)
+            yield say(message, users=users)
     for user, until in settings[MUTED].items():
         if until > now + FOR_EVER / 2:
             yield say(N_("Banned: {user}"), user=harmless(user))
@@ -179,15 +179,15 @@ def describe(language: Language, channel: str, settings: Mapping[str, Any], now:
 
 
 async def say_until(board: Board, show: Show, channel: str, now: float) -> None:
-    """Tell a muted user when the mute ends, if it does.
+    """Tell a muted user when the mute expires. Say nothing for a ban.
 
-    :param channel: that the user can't write in; empty: the mute is for the whole board.
-    :param now: seconds since the epoch.
+    :param channel: the channel that refused the post, or empty to check only the board-wide mute.
+    :param now: the current Unix time.
     """
     until = 0.0
     with suppress(Refused, NoAnswer):
-        for place in dict.fromkeys(("", channel)):
-            muted = (await board.settings(place)).get(MUTED, {})
+        for scope in dict.fromkeys(("", channel)):
+            muted = (await board.settings(scope)).get(MUTED, {})
             until = max(until, muted.get(board.user, 0.0))
     if 0 < until < now + FOR_EVER / 2:
         show.notice(N_("You can write there again after {time}."), time=moment(until))

@@ -1,7 +1,8 @@
-"""Tells a person once that the board can't be reached, and once that it can again.
+"""Tells the user once when the board becomes unreachable, and once when it is back.
 
-While a board restarts, its parts fail and come back one after the other, and requests fail for several reasons.  For its user that is one
-event.  So a failure is told only after it has lasted for a moment, and is over only when the board has answered a request.
+While a board restarts, its roles fail and recover one by one, and requests fail for various reasons. The user
+should see that as one outage. So a failure is reported only after a delay, and it ends only when the board
+answers a request.
 """
 
 from collections.abc import Callable
@@ -17,16 +18,16 @@ from bulletin.language import N_, Language
 
 
 class Trouble(Enum):
-    """What may fail."""
+    """The kinds of outage."""
 
     BOARD = "board"
-    """It doesn't answer, or can do nothing for the moment."""
+    """The board doesn't answer, or is temporarily unable to serve requests."""
     PROXY = "proxy"
-    """No proxy is connected: new posts come late, from the history."""
+    """No proxy is connected, so new posts arrive late, by polling the history."""
 
 
-PATIENCE: Final = {Trouble.BOARD: 2.0, Trouble.PROXY: 10.0}
-"""Seconds that a failure lasts before it is told."""
+REPORT_DELAY_SECONDS: Final = {Trouble.BOARD: 2.0, Trouble.PROXY: 10.0}
+"""How long each kind of outage must last before it is reported."""
 
 
 def not_there(link: Link) -> str:
@@ -47,60 +48,60 @@ def not_there(link: Link) -> str:
 
 
 def passes(refusal: Refusal) -> bool:
-    """Whether the board can do nothing for the moment; too many wrong passwords are the user's matter."""
+    """Return whether a refusal indicates a temporary outage. The rate limit on wrong passwords does not."""
     return refusal.retry_after is not None and refusal.code is not Code.TOO_MANY_TRIES
 
 
 class Connection:
-    """The state of the connection to a board.
+    """Tracks whether the board is reachable, and reports outages to the user.
 
-    :param link: to the board.
-    :param now: this process's clocks.
-    :param tell: shows a sentence, which has the given values.
-    :param language: of the sentences.
-    :param meanwhile: what happens while the board can't be reached, and when it is back.
+    :param link: the connection to watch.
+    :param now: returns the current time.
+    :param notify: shows a message, given its template and values.
+    :param language: the language of the messages.
+    :param hint: a message that says what happens during the outage and after it.
     """
 
     def __init__(
         self,
         link: Link,
         now: Callable[[], Instant],
-        tell: Callable[..., object],
+        notify: Callable[..., object],
         language: Language,
-        meanwhile: str,
+        hint: str,
     ) -> None:
         self._link = link
         self._now = now
-        self._tell = tell
+        self._notify = notify
         self._language = language
-        self._meanwhile = meanwhile
-        self._failing = dict.fromkeys(Trouble, now().monotonic)
-        """Since when each part fails."""
-        self._told: set[Trouble] = set()
-        self._why: Refusal | None = None
-        self._brokers: set[int] = set()
-        """Those that are connected."""
-        self._asking = False
-        self._met = False
-        """Whether the board has ever answered."""
+        self._hint = hint
+        self._failing_since = dict.fromkeys(Trouble, now().monotonic)
+        """The monotonic time at which each current outage began."""
+        self._reported: set[Trouble] = set()
+        self._refusal: Refusal | None = None
+        self._connected_brokers: set[int] = set()
+        self._is_probing = False
+        self._has_answered = False
+        """Whether the board has answered at least once."""
 
-    def fails(self, trouble: Trouble = Trouble.BOARD) -> bool:
-        """Whether something can't be reached, told or not."""
-        return trouble in self._failing
+    def fails(self, kind: Trouble = Trouble.BOARD) -> bool:
+        """Return whether there is an outage of this kind, even if it has not been reported yet."""
+        return kind in self._failing_since
 
     def linked(self, broker: int | None, up: bool) -> None:
-        """A broker, or with None the proxies, are connected, or no longer.
+        """Record that a broker, or the proxies if ``broker`` is None, connected or disconnected.
 
-        A connected broker proves little: its servers may still be starting.  So the board works once it has answered.
+        A connected broker doesn't end an outage, because its servers may still be starting. Only a reply
+        does.
         """
         if broker is not None:
-            (self._brokers.add if up else self._brokers.discard)(broker)
-            if not self._brokers:
+            (self._connected_brokers.add if up else self._connected_brokers.discard)(broker)
+            if not self._connected_brokers:
                 self.failed()
         elif up:
-            self._works(Trouble.PROXY)
+            self._mark_recovered(Trouble.PROXY)
         else:
-            self._failing.setdefault(Trouble.PROXY, self._now().monotonic)
+            self._failing_since.setdefault(Trouble.PROXY, self._now().monotonic)
         self.tick()
 
     def heard(self, outcome: object) -> None:
@@ -109,69 +110,69 @@ class Connection:
         elif isinstance(outcome, Refusal) and passes(outcome):
             self.failed(outcome)
         else:
-            self._works(Trouble.BOARD)
-            self._met = True
+            self._mark_recovered(Trouble.BOARD)
+            self._has_answered = True
 
     def failed(self, why: Refusal | None = None) -> None:
-        """The board can't be reached, or can do nothing for the moment.
+        """Record that the board is unreachable or temporarily unavailable.
 
-        :param why: what it said.
+        :param why: the board's refusal, if it sent one.
         """
-        self._failing.setdefault(Trouble.BOARD, self._now().monotonic)
-        self._why = why
+        self._failing_since.setdefault(Trouble.BOARD, self._now().monotonic)
+        self._refusal = why
 
     def tick(self) -> None:
-        """Look whether there is something to tell; to be called every now and then."""
+        """Probe an unavailable board, and report any outage that is due. Call this periodically."""
         now = self._now().monotonic
-        if not self._link.reader.streams:  # nothing is followed yet, so no proxy is missing
-            self._failing[Trouble.PROXY] = now
-        if self.fails() and self._brokers and not self._asking:
-            self._asking = True  # any answer says that the board works
-            self._link.call(ShowSettings(ReadLevel.LINEARIZABLE, "", ""), self._answered)
-        # While the board fails, a missing proxy is a part of that.
-        trouble = next(filter(self.fails, Trouble), None)
+        if not self._link.reader.streams:  # a proxy is not needed until a stream is followed
+            self._failing_since[Trouble.PROXY] = now
+        if self.fails() and self._connected_brokers and not self._is_probing:
+            self._is_probing = True  # any request will do as a probe
+            self._link.call(ShowSettings(ReadLevel.LINEARIZABLE, "", ""), self._on_probe_finished)
+        # An outage of the board takes precedence over a missing proxy.
+        kind = next(filter(self.fails, Trouble), None)
         if (
-            trouble is not None
-            and trouble not in self._told
-            and now - self._failing[trouble] >= PATIENCE[trouble]
+            kind is not None
+            and kind not in self._reported
+            and now - self._failing_since[kind] >= REPORT_DELAY_SECONDS[kind]
         ):
-            self._told.add(trouble)
-            self._tell_failure(trouble)
+            self._reported.add(kind)
+            self._report(kind)
 
-    def _answered(self, finished: Finished) -> None:
-        self._asking = False
+    def _on_probe_finished(self, finished: Finished) -> None:
+        self._is_probing = False
         self.heard(finished.outcome)
 
-    def _works(self, trouble: Trouble) -> None:
-        if self._failing.pop(trouble, None) is None:
+    def _mark_recovered(self, kind: Trouble) -> None:
+        if self._failing_since.pop(kind, None) is None:
             return
-        if trouble is Trouble.BOARD and self.fails(Trouble.PROXY):
-            # It has as long to come back as if it had failed alone.
-            self._failing[Trouble.PROXY] = self._now().monotonic
-        if trouble not in self._told:
+        if kind is Trouble.BOARD and self.fails(Trouble.PROXY):
+            # Restart the proxy's delay, so that it has time to reconnect too.
+            self._failing_since[Trouble.PROXY] = self._now().monotonic
+        if kind not in self._reported:
             return
-        self._told.remove(trouble)
-        if trouble is Trouble.PROXY:
-            self._tell(N_("New posts arrive at once again."))
-        elif self._met:  # the first answer is a welcome
-            self._tell(N_("The connection is back."))
+        self._reported.remove(kind)
+        if kind is Trouble.PROXY:
+            self._notify(N_("New posts arrive at once again."))
+        elif self._has_answered:  # a first connection needs no notice
+            self._notify(N_("The connection is back."))
 
-    def _tell_failure(self, trouble: Trouble) -> None:
+    def _report(self, kind: Trouble) -> None:
         reach = self._link.reach
-        if trouble is Trouble.PROXY:
-            sentence = N_(
+        if kind is Trouble.PROXY:
+            message = N_(
                 "New posts may arrive a few seconds late, because no proxy answers at {proxies} (--proxy)."
             )
-            self._tell(sentence, proxies=", ".join(reach.proxies))
-        elif self._why is None and not self._met:
-            self._tell(not_there(self._link), brokers=", ".join(reach.brokers))
+            self._notify(message, proxies=", ".join(reach.proxies))
+        elif self._refusal is None and not self._has_answered:
+            self._notify(not_there(self._link), brokers=", ".join(reach.brokers))
         else:
             say = self._language.say
             lost = N_("The connection to the board is lost.")
-            # The second sentence of a refusal says to try again, which happens by itself.
+            # Drop the refusal's second sentence, which says to try again: the client retries by itself.
             why = (
                 say(lost)
-                if self._why is None
-                else self._why.sentence(self._language.code).partition(". ")[0].rstrip(".") + "."
+                if self._refusal is None
+                else self._refusal.sentence(self._language.code).partition(". ")[0].rstrip(".") + "."
             )
-            self._tell("{why} {meanwhile}", why=why, meanwhile=say(self._meanwhile))
+            self._notify("{why} {meanwhile}", why=why, meanwhile=say(self._hint))

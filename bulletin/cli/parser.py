@@ -1,6 +1,7 @@
-"""One table of commands, for shells and sessions: a row is a coroutine with `command` above it.
+"""Declares commands, and parses a command line against a table of them.
 
-``bulletin``, ``twistd bulletin-client`` and ``twistd bulletin-admin`` are programs that have such a table.
+A command is a coroutine decorated with `command`. The chat session's slash commands and the programs
+``bulletin``, ``twistd bulletin-client`` and ``twistd bulletin-admin`` are all declared this way.
 """
 
 import os
@@ -59,13 +60,14 @@ YES: Final = Option("yes", FLAG, N_("do it without asking"))
 
 @attrs.frozen
 class Argument:
-    """An argument of a command.
+    """A positional argument of a command.
 
-    :param name: in usage lines.
-    :param key: the coroutine's parameter that gets it.
-    :param optional: whether it can be left out; then it is None.
-    :param many: whether all further words belong to it: it is a tuple.
-    :param free: whether it is a text to post: options stand before the arguments then, and ``-`` reads it from standard input.
+    :param name: the placeholder in usage lines.
+    :param key: the name of the coroutine's parameter that receives the value.
+    :param optional: whether it may be omitted, in which case its value is None.
+    :param many: whether it takes all remaining words, as a tuple.
+    :param free: whether it is the text of a post. Options must then precede the arguments, and ``-`` reads
+        the text from standard input.
     """
 
     name: str
@@ -82,22 +84,24 @@ class Argument:
 
 @attrs.frozen
 class Command:
-    """One command.
+    """The declaration of a command.
 
-    :param run: does it, and returns the exit status; None is 0.  Its first parameter is the running program; the others are the
-        arguments and the options by their names.  A `Mistake` is status 2.
-    :param phrase: what it does, for the list of commands.
-    :param about: the same in sentences, for its own help; empty: the phrase says it all.
-    :param short: its name below ``bulletin``, if that is another one.
-    :param portuguese: its Portuguese name in a session, without accents; empty: sessions don't have it.
-    :param further: other names by which people know it in a session.
-    :param listed: whether a session's help page has a line for it; the others are there by their names.
-    :param echoed: whether a session shows the typed line.  Commands that post show the post instead.
-    :param enters: whether it enters a channel.  If it fails, a session does not post the lines that were typed after it.
-    :param user: whether it acts for somebody: then ``--user`` is required.
-    :param follows: whether it gets new posts from the proxy.
-    :param parts: words that it takes as its last argument, and what they mean, for its help.
-    :param extra: the complaint about too many arguments, in place of the usual one.
+    :param run: the coroutine that implements it. It receives the running program, then the arguments and
+        options by name. It returns the exit status, or None for 0. Raising `Mistake` gives status 2.
+    :param phrase: a short description for the list of commands.
+    :param about: a longer description for the command's own help. If it is empty, the short one is used.
+    :param short: its name as a subcommand of ``bulletin``, if that differs.
+    :param portuguese: its Portuguese name in the chat session, without accents. If it is empty, the session
+        doesn't offer the command.
+    :param further: its aliases in the chat session.
+    :param listed: whether the session's help gives it a line of its own, instead of only naming it.
+    :param echoed: whether the session echoes the typed line. Commands that post show the post instead.
+    :param enters: whether it switches to a channel. If that fails, the session does not post the lines typed
+        after it.
+    :param user: whether it requires ``--user``.
+    :param follows: whether it subscribes to new posts at the proxy.
+    :param parts: returns the names and descriptions of its subcommands, for its help.
+    :param extra: a custom error message for too many arguments.
     """
 
     run: Callable[..., Awaitable[int | None]]
@@ -119,14 +123,14 @@ class Command:
 
     @property
     def free(self) -> bool:
-        """Whether it takes a text to post."""
+        """Whether the command takes the text of a post."""
         return any(argument.free for argument in self.arguments)
 
     def usage(self, language: Language) -> str:
         return " ".join(argument.shown(language) for argument in self.arguments)
 
     def defaults(self) -> dict[str, Any]:
-        """What its coroutine gets where nothing is given."""
+        """Return the default values of the command's arguments and options, by parameter name."""
         values: dict[str, Any] = {argument.key: () if argument.many else None for argument in self.arguments}
         for option in self.options:
             value = None if option.default is None else option.parse(option.default)
@@ -134,7 +138,7 @@ class Command:
         return values
 
     def line(self, language: Language) -> str:
-        """What the list of commands has beside its name."""
+        """Return the text that follows the command's name in the list of commands."""
         phrase, usage = language.say(self.phrase), self.usage(language)
         return f"{usage}: {phrase}" if usage else phrase[:1].upper() + phrase[1:]
 
@@ -148,16 +152,16 @@ class Command:
         return about
 
     def read(self, words: Sequence[str], language: Language, line: str) -> dict[str, Any]:
-        """The arguments by their keys.
+        """Parse the positional arguments, and return their values by key.
 
-        :param line: how the command is called.
-        :raises Mistake: there are too few or too many.
+        :param line: the command line up to the command's name, for the usage hint.
+        :raises Mistake: there are too few or too many arguments.
         """
         arguments, usage = self.arguments, self.usage(language)
         if len(words) < sum(not argument.optional for argument in arguments):
             missing = arguments[len(words)].shown(language)
-            sentence = N_("{missing} is missing. Type it like this: {usage}")
-            raise Mistake(sentence, missing=missing, usage=f"{line} {usage}".lstrip())
+            message = N_("{missing} is missing. Type it like this: {usage}")
+            raise Mistake(message, missing=missing, usage=f"{line} {usage}".lstrip())
         values: dict[str, Any] = dict.fromkeys(argument.key for argument in arguments)
         rest = list(words)
         for argument in arguments:
@@ -168,14 +172,14 @@ class Command:
                 values[argument.key] = argument.kind.parse(text_of(text) if argument.free else text)
         if rest:
             admin = invocation.command(invocation.ADMIN, self.name)
-            sentence = (
+            message = (
                 N_(
                     "too many arguments for {wanted}. Put what has spaces in straight quotes ('…'), after all options"
                 )
                 if arguments
                 else N_("this command takes no arguments, but got {given}")
             )
-            raise Mistake(self.extra or sentence, wanted=usage, given=shown(rest[0]), admin=admin)
+            raise Mistake(self.extra or message, wanted=usage, given=shown(rest[0]), admin=admin)
         return values
 
 
@@ -183,56 +187,56 @@ Run = Callable[..., Awaitable[int | None]]
 
 
 def command(
-    table: list[Command], name: str, phrase: str, about: str, *arguments: Argument, **more: Any
+    table: list[Command], name: str, phrase: str, about: str, *arguments: Argument, **fields: Any
 ) -> Callable[[Run], Run]:
-    """Make a coroutine function a row of a table; see `Command` for the parameters."""
+    """Return a decorator that adds a coroutine to a table of commands; see `Command` for the parameters."""
 
     def register(run: Run) -> Run:
-        table.append(Command(run, name, phrase, about, arguments, **more))
+        table.append(Command(run, name, phrase, about, arguments, **fields))
         return run
 
     return register
 
 
 class Program(RoleOptions):
-    """The options of a program that has commands; among those for all commands are `LANG` and `JSON`.
+    """The option parser of a program with subcommands. Its global options must include `LANG` and `JSON`.
 
-    After parsing, `command` is the chosen one, and `given` has its arguments and its own options by the names of its parameters.
+    After parsing, `command` is the chosen command, and `given` holds the keyword arguments for its coroutine.
     """
 
     exit_status: ClassVar[int] = WRONG_USAGE
     commands: ClassVar[Sequence[Command]]
-    """The table, in the order of the help."""
+    """The program's commands, in the order in which the help lists them."""
     about: ClassVar[str]
-    """What the program's own help says below the options."""
+    """The text that the program's help shows below the options."""
     command: Command | None = None
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__(environment, called)
         self.short = called == invocation.SHORT
-        """Whether commands are known by their short names."""
+        """Whether commands go by their short names, as they do under ``bulletin``."""
         self.language = Language.of(environment)
         self.given: dict[str, Any] = {}
         self.words: Sequence[str] = ()
-        """What was typed behind the command's name."""
+        """The words that follow the command's name."""
         self.arguments: Sequence[str] = ()
-        """The same without the options."""
+        """The words that follow the command's name, without the options."""
 
     def read(self, words: Sequence[str]) -> None:
-        """Read the command line, in the language that it asks for.  Options for all commands may stand before or after the command's name."""
+        """Parse the command line. Global options may come before or after the command's name."""
         self.language = asked_language(words, self.environment)
-        given, rest = self.split(words, self.table)
+        before, rest = self.split(words, self.table)
         if not rest:
             names = ", ".join(map(self.called, self.commands))
-            sentence = N_("a command is missing: {names}. {help} explains them")
-            raise Mistake(sentence, names=names, help=self.help_line)
+            message = N_("a command is missing: {names}. {help} explains them")
+            raise Mistake(message, names=names, help=self.help_line)
         self.command = command = self.find(rest[0])
         table, self.words = (*self.table, *command.options), rest[1:]
-        more, self.arguments = self.split(self.words, table, anywhere=not command.free)
-        # With a file, the text may be missing.
-        whole = [*self.arguments, ""] if "file" in more and len(self.arguments) == 1 else self.arguments
-        self.given = command.read(whole, self.language, self.typed_line)
-        self.take({**given, **more}, table)
+        after, self.arguments = self.split(self.words, table, anywhere=not command.free)
+        # The text is optional if a file is attached.
+        arguments = [*self.arguments, ""] if "file" in after and len(self.arguments) == 1 else self.arguments
+        self.given = command.read(arguments, self.language, self.typed_line)
+        self.take({**before, **after}, table)
 
     def _wrong_option(self, name: str, words: Sequence[str], table: Sequence[Option]) -> Mistake:
         options = (option.name for command in self.commands for option in command.options)
@@ -242,36 +246,37 @@ class Program(RoleOptions):
 
     @property
     def secret(self) -> str:
-        """See `Board.secret`.  This program keeps none."""
+        """The value for `Board.secret`, or empty if the program stores none."""
         return ""
 
     def entered(self, user: str, token: str) -> bool:
-        """Keep a login for later commands, and return whether it was kept.  This program keeps none.
+        """Save a login for later commands, and return whether it was saved. By default nothing is saved.
 
-        :param token: the token that the login gave, or empty.
+        :param token: the token that the login returned, or empty.
         """
         del user, token
         return False
 
     def left(self, user: str) -> None:
-        """Forget the token of a user who has logged out here."""
+        """Forget the saved token of a user who has logged out."""
 
     async def run(self, host: Any) -> int:
-        """Run the command, and return the exit status.
+        """Run the chosen command, and return the exit status.
 
-        :param host: the first argument of its coroutine; shows results by its ``show``.
+        :param host: the first argument of the command's coroutine. Usage errors are printed through its
+            ``show``.
         """
-        assert self.command is not None, "it was found"
+        assert self.command is not None, "the command line has been parsed"
         try:
             return await self.command.run(host, **self.given) or DONE
-        except (Mistake, EndpointError) as mistake:
-            host.show.console.complain(f"{self.called(self.command)}: {self._sentence(mistake)}")
+        except (Mistake, EndpointError) as error:
+            host.show.console.complain(f"{self.called(self.command)}: {self._sentence(error)}")
             return WRONG_USAGE
 
     def find(self, name: str) -> Command:
-        """The command with a name.
+        """Return the command with this name.
 
-        :raises Mistake: there is none; the sentence has the near one.
+        :raises Mistake: there is no such command. The message suggests a similar one.
         """
         wanted = name.strip().lower()
         for command in self.commands:
@@ -284,19 +289,21 @@ class Program(RoleOptions):
         return any(name in {command.name, command.short} for command in cls.commands)
 
     def unknown(self, name: str, names: Iterable[str]) -> Mistake:
-        """What to say about a command that does not exist.
+        """Return the error for an unknown command, with a suggestion if one is similar.
 
-        :param names: those that do.
+        :param names: the names of the valid commands.
         """
-        found, given = near(name.strip().lower(), names), shown(name)
-        if found is not None:
-            return Mistake(N_("unknown command {command}. Did you mean {near}?"), command=given, near=found)
-        sentence = N_("unknown command {command}. {help} lists the commands")
-        return Mistake(sentence, command=given, help=self.help_line)
+        suggestion, quoted = near(name.strip().lower(), names), shown(name)
+        if suggestion is not None:
+            return Mistake(
+                N_("unknown command {command}. Did you mean {near}?"), command=quoted, near=suggestion
+            )
+        message = N_("unknown command {command}. {help} lists the commands")
+        return Mistake(message, command=quoted, help=self.help_line)
 
     def check(self) -> None:
-        """Set the language, and add the options to the arguments of the command."""
-        assert self.command is not None, "it was found"
+        """Set the language, and add the command's options to its keyword arguments."""
+        assert self.command is not None, "the command line has been parsed"
         self["lang"] = self["lang"] or self.language.code
         self.language = Language(self["lang"])
         self.given |= {option.name.replace("-", "_"): self[option.name] for option in self.command.options}
@@ -337,9 +344,12 @@ def asked_language(words: Iterable[str], environment: Mapping[str, str]) -> Lang
 
 
 def stay_in_foreground(twistd: Any) -> None:
-    """Set twistd's own options, which it looks at after ours: no fork, no pid file, no log but one that was asked for."""
+    """Tell twistd not to fork, and to write no pid file and no log unless one was requested.
+
+    This works because twistd evaluates its own options after those of its plugin.
+    """
     twistd["nodaemon"] = True
     twistd["no_save"] = True
     twistd["pidfile"] = ""
     if not (twistd["logfile"] or twistd["logger"] or twistd["syslog"]):
-        twistd["logger"] = "twisted.logger.LogPublisher"  # which has no observers
+        twistd["logger"] = "twisted.logger.LogPublisher"  # a publisher without observers discards the log

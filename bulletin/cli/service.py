@@ -1,8 +1,7 @@
-"""``bulletin-client``: one command a process, for people and for scripts.
+"""The twistd plugin ``bulletin-client``, which runs one command per process.
 
-`commands.py` has the table of commands, and `board.py` a coroutine for each operation of the board.
-
-Unlike the other roles, it stays in the foreground without ``-n``, and leaves neither pid file nor log.
+The commands are defined in `bulletin.cli.commands`. Unlike a role, the client stays in the foreground without
+``-n``, and writes no pid file and no log.
 """
 
 import attrs
@@ -17,14 +16,14 @@ __all__ = ["Options", "makeService"]
 
 
 def makeService(options: Options) -> Foreground:
-    """The service of one command."""
+    """Create the service that runs the chosen command."""
     console = standard_console()
     if options.command is INTERACTIVE:
-        from bulletin.cli.chat import service  # noqa: PLC0415 - few commands need it
+        from bulletin.cli.chat import service  # noqa: PLC0415 - lazy, for a faster start
 
-        mistake = service.choose_reactor() if service.at_terminal() else None
-        if mistake is not None:
-            shutdown.say(options.language.say(mistake))
+        error = service.choose_reactor() if service.at_terminal() else None
+        if error is not None:
+            shutdown.say(options.language.say(error))
             raise SystemExit(WRONG_USAGE)
         options.command = attrs.evolve(INTERACTIVE, run=service.talk)
     client = Client(options, Show(console, options.language, options["json"]))

@@ -1,4 +1,4 @@
-"""The command ``webhook``: creates, lists and revokes the webhooks of a channel."""
+"""The ``webhook`` command, which creates, lists and revokes the webhooks of a channel."""
 
 import shlex
 from typing import TYPE_CHECKING, Any
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 async def webhook(client: "Client", channel: str, *, revoke: str | None, **options: Any) -> None:
-    """Create a webhook, unless an option says to list or revoke."""
+    """Create a webhook, or list or revoke webhooks if an option says so."""
     if options["list"] and revoke:
         raise Mistake(N_("use either --list or --revoke, not both"))
     if revoke:
@@ -37,7 +37,7 @@ async def _create(client: "Client", channel: str, name: str, *, confirmed: bool)
                 "The board doesn't know the address of its page. An administrator sets it with the command page."
             )
         )
-    if not confirmed and name in await board.users():  # a person without a password would be locked out
+    if not confirmed and name in await board.users():  # the webhook would lock out a user without a password
         await client.confirm(
             N_(
                 "{name} is a user already. If you go on, only this webhook can post under the name. Go on? [y/N]"
@@ -62,21 +62,21 @@ async def _create(client: "Client", channel: str, name: str, *, confirmed: bool)
 
 async def _list(client: "Client", channel: str) -> None:
     show, webhooks = client.show, await client.board.webhooks(channel)
-    for each in webhooks:
-        sentence = (
+    for hook in webhooks:
+        message = (
             N_("{id} {name}, created {time} by {creator}")
-            if each.creator
+            if hook.creator
             else N_("{id} {name}, created {time}")
         )
         line = show.words(
-            sentence, id=each.id, name=each.name, time=moment(each.created), creator=each.creator
+            message, id=hook.id, name=hook.name, time=moment(hook.created), creator=hook.creator
         )
         fields = {
-            "channel": each.channel,
-            "name": each.name,
-            "creator": each.creator,
-            "created": each.created,
+            "channel": hook.channel,
+            "name": hook.name,
+            "creator": hook.creator,
+            "created": hook.created,
         }
-        show.result([line], id=each.id, **fields)
+        show.result([line], id=hook.id, **fields)
     if not webhooks:
         show.notice(N_("This channel has no webhooks."))

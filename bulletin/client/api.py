@@ -1,7 +1,7 @@
-"""The board as one user sees it: a coroutine for each operation.
+"""The public `Board` class, with a coroutine for each operation of the protocol.
 
-A request is sent again until it is answered, and takes effect once.  Where only the capitals, accents or blanks of a name are wrong, the
-existing spelling is used.
+Requests are retried until they are answered or time out, and a retried write takes effect only once. If a
+name differs from an existing one only in case, accents or whitespace, the existing spelling is used.
 """
 
 import asyncio
@@ -40,31 +40,31 @@ from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, Posted, PublishedPage
 from bulletin.core.wire.requests import Query, ReadLevel, Write
 
-LOGINS_MAX: Final = 20
-"""How often a login is tried while the board is overloaded: when a class logs in, it takes a while until everybody has a turn."""
+LOGIN_ATTEMPTS_MAX: Final = 20
+"""Maximum login attempts while the board is overloaded, as it is when a whole class logs in at once."""
 
 UPLOAD_IDS_MAX: Final = 32
-"""Ids that are tried for one file of a post.  Each upload that was cancelled or evicted has used one up."""
+"""Maximum upload ids to try for one attachment. Each cancelled or evicted upload uses up one id."""
 
-_CLIENT_ID: Final = re.compile(f"[0-9a-f]{{{2 * SESSION_BYTES}}}:[0-9]+")
-"""The form of the request ids that the client makes itself."""
+_GENERATED_ID: Final = re.compile(f"[0-9a-f]{{{2 * SESSION_BYTES}}}:[0-9]+")
+"""Matches the request ids that the client generates, as opposed to ids that the caller supplies."""
 
-_MISSING: Final = (Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER)
+_UNKNOWN_NAME_CODES: Final = (Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER)
 
-_FIELDS: Final[dict[str, tuple[str, ...]]] = {
+_ATTRIBUTES_BY_FIELD: Final[dict[str, tuple[str, ...]]] = {
     "canal": ("channel", "stream"),
     "receptor": ("receiver", "stream"),
     "user": ("user",),
     "qual": ("which",),
     "com": ("partner",),
 }
-"""By the field that a refusal names: the attributes of requests that may have the refused name."""
+"""Maps the field that a refusal reports to the request attributes that may hold the refused name."""
 
-_NAMES: Final = frozenset(chain.from_iterable(_FIELDS.values()))
+_NAME_ATTRIBUTES: Final = frozenset(chain.from_iterable(_ATTRIBUTES_BY_FIELD.values()))
 
 
 class Extras(TypedDict, total=False):
-    """What a post may have; see `Board.publish`."""
+    """The optional keyword arguments of `Board.publish` and `Board.send`."""
 
     id: str | None
     files: Sequence[str | Path]
@@ -72,7 +72,7 @@ class Extras(TypedDict, total=False):
 
 
 class Page(TypedDict, total=False):
-    """Which posts to read; see `Board.history`."""
+    """The keyword arguments that select a page of posts; see `Board.history`."""
 
     since: int | None
     before: int | None
@@ -84,8 +84,9 @@ class Page(TypedDict, total=False):
 class NewWebhook:
     """A webhook that was just created.
 
-    :param id: by which it is listed and revoked.
-    :param address: where programs post; only a path if the board doesn't know the address of its page.  It can't be shown again.
+    :param id: identifies the webhook when it is listed or revoked.
+    :param address: the URL that programs post to, or only its path if the board doesn't know the URL of its
+        web page. It can't be retrieved later.
     """
 
     id: str
@@ -93,13 +94,14 @@ class NewWebhook:
 
 
 class Board:
-    """The board as one user sees it, with a coroutine for each operation.
+    """A client that acts as one user of a board, with a coroutine for each operation.
 
-    :param link: open connections to the board.
-    :param user: the user's name; empty: an anonymous reader.
-    :param careful: whether names may be corrected; else they are used exactly as they are given.
-    :param default_secret: used while `secret` is empty, except for posts with an id of the caller's own: another machine may repeat those, and
-        a repetition must have the same secret.
+    :param link: the open connection to the board.
+    :param user: the user's name, or empty to read anonymously.
+    :param careful: whether to correct names to their existing spelling. If false, names are used exactly as
+        given.
+    :param default_secret: used while `secret` is empty, except for posts with a caller-supplied id. Another
+        machine may retry such a post, and a retry must carry the same secret.
     """
 
     def __init__(self, link: Link, user: str = "", *, careful: bool = True, default_secret: str = "") -> None:
@@ -110,15 +112,15 @@ class Board:
         self._followers: dict[Stream, DeferredQueue[Event]] = {}
         self._default_secret = default_secret
         self.secret = ""
-        """Sent with each post.  For ten minutes, the same secret is enough to edit or delete the post, without a password."""
+        """Sent with each post. For ten minutes, the same secret can edit or delete the post without a password."""
         self.last_id = ""
-        """The id of the last write.  The same request, sent again with this id, tells what became of it."""
+        """The id of the last write. Resending the request with this id returns its original outcome."""
 
     # Names
 
     @property
     def user(self) -> str:
-        """The user's name, as the board has it."""
+        """The user's name, in the board's spelling."""
         return self.spelled(self._user)
 
     @user.setter
@@ -126,21 +128,21 @@ class Board:
         self._user = name
 
     def spelled(self, name: str) -> str:
-        """A name as the board has it, as far as that is known from its answers."""
+        """Return the board's spelling of a name, if an earlier reply revealed it, or else the name itself."""
         return self._spellings.get(name, name)
 
     async def near(self, refused: Refused) -> str | None:
-        """The name that was probably meant, if the board doesn't have the one in a request."""
-        refusal, given = refused.refusal, refused.name
-        if refusal.similar is not None or refusal.code not in _MISSING or not given:
+        """Return the name that was probably meant by a request refused for an unknown name, or None."""
+        refusal, name = refused.refusal, refused.name
+        if refusal.similar is not None or refusal.code not in _UNKNOWN_NAME_CODES or not name:
             return refusal.similar
-        names = self.users if refusal.code is Code.NO_SUCH_USER else self.channels
+        list_names = self.users if refusal.code is Code.NO_SUCH_USER else self.channels
         try:
-            return near(given, await names(local=True, most=COMPARED_MAX))
-        except (Refused, NoAnswer):  # then there is no suggestion
+            return near(name, await list_names(local=True, most=COMPARED_MAX))
+        except (Refused, NoAnswer):  # a suggestion is optional
             return None
 
-    # People
+    # Users
 
     async def login(
         self,
@@ -150,29 +152,33 @@ class Board:
         invite: str | None = None,
         device: str = "",
     ) -> LoggedIn:
-        """Log in, and register the name if it is new.  Without a password, the name must have none.
+        """Log in, and register the name if it is new.
 
-        :param new_password: from now on.
-        :param invite: the code with which a new user comes to a board that wants one.
-        :param device: what the user calls this login; empty: by this machine's name.
+        :param password: required if the name has a password. A name without one gets this password.
+        :param new_password: replaces the current password.
+        :param invite: the invitation code, for a new user of a board that requires one.
+        :param device: a label for this login. The default is this machine's host name.
         """
         if password is None:
             return await self.ask(requests.Login(self.user, careful=self._careful), LoggedIn)
-        device = device or _this_device()
-        enter = requests.Enter(self.user, password, new_password, invite, device, careful=self._careful)
-        for left in reversed(range(LOGINS_MAX)):
+        device = device or _default_device_name()
+        request = requests.Enter(self.user, password, new_password, invite, device, careful=self._careful)
+        for attempts_left in reversed(range(LOGIN_ATTEMPTS_MAX)):
             try:
-                result = await self.ask(enter, LoggedIn)
+                result = await self.ask(request, LoggedIn)
                 break
             except Refused as refused:
-                if refused.refusal.code is not Code.OVERLOADED or not left:
+                if refused.refusal.code is not Code.OVERLOADED or not attempts_left:
                     raise
                 await self.link.pause(refused.refusal.retry_after or 0.0)
         self.link.caller.token = result.token
         return result
 
     async def has_password(self) -> bool:
-        """Whether the user's name has one.  A board that wants a password from everybody says so only after a login; this gives True before."""
+        """Return whether the user's name has a password.
+
+        A board that requires passwords reveals this only after a login. Until then, the result is True.
+        """
         try:
             return (await self.settings())[PASSWORD] is True
         except Refused as refused:
@@ -183,15 +189,15 @@ class Board:
     async def users(
         self, *, after: str | None = None, local: bool = False, most: int | None = None
     ) -> list[str]:
-        """The users, the oldest first.
+        """Return the names of the users, oldest first.
 
-        :param after: here and below: only those who came after this one.
-        :param local: here and below: ask one server alone, which works without a majority, and may lack what is newest.
-        :param most: stop after so many.
+        :param after: list only the users who registered after this one.
+        :param local: read from a single server. This works without a quorum, but the result may be stale.
+        :param most: stop fetching pages once there are this many names.
         """
         names: list[str] = []
-        while len(names) < (most or USERS_MAX):  # whatever a broker says
-            page = await self.ask(requests.ListUsers(_level(local=local), after), replies.UserNames)
+        while len(names) < (most or USERS_MAX):  # bounded, in case a broker always reports more
+            page = await self.ask(requests.ListUsers(_read_level(local=local), after), replies.UserNames)
             names += page.names
             if not (page.more and page.names):
                 break
@@ -199,7 +205,7 @@ class Board:
         return names
 
     async def present(self) -> None:
-        """Show the user as present, for a minute."""
+        """Mark the user as online for one minute."""
         await self.ask(requests.Present(self.user), replies.Noted)
 
     # Channels
@@ -207,10 +213,15 @@ class Board:
     async def channels(
         self, *, after: str | None = None, local: bool = False, most: int | None = None
     ) -> dict[str, int | None]:
-        """The channels, the oldest first, each with the number of its last post; None: the user can't read it."""
+        """Return the channels, oldest first, each with the number of its last post.
+
+        The number is None if the user can't read the channel. The parameters are as for `users`.
+        """
         channels: dict[str, int | None] = {}
         while len(channels) < (most or CHANNELS_MAX):
-            page = await self.ask(requests.ListChannels(_level(local=local), after), replies.ChannelNames)
+            page = await self.ask(
+                requests.ListChannels(_read_level(local=local), after), replies.ChannelNames
+            )
             channels |= zip_longest(page.names, page.seqs)
             if not (page.more and page.names):
                 break
@@ -226,23 +237,26 @@ class Board:
         return not (await self.ask(request, replies.ChannelCreated)).existing
 
     async def settings(self, channel: str = "") -> dict[str, Any]:
-        """The settings of a channel; or, without one, those of the board and the user.  docs/protocol.md lists them."""
+        """Return the settings of a channel or, without a channel, those of the board and the user.
+
+        The protocol reference lists the settings.
+        """
         request = requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel)
         return (await self.ask(request, replies.SettingsShown)).settings
 
     async def set(self, setting: str, value: Value, *, channel: str = "", which: str = "") -> None:
-        """Change a setting; None removes it.
+        """Change a setting, or remove it if the value is None.
 
-        :param which: the user that it is about, for settings of several.
+        :param which: for a per-user setting, the user that it applies to.
         """
         await self.ask(requests.Set(self.user, setting, channel, which, value), replies.Noted)
 
     # Webhooks
 
     async def create_webhook(self, channel: str, name: str = "webhook") -> NewWebhook:
-        """Create an address at which programs can post to a channel in Slack's format, and do nothing else.
+        """Create a URL that accepts messages in Slack's format and can only post to one channel.
 
-        :param name: under which they post.
+        :param name: the user name under which the messages are posted.
         """
         page = (await self.settings()).get(PAGE) or ""
         key = replies.TOKEN_MARK + token_urlsafe(24)
@@ -253,7 +267,7 @@ class Board:
         return NewWebhook(created.id, f"{page.rstrip('/')}/hooks/{path}")
 
     async def webhooks(self, channel: str) -> tuple[replies.Webhook, ...]:
-        """The webhooks of a channel, the oldest first."""
+        """Return the webhooks of a channel, oldest first."""
         request = requests.ListWebhooks(ReadLevel.LINEARIZABLE, self.user, channel)
         return (await self.ask(request, replies.WebhookList)).webhooks
 
@@ -266,11 +280,12 @@ class Board:
     async def publish(
         self, channel: str, text: str = "", *, reply: int = 0, **extras: Unpack[Extras]
     ) -> Posted:
-        """Publish a text in a channel.
+        """Publish a post in a channel.
 
-        :param reply: the number of the post that this one answers.
-        :param extras: ``files=["plano.pdf"]``: paths of files that go with it, here and below.  ``id="…"``: that of an earlier try, since
-            the same id takes effect once.  ``progress=…``: called with a file's name, its size, and how many bytes were sent.
+        :param reply: the number of the post that this one replies to.
+        :param extras: ``files=["plano.pdf"]`` attaches files. ``id="…"`` makes the post idempotent: posts
+            with the same id take effect once. ``progress=…`` is called with a file's name, its size, and the
+            number of bytes sent so far.
         """
         if "files" in extras:
             await self._check_channel(channel)
@@ -278,7 +293,7 @@ class Board:
         return await self._post(request, **extras)
 
     async def _check_channel(self, channel: str) -> None:
-        """Refuse a missing or closed channel before files are uploaded for it."""
+        """Raise `Refused` if the channel is missing or inaccessible, before any file is uploaded for it."""
         try:
             await self.settings(channel)
         except Refused as refused:
@@ -289,7 +304,8 @@ class Board:
     async def send(self, user: str, text: str = "", *, reply: int = 0, **extras: Unpack[Extras]) -> Posted:
         """Send a private message.
 
-        :param reply: the number of the message from that user that this one answers.
+        :param reply: the number of the message from that user that this one replies to.
+        :param extras: as for `publish`.
         """
         if "files" in extras:
             await self.inbox(user, limit=1)
@@ -298,8 +314,8 @@ class Board:
 
     async def _post(self, request: requests.Publish | requests.Send, **extras: Unpack[Extras]) -> Posted:
         id_ = extras.get("id")
-        own_id = id_ is not None and _CLIENT_ID.fullmatch(id_) is None
-        request = attrs.evolve(request, secret=self.secret or ("" if own_id else self._default_secret))
+        is_callers_id = id_ is not None and _GENERATED_ID.fullmatch(id_) is None
+        request = attrs.evolve(request, secret=self.secret or ("" if is_callers_id else self._default_secret))
         if not extras.get("files"):
             return await self.ask(request, Posted, id=id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
@@ -319,35 +335,39 @@ class Board:
     async def _upload_all(
         self, post_id: str, paths: Sequence[str | Path], progress: Callable[[str, int, int], object]
     ) -> tuple[requests.Attached, ...]:
-        """Upload the files of a post.  If that is cancelled or fails permanently, their space is freed; after an outage it can be resumed."""
-        begun: dict[int, requests.Attached] = {}
+        """Upload the attachments of a post.
+
+        If the upload is cancelled or fails permanently, its space is freed. After an outage it can be
+        resumed.
+        """
+        started: dict[int, requests.Attached] = {}
         ask = partial(self.link.ask, expected=replies.PieceStored)
         try:
             for number, path in enumerate(map(Path, paths)):
-                kind = mimetypes.guess_type(path.name)[0] or requests.UNKNOWN_TYPE
+                media_type = mimetypes.guess_type(path.name)[0] or requests.UNKNOWN_TYPE
                 ids = _upload_ids(f"{self.user} {post_id} {number}")
-                for file in ids:
+                for file_id in ids:
                     with path.open("rb") as source:
-                        begun[number] = requests.Attached(file, path.name, kind)
+                        started[number] = requests.Attached(file_id, path.name, media_type)
                         size = os.fstat(source.fileno()).st_size
                         try:
                             await upload(
                                 ask,
                                 self.user,
-                                file,
+                                file_id,
                                 reader_of(source),
                                 size,
                                 partial(progress, path.name, size),
                             )
                             break
                         except Refused as refused:
-                            if refused.refusal.code is not Code.NO_SUCH_FILE or file == ids[-1]:
+                            if refused.refusal.code is not Code.NO_SUCH_FILE or file_id == ids[-1]:
                                 raise
         except (Refused, OSError, CancelledError, asyncio.CancelledError) as error:
             if not isinstance(error, Refused) or _is_final(error):
-                await cancel_uploads(self.link, self.user, (file.id for file in begun.values()))
+                await cancel_uploads(self.link, self.user, (file.id for file in started.values()))
             raise
-        return tuple(begun.values())
+        return tuple(started.values())
 
     async def download(
         self,
@@ -357,40 +377,45 @@ class Board:
         *,
         renamed: Callable[[str, Path], object] = lambda _name, _path: None,
     ) -> list[Path]:
-        """Save the files of a post, under their names.  An unsafe name is changed, and one that is there already gets a number.
+        """Save the attachments of a post under their own names, and return their paths.
 
-        :param channel: see `find_post`.
-        :param renamed: called with the name and the path of each file that is saved under another name.
+        An unsafe name is sanitized, and a name that is already taken gets a number.
+
+        :param channel: as for `find_post`.
+        :param renamed: called with the original name and the path of each file that is saved under another
+            name.
         """
         post = await self.find_post(channel, seq)
         paths = []
         for file in post.files if post else ():
-            paths.append(await save(self._pieces(file.id), Path(folder), file.name))
+            paths.append(await save(self._download_pieces(file.id), Path(folder), file.name))
             if paths[-1].name != file.name:
                 renamed(file.name, paths[-1])
         return paths
 
-    async def _pieces(self, file: str) -> AsyncIterator[bytes]:
+    async def _download_pieces(self, file: str) -> AsyncIterator[bytes]:
         since, more = 0, True
         while more:
             request = requests.Download(ReadLevel.LINEARIZABLE, self.user, file, since)
-            read = await self.ask(request, replies.FileRead)
-            for piece in read.pieces:
+            result = await self.ask(request, replies.FileRead)
+            for piece in result.pieces:
                 yield b64decode(piece)
-            since, more = since + len(read.pieces), read.more
+            since, more = since + len(result.pieces), result.more
 
     async def react(self, channel: str, seq: int, emoji: str, *, remove: bool = False) -> None:
-        """React to a post with an emoji, or take that back.
+        """Add an emoji reaction to a post, or remove it.
 
-        :param channel: or your own name, for a message to you.
+        :param channel: a channel, or your own name for a private message to you.
         """
-        own = channel == self.user
-        await self.ask(requests.React(self.user, own, channel, seq, emoji, remove), replies.Amended)
+        in_inbox = channel == self.user
+        await self.ask(requests.React(self.user, in_inbox, channel, seq, emoji, remove), replies.Amended)
 
     async def edit(self, channel: str, seq: int, text: str) -> None:
-        """Change the text of a post; its files stay.  Without a password, that works for ten minutes.
+        """Change the text of a post, and keep its attachments.
 
-        :param channel: or the receiver of a private message, here and below.
+        Without a password, this works for ten minutes after posting.
+
+        :param channel: a channel, or the recipient of a private message.
         """
         text = await self._with_file_lines(channel, seq, text) if text else ""
         request = requests.Amend(self.user, False, channel, seq, text, self.secret or self._default_secret)
@@ -399,7 +424,7 @@ class Board:
         except Refused as refused:
             if refused.refusal.code is not Code.NO_SUCH_CHANNEL:
                 raise
-            try:  # no user has the name of a channel
+            try:  # users and channels never share a name, so try the inbox
                 await self.ask(attrs.evolve(request, inbox=True), replies.Amended)
             except Refused as other:
                 if other.refusal.code is not Code.NO_SUCH_USER:
@@ -407,27 +432,28 @@ class Board:
                 raise refused from None
 
     async def _with_file_lines(self, channel: str, seq: int, text: str) -> str:
-        """A post's new text, with the lines by which old clients see its files."""
+        """Return the new text of a post, followed by the attachment lines that old clients rely on."""
         try:
             post = await self.find_post(channel, seq)
         except Refused as refused:
             if refused.refusal.retry_after is not None:
                 raise
-            return text  # the edit says what is wrong; or the sender may not read the receiver's inbox
+            return text  # the edit will report the error; or the sender just can't read the recipient's inbox
         if post is None or not post.files:
             return text
         page = (await self.settings()).get(PAGE) or ""
-        written, _ = split_file_lines(text, post.files)
-        return "\n".join(filter(None, (written, *(line_of(page, file.id, file.name) for file in post.files))))
+        body, _ = split_file_lines(text, post.files)
+        return "\n".join(filter(None, (body, *(line_of(page, file.id, file.name) for file in post.files))))
 
     async def delete(self, channel: str, seq: int) -> None:
-        """Delete a post."""
+        """Delete a post; see `edit` for the parameters and the time limit."""
         await self.edit(channel, seq, "")
 
     async def find_post(self, channel: str, seq: int) -> Published | None:
-        """A post by its number, or None.
+        """Return the post with this number, or None.
 
-        :param channel: or your own name, for a message to you; or the receiver of a message from you.
+        :param channel: a channel, your own name for a private message to you, or the recipient of a private
+            message from you.
         """
         if channel == self.user:
             return await self.fetch(Stream(StreamKind.INBOX, channel), seq)
@@ -442,9 +468,9 @@ class Board:
                 raise (refused if other.refusal.code is Code.NO_SUCH_USER else other) from None
 
     async def received(self, sender: str, seq: int) -> Published:
-        """A private message from somebody, by its number in the user's inbox.
+        """Return a private message from this sender, by its number in the user's inbox.
 
-        :raises Refused: there is none.
+        :raises Refused: there is no such message.
         """
         post = await self.fetch(Stream(StreamKind.INBOX, self.user), seq)
         if post is None or post.user != self.spelled(sender):
@@ -452,12 +478,15 @@ class Board:
         return post
 
     async def fetch(self, stream: Stream, seq: int) -> Published | None:
-        """A post of a channel or an inbox, or None.  In somebody else's inbox, only the user's own messages are found."""
+        """Return a post of a channel or an inbox, or None.
+
+        In another user's inbox, only the messages that this user sent can be found.
+        """
         if stream.kind is StreamKind.CHANNEL or stream.name == self.user:
             posts = (await self.page(stream, since=seq - 1, limit=1)).posts
             return next((post for post in posts if post.seq == seq), None)
         before = None
-        while True:  # a conversation is paged by clocks, not by numbers
+        while True:  # a conversation is paged by Lamport clock, not by post number
             page = await self.page(stream, self.user, before=before)
             sent = {post.seq: post for post in page.posts if post.stream == self.spelled(stream.name)}
             if not (page.more and page.posts) or min(sent, default=seq + 1) <= seq:
@@ -465,22 +494,27 @@ class Board:
             before = page.posts[0].clock
 
     async def history(self, channel: str, **page: Unpack[Page]) -> PublishedPage:
-        """Posts of a channel, the oldest first.
+        """Return a page of a channel's posts, oldest first. By default it has the latest posts.
 
-        :param page: ``since=12``: the first ones after number 12; ``before=12``: the last ones before it; without both: the last ones.
-            ``limit=20``: so many at most.  ``local=True``: see `users`.
+        :param page: ``since=12`` selects the first posts after number 12, and ``before=12`` the last ones
+            before it. ``limit=20`` sets the page size. ``local=True`` is as for `users`.
         """
         return await self.page(Stream(StreamKind.CHANNEL, channel), **page)
 
     async def inbox(self, partner: str | None = None, **page: Unpack[Page]) -> PublishedPage:
-        """Private messages to the user, or the conversation with another one; then ``since`` and ``before`` are Lamport clocks."""
+        """Return a page of the private messages to the user, or of the conversation with ``partner``.
+
+        For a conversation, ``since`` and ``before`` are Lamport clocks instead of post numbers.
+        """
         return await self.page(Stream(StreamKind.INBOX, self.user), partner, **page)
 
     async def page(self, stream: Stream, partner: str | None = None, **page: Unpack[Page]) -> PublishedPage:
-        """Posts of a channel or an inbox; see `history` and `inbox`."""
+        """Return a page of posts of a channel or an inbox; see `history` and `inbox`."""
         cursor = page.get("since"), page.get("before"), page.get("limit", PAGE_POSTS_DEFAULT)
         query = PageQuery(stream.kind, stream.name, partner, *cursor)
-        return await self.ask(requests.History(_level(local=page.get("local", False)), query), PublishedPage)
+        return await self.ask(
+            requests.History(_read_level(local=page.get("local", False)), query), PublishedPage
+        )
 
     async def search(
         self,
@@ -491,20 +525,24 @@ class Board:
         limit: int = PAGE_POSTS_DEFAULT,
         local: bool = False,
     ) -> PublishedPage:
-        """Posts that have all these words, the newest first.  After a login with a password, the user's private messages are searched, too."""
+        """Return the posts that contain all these words, newest first.
+
+        After a login with a password, the user's private messages are searched too.
+        """
         return await self.ask(
-            requests.Search(_level(local=local), self.user, words, channel, before, limit), PublishedPage
+            requests.Search(_read_level(local=local), self.user, words, channel, before, limit), PublishedPage
         )
 
     async def follow(
         self, *channels: str, since: int | None = None, last: int = 0
     ) -> AsyncIterator[Published]:
-        """New posts of channels, each once; also those that come while the connection is lost.  Without a channel: private messages.
+        """Yield each new post of the channels exactly once, including posts made during an outage.
 
-        Only one loop follows a channel: a second one takes its place.
+        Without a channel, yield the user's private messages. Only one loop can follow a channel at a time: a
+        second loop replaces the first.
 
-        :param since: begin after the post with this number.
-        :param last: or with so many of the last posts.
+        :param since: start after the post with this number.
+        :param last: without ``since``, start with this many of the latest posts.
         :raises Refused: a channel can't be read.
         """
         async for event in self.events(*channels, since=since, last=last):
@@ -517,40 +555,45 @@ class Board:
     async def events(
         self, *channels: str, since: int | None = None, last: int = 0
     ) -> AsyncGenerator[Event, None]:
-        """All that happens in streams; see `follow`, and :class:`~bulletin.core.client.reader.Reader`."""
+        """Yield every event of the channels: new and changed posts, failures and resets.
+
+        The parameters are as for `follow`. :class:`~bulletin.core.client.reader.Reader` describes the events.
+        """
         events: DeferredQueue[Event] = DeferredQueue()
 
-        def begin(kind: StreamKind, name: str) -> None:
+        def subscribe(kind: StreamKind, name: str) -> None:
             stream = Stream(kind, self.spelled(name))
             if self._followers.get(stream) is not events:
-                self._leave(stream)  # Python may end a loop that was left later than the next one begins
+                self._unfollow(
+                    stream
+                )  # Python may finalize an abandoned loop only after the next one has started
                 self._followers[stream] = events
                 self.link.follow(stream, since=since, last=last)
 
         for name in channels:
-            begin(StreamKind.CHANNEL, name)
+            subscribe(StreamKind.CHANNEL, name)
         if not channels:
-            begin(StreamKind.INBOX, self.user)
+            subscribe(StreamKind.INBOX, self.user)
         try:
             while True:
                 event = await self.link.wait(events.get())
                 if isinstance(event, Failed) and isinstance(event.why, Refusal):
                     kind, name = event.stream.kind, event.stream.name
-                    if self._overcome(Refused(event.why, "", name)):
-                        self._leave(event.stream)
-                        begin(kind, name)
+                    if self._recover_from(Refused(event.why, "", name)):
+                        self._unfollow(event.stream)
+                        subscribe(kind, name)
                         continue
                 yield event
         finally:
             for stream in [each for each, queue in self._followers.items() if queue is events]:
-                self._leave(stream)
+                self._unfollow(stream)
 
-    def _leave(self, stream: Stream) -> None:
+    def _unfollow(self, stream: Stream) -> None:
         if self._followers.pop(stream, None) is not None and not self.link.closed:
             self.link.leave(stream)
 
     def heard(self, event: Event) -> None:
-        """Take what happens in the streams; see `Link.open`."""
+        """Pass an event to the loop that follows its stream. This is the callback for `Link.open`."""
         if event.stream in self._followers:
             self._followers[event.stream].put(event)
 
@@ -563,70 +606,79 @@ class Board:
         *,
         id: str | None = None,  # noqa: A002 - the wire's own word
     ) -> AnyResult:
-        """Make a request; see `Link.ask`."""
+        """Send a request and return its result, correcting names where possible; see `Link.ask`."""
         while True:
-            asked = self._corrected(request)
-            if isinstance(asked, Write):
+            corrected = self._correct_names(request)
+            if isinstance(corrected, Write):
                 self.last_id = id or self.link.caller.next_id()
             try:
                 return await self.link.ask(
-                    asked, expected, id=self.last_id if isinstance(asked, Write) else None
+                    corrected, expected, id=self.last_id if isinstance(corrected, Write) else None
                 )
             except Refused as refused:
-                refused.name = _named(asked, refused.refusal.field)
-                if not self._overcome(refused):
+                refused.name = _refused_name(corrected, refused.refusal.field)
+                if not self._recover_from(refused):
                     raise
 
-    def _overcome(self, refused: Refused) -> bool:
-        """Whether the same request may succeed now: without a token that has ended, or with another spelling."""
+    def _recover_from(self, refused: Refused) -> bool:
+        """Drop an expired token or learn a spelling, and return whether the request is worth retrying."""
         if refused.refusal.code is Code.NOT_AUTHORIZED and self.link.caller.token is not None:
-            self.link.caller.token = None  # an administrator may have freed the name: then it needs none
+            self.link.caller.token = None  # if an administrator has freed the name, it needs no token
             return True
         return self.learn(refused)
 
     def learn(self, refused: Refused) -> bool:
-        """Take the spelling of a name that exists, unless a new name differs in capitals on purpose."""
-        given, refusal = refused.name, refused.refusal
-        if not self._careful or refusal.similar in {None, given} or not given:
+        """Remember the existing spelling that a refusal suggests, and return whether there was one to use.
+
+        A new name that differs from an existing one in case is not corrected, because that may be deliberate.
+        """
+        name, refusal = refused.name, refused.refusal
+        if not self._careful or refusal.similar in {None, name} or not name:
             return False
-        if refusal.code not in _MISSING and look(given) != look(refusal.similar):
+        if refusal.code not in _UNKNOWN_NAME_CODES and look(name) != look(refusal.similar):
             return False
-        self._spellings[given] = refusal.similar
+        self._spellings[name] = refusal.similar
         return True
 
-    def _corrected(self, request: Any) -> Any:
-        """The same request, with the names as the board has them."""
+    def _correct_names(self, request: Any) -> Any:
+        """Return a copy of the request with its names in the board's spelling."""
         if isinstance(request, requests.History):
-            return attrs.evolve(request, query=self._corrected(request.query))
-        given = {name: getattr(request, name, None) for name in _NAMES}
-        return attrs.evolve(request, **{name: self.spelled(text) for name, text in given.items() if text})
+            return attrs.evolve(request, query=self._correct_names(request.query))
+        names = {field: getattr(request, field, None) for field in _NAME_ATTRIBUTES}
+        return attrs.evolve(request, **{field: self.spelled(name) for field, name in names.items() if name})
 
 
-def _this_device() -> str:
-    """This machine's name in a list of logins.  One name is reserved: its tokens can only post as a webhook."""
+def _default_device_name() -> str:
+    """Return the default device name, which is the host name.
+
+    One name is avoided, because the tokens of a device with that name can only post as a webhook.
+    """
     name = socket.gethostname()[:NAME_BYTES_MAX]
     return f"{name} (computer)" if name == LEGACY_WEBHOOK_DEVICE else name
 
 
 def _is_final(refused: Refused) -> bool:
-    """Whether a request took no effect, and a retry would take none."""
+    """Return whether the request had no effect and a retry would be refused too."""
     return refused.refusal.definite and refused.refusal.retry_after is None
 
 
-def _upload_ids(place: str) -> list[str]:
-    """The ids to try for a file of a post.  Each try of the post has the same ones, so it finds what an earlier try uploaded."""
-    seeds = (f"{place} {attempt}" if attempt else place for attempt in range(UPLOAD_IDS_MAX))
+def _upload_ids(prefix: str) -> list[str]:
+    """Return the upload ids to try for one attachment.
+
+    The ids are deterministic, so that a retry of the post finds what an earlier attempt uploaded.
+    """
+    seeds = (f"{prefix} {attempt}" if attempt else prefix for attempt in range(UPLOAD_IDS_MAX))
     return [sha256(seed.encode()).hexdigest()[:32] for seed in seeds]
 
 
-def _level(*, local: bool) -> ReadLevel:
+def _read_level(*, local: bool) -> ReadLevel:
     return ReadLevel.LOCAL if local else ReadLevel.LINEARIZABLE
 
 
-def _named(request: Write | Query, field: str | None) -> str | None:
-    """The refused name in a request, by the field that the refusal names."""
+def _refused_name(request: Write | Query, field: str | None) -> str | None:
+    """Return the name that the request has in the field that a refusal reports."""
     if isinstance(request, requests.Amend | requests.React) and request.inbox and field == "user":
-        field = "receptor"  # the board says "user" for both
-    place = request.query if isinstance(request, requests.History) else request
-    names = (getattr(place, name, None) for name in _FIELDS.get(field or "", ()))
+        field = "receptor"  # the board reports the field "user" for both the sender and the recipient
+    source = request.query if isinstance(request, requests.History) else request
+    names = (getattr(source, name, None) for name in _ATTRIBUTES_BY_FIELD.get(field or "", ()))
     return next(filter(None, names), None)

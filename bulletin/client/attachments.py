@@ -1,4 +1,4 @@
-"""Files of posts: uploads piece by piece, and the lines that stand for files in a text."""
+"""Uploads of attachments, and the lines that represent attachments in the text of a post."""
 
 import re
 from base64 import b64encode
@@ -13,10 +13,13 @@ from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.requests import CancelUpload, Upload
 
 CANCEL_TIMEOUT_SECONDS: Final = 1.0
-"""Somebody who pressed Ctrl-C waits no longer.  If a cancellation is lost, the board removes the upload when it needs the space."""
+"""How long to wait for uploads to be cancelled, which delays the exit after Ctrl-C.
+
+If a cancellation is lost, the board evicts the upload when it needs the space.
+"""
 
 Read = Callable[[int], Awaitable[bytes]]
-"""Gives the next so many bytes of a file."""
+"""A function that returns the next bytes of a file, given their number."""
 
 
 async def upload(
@@ -27,10 +30,10 @@ async def upload(
     size: int,
     progress: Callable[[int], object] = lambda _: None,
 ) -> None:
-    """Upload a file.
+    """Upload a file piece by piece.
 
-    :param ask: makes a request of the board, and repeats it if need be.
-    :param progress: called with the number of bytes that the board has.
+    :param ask: sends a request to the board, with retries.
+    :param progress: called with the number of bytes uploaded so far.
     """
     for number in range(1, pieces_in(size) + 1):
         await ask(Upload(user, id_, size, number, b64encode(await read(PIECE_BYTES)).decode()))
@@ -52,9 +55,11 @@ async def cancel_uploads(link: Link, user: str, ids: Iterable[str], token: str |
 
 
 def line_of(page: str, id_: str, name: str) -> str:
-    """A file in the text of its post, for clients that know no files.  Ours go by the post's list of files.
+    """Return the line that represents an attachment in the text of a post.
 
-    :param page: the address of the page, or empty.
+    The line is for clients without support for attachments. Ours use the post's list of files.
+
+    :param page: the URL of the board's web page, or empty if it is unknown.
     """
     return f"{name} {page.rstrip('/')}/api/file/{id_}/{quote(name)}" if page else name
 
@@ -62,22 +67,22 @@ def line_of(page: str, id_: str, name: str) -> str:
 def split_file_lines(text: str, files: Sequence[File]) -> tuple[str, dict[str, str]]:
     """Split a post into the author's text and its trailing attachment lines, keyed by file id; see `line_of`."""
     lines = text.split("\n")
-    found: dict[str, str] = {}
+    lines_by_id: dict[str, str] = {}
     while lines:
-        unseen = (file for file in reversed(files) if file.id not in found)
-        file = next((file for file in unseen if _stands_for(file, lines[-1])), None)
+        unmatched = (file for file in reversed(files) if file.id not in lines_by_id)
+        file = next((file for file in unmatched if _is_line_for(file, lines[-1])), None)
         if file is None:
             break
-        found[file.id] = lines.pop()
-    return "\n".join(lines), found
+        lines_by_id[file.id] = lines.pop()
+    return "\n".join(lines), lines_by_id
 
 
-def _stands_for(file: File, line: str) -> bool:
+def _is_line_for(file: File, line: str) -> bool:
     return re.fullmatch(rf"{re.escape(file.name)}( \S*/api/file/{re.escape(file.id)}/\S+)?", line) is not None
 
 
 def size_of(size: float) -> str:
-    """A size for a person."""
+    """Format a size in bytes for display, such as ``1.23 MB``."""
     for unit in ("B", "kB", "MB"):
         if size < 999.5:
             return f"{size:.3g} {unit}"
@@ -86,7 +91,7 @@ def size_of(size: float) -> str:
 
 
 def described(text: str, files: Sequence[File]) -> str:
-    """The text of a post, then a line for each of its files: the name, the address if the text has it, and the size."""
-    written, lines = split_file_lines(text, files)
-    listed = (f"{lines.get(file.id, file.name)} ({size_of(file.size)})" for file in files)
-    return "\n".join(filter(None, (written, *listed)))
+    """Return the text of a post, followed by a line for each attachment with its name, any URL, and its size."""
+    body, lines = split_file_lines(text, files)
+    file_lines = (f"{lines.get(file.id, file.name)} ({size_of(file.size)})" for file in files)
+    return "\n".join(filter(None, (body, *file_lines)))

@@ -1,4 +1,7 @@
-"""Asks the reference for the clocks and the servers: for ``/api/cluster``, ``bulletin-admin`` and the command ``clocks``."""
+"""Queries the reference for the state of the servers and their clocks.
+
+This serves ``/api/cluster``, ``bulletin-admin`` and the ``clocks`` command.
+"""
 
 from collections.abc import Callable, Iterable
 from typing import Any, Final
@@ -22,7 +25,7 @@ from bulletin.runtime.service import Role
 from bulletin.transport.bounds import Full
 
 PATIENCE: Final = 1.0
-"""Seconds to wait for the reference's answer."""
+"""How long to wait for the reference's replies."""
 
 Answer = tuple[ClocksReply | None, MembersReply | None]
 
@@ -38,28 +41,33 @@ _STANDINGS: Final = {
 class Reference:
     """A connection to the reference.
 
-    :param heard: gets the body of each reply.
-    :param waiting: requests that may wait for the connection.
+    :param on_reply: called with the body of each reply.
+    :param max_backlog: the maximum number of requests to queue while disconnected.
     """
 
     def __init__(
-        self, role: Role, endpoint: str, clock: LamportClock, heard: Callable[[object], object], waiting: int
+        self,
+        role: Role,
+        endpoint: str,
+        clock: LamportClock,
+        on_reply: Callable[[object], object],
+        max_backlog: int,
     ) -> None:
         self._role = role
         self._clock = clock
-        self._heard = heard
+        self._on_reply = on_reply
         dealer = role.sockets.Dealer(
-            role.transport, connect=(endpoint,), received=self._received, max_backlog=waiting
+            role.transport, connect=(endpoint,), received=self._received, max_backlog=max_backlog
         )
         self._dealer = role.watch("reference", dealer)
 
     @property
     def locked_out(self) -> bool:
-        """Whether the reference has other keys than this process."""
+        """Whether the handshake failed because the reference has different keys."""
         return self._dealer.locked_out
 
     def ask(self, *requests: ReferenceRequest) -> bool:
-        """Send requests.  False means that there is no connection, and that enough requests wait for it."""
+        """Send requests. Return False if the reference is disconnected and the queue is full."""
         try:
             for body in requests:
                 stamps = self._clock.tick(), self._role.now().wall
@@ -73,27 +81,27 @@ class Reference:
             (frame,) = parts
             reply = wire.decode_reply(frame)
         except (Refusal, ValueError):
-            return  # not from a reference
+            return  # not a reply of a reference
         self._clock.receive(reply.clock)
-        self._heard(reply.body)
+        self._on_reply(reply.body)
 
 
 class Cluster:
-    """Asks the reference for the clocks and the servers.  Questions at the same time share one answer.
+    """Fetches the state of the servers and their clocks. Concurrent callers share one query.
 
-    :param waits: whether to wait for the connection.  Without that, a missing reference is reported at once.
+    :param waits: whether to wait for the connection. If false, an unreachable reference is reported at once.
     """
 
     def __init__(self, role: Role, endpoint: str, clock: LamportClock, *, waits: bool = False) -> None:
         self._reactor = role.reactor
-        self._waiting: list[Deferred[Answer]] = []
+        self._waiters: list[Deferred[Answer]] = []
         self._clocks: ClocksReply | None = None
         self._members: MembersReply | None = None
         self._timer: Any = None
-        self._reference = Reference(role, endpoint, clock, self._heard, 2 if waits else 0)
+        self._reference = Reference(role, endpoint, clock, self._on_reply, 2 if waits else 0)
 
     async def state(self) -> dict[str, Any]:
-        """The answer to ``/api/cluster``; see ``docs/http.md``."""
+        """Return the JSON response of ``/api/cluster``, which the HTTP reference describes."""
         clocks, members = await self.ask()
         rows = () if members is None else members.members
         term, leader = leader_of(rows)
@@ -102,47 +110,47 @@ class Cluster:
             "time": None if clocks is None else clocks.time,
             "leader": leader,
             "term": term,
-            "servers": [_server(row) for row in rows],
+            "servers": [_server_json(row) for row in rows],
             "rounds": None if clocks is None else clocks.rounds,
-            "clocks": [] if clocks is None else [_clock(row) for row in clocks.clocks],
+            "clocks": [] if clocks is None else [_clock_json(row) for row in clocks.clocks],
         }
 
     async def ask(self) -> Answer:
-        """The reference's answers, or None for each that did not come in time."""
+        """Return the reference's replies about clocks and members. A reply that timed out is None."""
         answer: Deferred[Answer] = Deferred()
-        self._waiting.append(answer)
-        if len(self._waiting) == 1:
+        self._waiters.append(answer)
+        if len(self._waiters) == 1:
             self._clocks = self._members = None
-            self._timer = self._reactor.callLater(PATIENCE, self._answer)
+            self._timer = self._reactor.callLater(PATIENCE, self._resolve_waiters)
             if not self._reference.ask(ClocksRequest(), MembersRequest()):
                 self._timer.reset(0)
         return await answer
 
-    def _heard(self, body: object) -> None:
+    def _on_reply(self, body: object) -> None:
         match body:
             case ClocksReply():
                 self._clocks = body
             case MembersReply():
                 self._members = body
-        if self._waiting and self._clocks is not None and self._members is not None:
+        if self._waiters and self._clocks is not None and self._members is not None:
             self._timer.cancel()
-            self._answer()
+            self._resolve_waiters()
 
-    def _answer(self) -> None:
-        waiting, self._waiting = self._waiting, []
-        for answer in waiting:
+    def _resolve_waiters(self) -> None:
+        waiters, self._waiters = self._waiters, []
+        for answer in waiters:
             answer.callback((self._clocks, self._members))
 
 
 def leader_of(rows: Iterable[MemberRow]) -> tuple[int, str] | tuple[None, None]:
-    """The term and the name of the server that leads."""
-    leading = [
+    """Return the term and the name of the leader, or two Nones if there is no leader."""
+    leaders = [
         (row.log.term, row.name) for row in rows if row.alive and row.log and row.log.leader == row.name
     ]
-    return max(leading, default=(None, None))  # one that has just been replaced may not know it yet
+    return max(leaders, default=(None, None))  # a deposed leader may still claim to lead, in an older term
 
 
-def _server(row: MemberRow) -> dict[str, Any]:
+def _server_json(row: MemberRow) -> dict[str, Any]:
     log = row.log
     return {
         "name": row.name,
@@ -157,7 +165,7 @@ def _server(row: MemberRow) -> dict[str, Any]:
     }
 
 
-def _clock(row: ClockRow) -> dict[str, Any]:
+def _clock_json(row: ClockRow) -> dict[str, Any]:
     return {
         "name": row.name,
         "rank": row.rank,

@@ -1,4 +1,4 @@
-"""A role's connections to the board: sockets and a timer around a `Caller` and a `Reader`."""
+"""A client's connection to a board: the sockets and the timer that drive a `Caller` and a `Reader`."""
 
 import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -33,11 +33,11 @@ if TYPE_CHECKING:
 
 SESSION_BYTES: Final = 8
 
-BACKLOG: Final = 256
-"""Requests that wait for a connection to one broker; what is above is sent again when its turn comes."""
+BACKLOG_REQUESTS_MAX: Final = 256
+"""Maximum requests queued for a disconnected broker. Any more are dropped, and retried later."""
 
-IDLE_SECONDS: Final = 1.0
-"""Seconds between two looks at the requests while there are none."""
+IDLE_TICK_SECONDS: Final = 1.0
+"""The timer's interval while no request is pending and no stream is followed."""
 
 NO_BOARD: Final = N_("The board does not answer. Check that it is running, and --broker.")
 
@@ -45,25 +45,25 @@ AnyResult = TypeVar("AnyResult", bound=Result)
 
 
 class Refused(Exception):
-    """The board refused a request; ``str`` says why, in English.
+    """The board refused a request. ``str()`` gives the reason in English.
 
-    :param refusal: the catalogue's.
-    :param sentence: the board's own.
-    :param name: that the refusal is about, if it is known.
+    :param refusal: the error code and its details.
+    :param sentence: the error message that the board sent.
+    :param name: the user or channel name that was refused, if known.
     """
 
     def __init__(self, refusal: Refusal, sentence: str, name: str | None = None) -> None:
-        unknown = refusal.code is Code.UNSPECIFIED and sentence
-        super().__init__(sentence if unknown else refusal.sentence(ENGLISH))
+        is_unknown_code = refusal.code is Code.UNSPECIFIED and sentence
+        super().__init__(sentence if is_unknown_code else refusal.sentence(ENGLISH))
         self.refusal = refusal
         self.sentence = sentence
         self.name = name
 
 
 class NoAnswer(Exception):
-    """Nobody answered in time.
+    """The board did not answer in time.
 
-    :param write: whether the request may have changed something.
+    :param write: whether the request was a write, which may still have taken effect.
     """
 
     def __init__(self, *, write: bool) -> None:
@@ -72,18 +72,18 @@ class NoAnswer(Exception):
 
 
 def without_effect(refusal: Refusal) -> Refusal:
-    """The refusal of a request that changes nothing, whatever became of it."""
+    """Return the refusal marked as definite, for a read, which never has an effect."""
     return attrs.evolve(refusal, definite=True)
 
 
 @attrs.frozen
 class Reach:
-    """The endpoints of a board, and how long a client waits for it.
+    """The endpoints of a board, with the client's timeout and token.
 
-    :param brokers: endpoints of the brokers' clients' sides.
-    :param proxies: endpoints of the proxies' subscribers' sides.
-    :param timeout: seconds until a request must have been answered.
-    :param token: what the user got for the password, or None.
+    :param brokers: the endpoints at which the brokers accept clients.
+    :param proxies: the endpoints at which the proxies accept subscribers.
+    :param timeout: the request timeout, in seconds.
+    :param token: the token from a login with a password, or None.
     """
 
     brokers: tuple[str, ...]
@@ -93,7 +93,7 @@ class Reach:
 
 
 def reach_of(options: Mapping[str, Any], timeout: float) -> Reach:
-    """The board that a client's options name: with its key, at the encrypted ports."""
+    """Build the connection settings from parsed options. A board key selects the encrypted ports."""
     brokers, proxies = options["broker"], options["proxy"]
     if options["board-key"] is not None:
         brokers, proxies = tuple(map(encrypted, brokers)), tuple(map(encrypted, proxies))
@@ -101,11 +101,11 @@ def reach_of(options: Mapping[str, Any], timeout: float) -> Reach:
 
 
 class Link:
-    """A role's connections to the board.
+    """A connection to the brokers and proxies of a board.
 
-    :param role: whose sockets, timers and clocks these are; its ``open`` calls :meth:`open`.
-    :param reach: the board.
-    :param random_bytes: in place of the system's randomness, in tests.
+    :param role: provides the sockets, timers and clocks. Its ``open`` must call :meth:`open`.
+    :param reach: the board's endpoints, and the timeout.
+    :param random_bytes: the source of the session id; tests replace it.
     """
 
     def __init__(
@@ -116,23 +116,23 @@ class Link:
         self.caller = Caller(session, len(reach.brokers), reach.timeout, role.now, self._send)
         self.caller.token = reach.token
         self.call, self.clock = self.caller.call, self.caller.clock
-        self.reader = Reader(self.caller, role.now, self._tell)
+        self.reader = Reader(self.caller, role.now, self._dispatch_event)
         self.exists = self.reader.exists
         self.heard: Callable[[Event], object] | None = None
-        """Gets what happens in the streams; see :class:`~bulletin.core.client.reader.Reader`."""
+        """Called with each event of the followed streams; see :class:`~bulletin.core.client.reader.Reader`."""
         self.linked: Callable[[int | None, bool], object] | None = None
-        """Gets a broker's number, or None for the proxies, and whether it is connected, when that changes."""
+        """Called on connect and disconnect, with the broker's index (None for the proxies) and the new state."""
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
-        """Makes a Deferred something that the user's coroutines can wait for."""
+        """Converts a Deferred to something that the caller's coroutines can await, such as an asyncio future."""
         self._role = role
-        self._seen: Callable[[str], object] | None = None
+        self._on_presence: Callable[[str], object] | None = None
         self._dealers: list[Dealer] = []
         self._subscriber: Subscriber | None = None
         self._timer: LoopingCall | None = None
 
     @property
     def closed(self) -> bool:
-        """Whether `close` was called."""
+        """Whether `close` has been called."""
         return self.caller.closed
 
     def open(
@@ -141,10 +141,7 @@ class Link:
         heard: Callable[[Event], object] | None = None,
         linked: Callable[[int | None, bool], object] | None = None,
     ) -> None:
-        """Connect to the brokers.
-
-        :param heard: see :attr:`heard`; ``linked`` likewise.
-        """
+        """Connect to the brokers, and set the callbacks :attr:`heard` and :attr:`linked`."""
         self.heard, self.linked = heard, linked
         role = self._role
         for number, endpoint in enumerate(self.reach.brokers):
@@ -152,24 +149,24 @@ class Link:
                 role.transport,
                 connect=(endpoint,),
                 received=partial(self.caller.receive, number),
-                max_backlog=BACKLOG,
-                linked=partial(self._linked, number),
+                max_backlog=BACKLOG_REQUESTS_MAX,
+                linked=partial(self._on_link_changed, number),
             )
             self._dealers.append(role.watch(f"broker {number}", dealer))
-        self._timer = role.every(IDLE_SECONDS, self._tick)
+        self._timer = role.every(IDLE_TICK_SECONDS, self._tick)
 
     def close(self) -> None:
-        """Forget all requests.  The role closes the sockets."""
+        """Drop all pending requests. The role closes the sockets."""
         self.caller.close()
 
     @property
     def wrong_key(self) -> bool:
-        """Whether a broker has another key than this client, or only one of both has a key."""
+        """Whether the handshake with a broker failed because the keys differ or only one side has a key."""
         return any(dealer.locked_out for dealer in self._dealers)
 
     @property
     def has_sent(self) -> bool:
-        """Whether any broker was there to take a request."""
+        """Whether any request has been sent to a connected broker."""
         return any(dealer.counters.sent for dealer in self._dealers)
 
     async def ask(
@@ -177,15 +174,15 @@ class Link:
         request: Write | Query,
         expected: type[AnyResult],
         *,
-        id: str | None = None,  # noqa: A002 - the wire's own word
+        id: str | None = None,  # noqa: A002 - the protocol's field name
         token: str | None = None,
     ) -> AnyResult:
-        """Make a request, and wait for its result.
+        """Send a request and return its result.
 
         :param expected: the type of the result.
-        :param id: see :meth:`~bulletin.core.client.caller.Caller.call`; ``token``, too.
-        :raises Refused: the board refused it.
-        :raises NoAnswer: no answer came in time.
+        :param id: like ``token``, passed to :meth:`~bulletin.core.client.caller.Caller.call`.
+        :raises Refused: the board refused the request.
+        :raises NoAnswer: the request timed out.
         """
         answered: Deferred[Finished] = Deferred()
         self.call(request, answered.callback, id=id, token=token)
@@ -197,11 +194,11 @@ class Link:
         if isinstance(outcome, Refusal):
             outcome = explained(outcome, request)
             raise Refused(outcome if write else without_effect(outcome), finished.sentence)
-        assert isinstance(outcome, expected), "the caller has seen to it"
+        assert isinstance(outcome, expected), "Caller has checked the type of the reply"
         return outcome
 
     async def notify(self, requests: Sequence[Write], seconds: float, *, token: str | None = None) -> None:
-        """Make requests whose outcomes don't matter, and wait until they are answered, but at most so many seconds."""
+        """Send requests and ignore their outcomes. Wait for the replies, but at most ``seconds``."""
         if self.closed:
             return
         answers: list[Deferred[Finished]] = [Deferred() for _ in requests]
@@ -219,18 +216,18 @@ class Link:
         await self.wait(deferLater(self._role.reactor, seconds))
 
     def follow(self, stream: Stream, *, since: int | None = None, last: int = 0) -> None:
-        """Subscribe to a stream, then read its history: every post comes out once and in order.
+        """Subscribe to a stream, then read its history, so that each post is delivered once and in order.
 
-        :param since: begin after this ``seq``.
-        :param last: without that: begin with so many of the newest posts.
+        :param since: start after this ``seq``.
+        :param last: without ``since``, start with this many of the latest posts.
         """
         role = self._role
         if self._subscriber is None:
             subscriber = role.sockets.Subscriber(
                 role.transport,
                 connect=self.reach.proxies,
-                received=self._published,
-                linked=partial(self._linked, None),
+                received=self._on_publication,
+                linked=partial(self._on_link_changed, None),
             )
             self._subscriber = role.watch("publications", subscriber)
             self._subscriber.subscribe(HEADS_TOPIC)
@@ -244,40 +241,40 @@ class Link:
         self.reader.leave(stream)
 
     def hear_presence(self, seen: Callable[[str], object]) -> None:
-        """Have a function called with the name of each user who is there; a stream must be followed already."""
+        """Call ``seen`` with the name of each user who is online. A stream must be followed first."""
         assert self._subscriber is not None
-        self._seen = seen
+        self._on_presence = seen
         self._subscriber.subscribe(PRESENCE_TOPIC)
 
-    def _published(self, topic: bytes, body: bytes) -> None:
+    def _on_publication(self, topic: bytes, body: bytes) -> None:
         if topic != PRESENCE_TOPIC:
             self.reader.publication(topic, body)
             return
-        with suppress(Refusal):  # as the reader does with what it can't read
+        with suppress(Refusal):  # ignore a malformed publication, as the reader does
             publication = publications.read(topic, body)
-            if self._seen is not None and isinstance(publication, publications.Presence):
-                self._seen(publication.user)
+            if self._on_presence is not None and isinstance(publication, publications.Presence):
+                self._on_presence(publication.user)
 
     def _tick(self) -> None:
         self.caller.tick()
         self.reader.tick()
         if self._timer is not None and not self.caller and not self.reader.streams:
-            self._timer.interval = IDLE_SECONDS
+            self._timer.interval = IDLE_TICK_SECONDS
 
-    def _tell(self, event: Event) -> None:
+    def _dispatch_event(self, event: Event) -> None:
         if self.heard is not None:
             self.heard(event)
 
-    def _linked(self, broker: int | None, up: bool) -> None:
+    def _on_link_changed(self, broker: int | None, up: bool) -> None:
         if self.linked is not None:
             self.linked(broker, up)
 
     def _send(self, broker: int, body: bytes) -> None:
-        if self._timer is not None and self._timer.interval == IDLE_SECONDS:
+        if self._timer is not None and self._timer.interval == IDLE_TICK_SECONDS:
             self._timer.interval = TICK_SECONDS
             self._timer.reset()
         try:
             self._dealers[broker].send(body)
         except Full:
-            # Counted there, and sent again in its turn.
+            # The dealer counts the dropped request, and the caller retries it.
             self._role.quiet.info("broker full", "A broker takes nothing at the moment.")

@@ -1,4 +1,4 @@
-"""Saves downloaded files.  Their senders chose the names, so each name is made safe first."""
+"""Saves downloaded files. File names come from the sender, so they are sanitized first."""
 
 import os
 import re
@@ -11,45 +11,57 @@ from typing import BinaryIO, Final
 from bulletin.core.board.validation import UNSEEN
 
 NAME_BYTES_MAX: Final = 255
-"""The longest name that common file systems take."""
+"""The longest file name that common file systems allow."""
 
 EXTENSION_BYTES_MAX: Final = 32
-"""A longer ending is no extension, and may be cut."""
+"""A longer suffix is not treated as an extension, and may be truncated."""
 
 _UNSAFE: Final = re.compile(
     rf"(?![ \xa0\u202f\u3000\u200c\u200d])[{UNSEEN}/\\\x00-\x1f\x7f-\x9f\ud800-\udfff]"
 )
-"""Path separators, and characters that control a terminal or disguise a name.  Spaces stay, and so do the joiners of emoji and of some scripts."""
+"""Matches path separators, and characters that control a terminal or disguise a name.
+
+Spaces are allowed, and so are the joiners that emoji and some scripts need.
+"""
 
 
 def safe_name(name: str) -> str:
-    """A name that stays in its folder, reads as what it is, and is neither hidden nor taken for an option or a home directory."""
+    """Sanitize a file name.
+
+    The result can't leave its folder or pose as another name. It is not a hidden file, and a shell doesn't
+    take it for an option or a home directory.
+    """
     name = _UNSAFE.sub("_", name).strip()
     return f"_{name}" if not name or name.startswith((".", "-", "~")) else name
 
 
 async def save(pieces: AsyncIterator[bytes], folder: Path, name: str) -> Path:
-    """Write a file into a folder, under its safe name or, if that is taken, the next one such as ``name (2).pdf``."""
-    with _create(folder, safe_name(name)) as file:
+    """Write a file under its sanitized name, and return its path.
+
+    If the name is taken, a number is added, as in ``name (2).pdf``.
+    """
+    with _create_unique(folder, safe_name(name)) as file:
         path = Path(file.name)
         try:
             async for piece in pieces:
                 file.write(piece)
         except BaseException:
-            path.unlink()  # noqa: ASYNC240 - a moment
+            path.unlink()  # noqa: ASYNC240 - blocks only briefly
             raise
     return path
 
 
-def _create(folder: Path, name: str) -> BinaryIO:
+def _create_unique(folder: Path, name: str) -> BinaryIO:
     folder.mkdir(parents=True, exist_ok=True)
     bytes_max = min(NAME_BYTES_MAX, os.pathconf(folder, "PC_NAME_MAX"))
     extension = Path(name).suffix
     if len(extension.encode()) > EXTENSION_BYTES_MAX:
         extension = ""
     for number in count(1):
-        end = f" ({number}){extension}" if number > 1 else extension
-        stem = name.removesuffix(extension).encode()[: bytes_max - len(end.encode())].decode(errors="ignore")
+        suffix = f" ({number}){extension}" if number > 1 else extension
+        stem = (
+            name.removesuffix(extension).encode()[: bytes_max - len(suffix.encode())].decode(errors="ignore")
+        )
         with suppress(FileExistsError):
-            return (folder / f"{stem}{end}").open("xb")
+            return (folder / f"{stem}{suffix}").open("xb")
     raise AssertionError

@@ -1,4 +1,4 @@
-"""The names that are known: to complete what is typed, and to suggest the near one."""
+"""Known user and channel names, for completion and for "did you mean" suggestions."""
 
 import difflib
 from collections.abc import Iterable
@@ -9,39 +9,40 @@ from bulletin.core.board.validation import look
 from bulletin.core.client.naming import tidy
 
 COMPARED_MAX: Final = 2000
-"""Names that a mistyped one is compared with at most: more take longer than a person notices."""
+"""Maximum names to compare with a mistyped one. More would cause a noticeable delay."""
 
-NEAR: Final = 0.6
-"""How similar a suggestion is at least."""
+SIMILARITY_MIN: Final = 0.6
+"""The minimum similarity of a suggestion, as a `difflib` ratio."""
 
 
 class Names(dict[str, None]):
-    """Names of one kind, in the board's order, as far as they are known."""
+    """An ordered set of the user names or the channel names that the client has seen."""
 
     listed: str | None = None
-    """The last name that the board listed; the list goes on after it."""
+    """The last name received in a listing, which is the cursor for the next page."""
 
     def learn(self, name: str) -> None:
         self.setdefault(name)
 
     def listing(self, names: Iterable[str]) -> None:
-        """The board's list went on with these."""
+        """Add the names of the next page of the board's listing, and advance the cursor."""
         for name in names:
             self.learn(name)
             self.listed = name
 
-    def beginning(self, start: str, most: int) -> list[str]:
-        """The names that begin like this, whatever the case of their letters."""
-        folded = start.casefold()
+    def beginning(self, prefix: str, most: int) -> list[str]:
+        """Return up to ``most`` names that start with a prefix, ignoring case."""
+        folded = prefix.casefold()
         return sorted(islice((name for name in self if name.casefold().startswith(folded)), most))
 
     def first(self, most: int) -> list[str]:
         return list(islice(self, most))
 
     def spelled(self, typed: str) -> str | None:
-        """The known name that is meant: this one, or the only one that looks the same, or differs only in case.
+        """Return the known name that matches the input, or None if there is none or it is ambiguous.
 
-        It may have the # or @ with which it is shown.
+        An exact match wins, then a name that looks the same, then one that differs only in case. The input
+        may start with ``#`` or ``@``.
         """
         name = tidy(typed)
         for exact in (typed, name):
@@ -49,9 +50,9 @@ class Names(dict[str, None]):
                 return exact
         for key in (look, _folded):
             wanted = key(name)
-            found = list(islice((known for known in self if key(known) == wanted), 2))
-            if found:
-                return found[0] if len(found) == 1 else None
+            matches = list(islice((known for known in self if key(known) == wanted), 2))
+            if matches:
+                return matches[0] if len(matches) == 1 else None
         bare = typed.lstrip("#@")
         return None if bare == typed else self.spelled(bare)
 
@@ -64,28 +65,31 @@ def _folded(name: str) -> str:
 
 
 def near(word: str, known: Iterable[str]) -> str | None:
-    """The most similar of several words, or None if none is: those that begin alike are looked at first."""
+    """Return the known word that is most similar to this one, or None if none is close.
+
+    Only `COMPARED_MAX` words are compared, and those with the same first letter have priority.
+    """
     folded = word.casefold()
-    alike: dict[str, str] = {}
+    same_initial: dict[str, str] = {}
     others: dict[str, str] = {}
-    for each in known:
-        key = each.casefold()
+    for candidate in known:
+        key = candidate.casefold()
         if abs(len(key) - len(folded)) <= max(2, len(folded) // 2):
-            (alike if key[:1] == folded[:1] else others).setdefault(key, each)
-    compared = dict(islice([*alike.items(), *others.items()], COMPARED_MAX))
-    found = difflib.get_close_matches(folded, compared, 1, NEAR)
-    return compared[found[0]] if found else None
+            (same_initial if key[:1] == folded[:1] else others).setdefault(key, candidate)
+    compared = dict(islice([*same_initial.items(), *others.items()], COMPARED_MAX))
+    matches = difflib.get_close_matches(folded, compared, 1, SIMILARITY_MIN)
+    return compared[matches[0]] if matches else None
 
 
 class Directory:
-    """Channels and users."""
+    """The channel names and user names that the client has seen."""
 
     def __init__(self) -> None:
         self.channels = Names()
         self.users = Names()
 
     def forget(self) -> None:
-        """The board is another one."""
+        """Forget all names, as is needed when the board has been replaced by a new one."""
         for names in (self.channels, self.users):
             names.clear()
             names.listed = None

@@ -1,1 +1,1 @@
-"""Tests of the client's role."""
+"""Tests of the command line."""

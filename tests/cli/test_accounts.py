@@ -12,19 +12,21 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
 from tests.cli.test_commands import Commanded
-from tests.cli.test_foreground import Commands, has_line
+from tests.cli.test_foreground import Commands, read_available
 from tests.support.fake_board import WALL, FakeBoard
 
-HERE, LOST, OTHER = "aa11" * 8, "bb22" * 8, "bb33" * 8
+THIS_LOGIN, LOST_LOGIN, OTHER_LOGIN = "aa11" * 8, "bb22" * 8, "bb33" * 8
 
 
 class AccountBoard(FakeBoard):
-    """Also answers logins with a password, settings, changes of posts, and searches.
+    """A `FakeBoard` with canned replies to password logins, settings, edits, reactions and searches.
 
-    :ivar passwords: by user.
-    :ivar settings: what is shown of any channel, or of the user.
-    :ivar ended: a token that does not count any more.
-    :ivar overloaded: whether it has no time for passwords.
+    Unlike `BoardWithAccounts`, it doesn't apply changes of settings or posts: tests inspect the requests.
+
+    :ivar passwords: the passwords by user name.
+    :ivar settings: the settings that are returned for any channel and for the user.
+    :ivar expired_token: a token with which every request is refused.
+    :ivar overloaded: whether password logins are refused for overload.
     """
 
     def __init__(self):
@@ -32,11 +34,11 @@ class AccountBoard(FakeBoard):
         self.passwords = {}
         self.settings = {}
         self.overloaded = False
-        self.ended = None
+        self.expired_token = None
 
     def answer(self, body):
         incoming = requests.read(body)
-        if self.ended is not None and incoming.token == self.ended:
+        if self.expired_token is not None and incoming.token == self.expired_token:
             return replies.refuse(incoming.heading, Refusal(Code.NOT_AUTHORIZED), 9, WALL)
         return super().answer(body)
 
@@ -78,55 +80,52 @@ class Accounts(Commanded):
     def setUp(self):
         super().setUp()
         self.board = self.sockets.board = AccountBoard()
-        self.typed("")
+        self.set_stdin("")
 
-    def typed(self, text):
-        """Have a pipe with this as standard input."""
+    def set_stdin(self, text):
+        """Replace standard input with a pipe that contains this text."""
         self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(text.encode())))
 
-    def asked(self, kind):
-        """The last request of this type."""
+    def last_request(self, kind):
+        """Return the last request of this type that the board received."""
         return [incoming.request for incoming in self.board.seen if isinstance(incoming.request, kind)][-1]
 
 
-class Passwords(Accounts):
-    def test_from_a_pipe(self):
-        """The token is all that standard output has, for a shell's variable."""
-        self.typed("segredo\n")
+class PasswordTests(Accounts):
+    def test_login_reads_a_piped_password_and_prints_only_the_token(self):
+        self.set_stdin("segredo\n")
         self.assertEqual(self.run_command("login", "ana", "--password"), ["bib_ana"])
         self.assertEqual(self.board.passwords, {"ana": "segredo"})
-        self.typed("segredo\n")
+        self.set_stdin("segredo\n")
         (line,) = self.run_command("login", "ana", "--password", "--json")
         self.assertEqual(json.loads(line), {"user": "ana", "existente": True, "token": "bib_ana"})
-        self.typed("errado")
+        self.set_stdin("errado")
         self.assertEqual(self.run_command("login", "ana", "--password", status=1), [])
 
-    def test_from_its_variable(self):
-        """Standard input is left alone then: a service's may never end."""
+    def test_password_from_the_environment_leaves_stdin_unread(self):
+        """The standard input of a service may never reach its end."""
         self.patch(sys, "stdin", None)
         self.environment["BULLETIN_PASSWORD"] = "yes or no"
         self.assertEqual(self.run_command("login", "ana"), ["bib_ana"])
         self.assertEqual(self.board.passwords, {"ana": "yes or no"})
 
-    def test_another_one(self):
-        """The change is confirmed, beside what every login says."""
+    def test_new_password_is_set_and_confirmed(self):
         self.board.passwords["ana"] = "velha"
-        self.typed("velha\n")
+        self.set_stdin("velha\n")
         self.run_command("login", "ana", "--password")
-        told = len(self.screen.complaints)
-        self.typed("velha\nnova\n")
+        notice_count = len(self.screen.complaints)
+        self.set_stdin("velha\nnova\n")
         self.run_command("login", "ana", "--new-password")
         self.assertEqual(self.board.passwords, {"ana": "nova"})
-        self.assertEqual(len(self.screen.complaints), told + 1)
+        self.assertEqual(len(self.screen.complaints), notice_count + 1)
 
-    def test_an_invitation(self):
-        self.typed("segredo\n")
+    def test_invitation_code_is_sent_with_the_login(self):
+        self.set_stdin("segredo\n")
         self.run_command("login", "ana", "--invite", "turma 7")
-        self.assertEqual(self.asked(requests.Enter).invite, "turma 7")
+        self.assertEqual(self.last_request(requests.Enter).invite, "turma 7")
 
-    def test_a_class_that_logs_in(self):
-        """While the board is overloaded, the command waits."""
-        self.typed("segredo\n")
+    def test_login_retries_while_the_board_is_overloaded(self):
+        self.set_stdin("segredo\n")
         self.board.overloaded = True
         self.begin("login", "ana", "--password")
         self.pass_time(12)
@@ -135,19 +134,18 @@ class Passwords(Accounts):
         self.pass_time(6)
         self.assertEqual((self.statuses, self.screen.lines), ([0], ["bib_ana"]))
 
-    def test_none(self):
-        """Nobody there to be asked: said, and nothing is sent."""
+    def test_login_fails_without_a_password_or_a_terminal(self):
         self.assertEqual(self.run_command("login", "ana", "--password", status=1), [])
         self.assertEqual(self.board.passwords, {})
         self.board.passwords["ana"] = "segredo"
         self.run_command("login", "ana", status=1)
         self.assertIn("--password", self.screen.complaints[-1])
 
-    def test_a_name_that_was_freed(self):
-        """The old token has everything refused, but the name needs none any more."""
+    def test_expired_token_is_dropped_if_the_name_no_longer_needs_one(self):
+        """This happens after an administrator has freed the name."""
         self.board.channels = ["geral"]
         self.environment = {"BULLETIN_TOKEN": "bib_old"}
-        self.board.ended = "bib_old"
+        self.board.expired_token = "bib_old"
         self.run_command("publish", "geral", "oi")
         self.run_command("login", "ana")
         self.run_command("tail", "geral", "--count", "1")
@@ -155,48 +153,51 @@ class Passwords(Accounts):
         self.run_command("publish", "geral", "oi", status=1)
 
 
-class Devices(Accounts):
+class DeviceTests(Accounts):
     def setUp(self):
         super().setUp()
         self.board.settings[TOKEN] = {
-            id_: {"aparelho": name, "desde": WALL, "ate": WALL + 1e6, "este": id_ == HERE}
-            for id_, name in ((HERE, "casa"), (LOST, "celular"), (OTHER, "celular"))
+            id_: {"aparelho": name, "desde": WALL, "ate": WALL + 1e6, "este": id_ == THIS_LOGIN}
+            for id_, name in ((THIS_LOGIN, "casa"), (LOST_LOGIN, "celular"), (OTHER_LOGIN, "celular"))
         }
 
-    def test_list(self):
+    def test_devices_lists_every_login(self):
         self.assertEqual(len(self.run_command("devices")), 3)
         first = json.loads(self.run_command("devices", "--json")[0])
-        self.assertEqual((first["id"], first["aparelho"], first["este"]), (HERE, "casa", True))
+        self.assertEqual((first["id"], first["aparelho"], first["este"]), (THIS_LOGIN, "casa", True))
 
-    def test_log_out(self):
-        """Here, or on the device with this name or number."""
-        for words, id_ in (([], HERE), (["casa"], HERE), (["BB22"], LOST), ([OTHER], OTHER)):
+    def test_logout_selects_one_login_by_name_or_id_prefix(self):
+        """Without an argument it revokes this login. An ambiguous or unknown device revokes nothing."""
+        for words, id_ in (
+            ([], THIS_LOGIN),
+            (["casa"], THIS_LOGIN),
+            (["BB22"], LOST_LOGIN),
+            ([OTHER_LOGIN], OTHER_LOGIN),
+        ):
             self.run_command("logout", *words)
-            self.assertEqual(self.asked(requests.Set), requests.Set("ana", TOKEN, "", id_, None))
+            self.assertEqual(self.last_request(requests.Set), requests.Set("ana", TOKEN, "", id_, None))
         before = len(self.board.seen)
         for words in (["celular"], ["bb"], ["nada"]):
             self.run_command("logout", *words, status=1)
         self.assertFalse([one for one in self.board.seen[before:] if isinstance(one.request, requests.Set)])
 
-    def test_without_a_password(self):
-        """There are none: a person is told, and a program gets an empty list."""
+    def test_user_without_a_password_has_no_devices_and_cannot_log_out(self):
         self.board.settings[TOKEN] = {}
         self.assertEqual(self.run_command("devices"), [])
         self.assertTrue(any("ana" in line for line in self.screen.complaints))
         self.run_command("logout", status=1)
 
-    def test_of_others(self):
-        """The board shows them to their user alone."""
+    def test_devices_fails_without_authentication(self):
         del self.board.settings[TOKEN]
         self.run_command("devices", status=1)
 
 
-class Moderating(Accounts):
+class ModerationTests(Accounts):
     def setUp(self):
         super().setUp()
         self.board.channels = ["geral"]
 
-    def test_changes(self):
+    def test_each_subcommand_sends_its_setting(self):
         for words, change in (
             ("topic Bom dia", (TOPIC, "", "Bom dia")),
             ("topic ''", (TOPIC, "", None)),
@@ -217,9 +218,11 @@ class Moderating(Accounts):
             with self.subTest(words=words):
                 self.run_command("channel", "geral", *words.replace("''", " ").split(" "))
                 what, which, value = change
-                self.assertEqual(self.asked(requests.Set), requests.Set("ana", what, "geral", which, value))
+                self.assertEqual(
+                    self.last_request(requests.Set), requests.Set("ana", what, "geral", which, value)
+                )
 
-    def test_show(self):
+    def test_channel_shows_topic_roles_and_active_mutes(self):
         self.board.settings = {
             TOPIC: "Avisos\x1b",
             PRIVATE: True,
@@ -234,35 +237,34 @@ class Moderating(Accounts):
         self.assertEqual([name in " ".join(lines) for name in ("eva", "ivo", "leo")], [True, False, True])
         (line,) = self.run_command("channel", "geral", "--json")
         self.assertEqual(json.loads(line), {"channel": "geral", **self.board.settings})
-        del self.board.settings[ROLE]["ana"]  # that there is no owner takes a line, too
+        del self.board.settings[ROLE]["ana"]  # the line about a missing owner replaces the list of owners
         self.assertEqual(len(self.run_command("channel", "geral")), len(lines))
 
-    def test_muted(self):
-        """Told until when, if that has an end."""
+    def test_muted_user_is_told_the_expiry_unless_banned(self):
         for until, lines in ((WALL + 7200, 2), (WALL + 1e10, 1)):
             self.board.settings = {MUTED: {"ana": until}}
             self.run_command("publish", "geral", "oi", status=1)
             self.assertEqual(len(self.screen.complaints), lines)
 
-    def test_edit_and_delete(self):
-        """In a channel, or in the inbox of a user."""
+    def test_edit_and_delete_work_in_channels_and_inboxes(self):
         self.board.users = ["bia"]
         (line,) = self.run_command("--json", "edit", "geral", "#3", "Boa noite")
         self.assertEqual(json.loads(line), {"seq": 3})
-        self.assertEqual(self.asked(requests.Amend), requests.Amend("ana", False, "geral", 3, "Boa noite"))
+        self.assertEqual(
+            self.last_request(requests.Amend), requests.Amend("ana", False, "geral", 3, "Boa noite")
+        )
         self.run_command("delete", "bia", "4")
-        self.assertEqual(self.asked(requests.Amend), requests.Amend("ana", True, "bia", 4, ""))
+        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", True, "bia", 4, ""))
         self.run_command("delete", "BIA", "5")
-        self.assertEqual(self.asked(requests.Amend), requests.Amend("ana", True, "bia", 5, ""))
+        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", True, "bia", 5, ""))
         self.run_command("delete", "GERAL", "6")
-        self.assertEqual(self.asked(requests.Amend), requests.Amend("ana", False, "geral", 6, ""))
+        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", False, "geral", 6, ""))
         self.run_command("delete", "gerla", "4", status=1)
         self.assertIn("geral", " ".join(self.screen.complaints))
 
 
 class Searching(Accounts):
-    def test_search(self):
-        """The newest stands at the end, as in a history."""
+    def test_search_prints_matches_with_the_newest_last(self):
         self.board.write("geral", "bom dia", "boa noite", "bom dia a todos")
         lines = self.run_command("search", "bom", "dia")
         self.assertEqual([line.rpartition(": ")[2] for line in lines], ["bom dia", "bom dia a todos"])
@@ -272,9 +274,8 @@ class Searching(Accounts):
         self.assertEqual(len(self.screen.complaints), 1)
 
 
-class Typed(Commands):
-    async def test_a_new_password(self):
-        """It is typed twice, has eight characters, and the terminal does not show it."""
+class TerminalPromptTests(Commands):
+    async def test_new_password_is_hidden_confirmed_and_at_least_eight_characters(self):
         self.board = AccountBoard()
         master, terminal = pty.openpty()
         self.addCleanup(os.close, master)
@@ -282,11 +283,11 @@ class Typed(Commands):
         run = self.begin("login", "ana", "--password", terminal=terminal)
         os.close(terminal)
         shown = bytearray()
-        decomposed = unicodedata.normalize("NFD", "coração")  # 7 characters, though it has 9 in this form
+        decomposed = unicodedata.normalize("NFD", "coração")  # 9 code points, but only 7 characters
         for number, word in enumerate((decomposed, "segredos", "segrdos", "segredos", "segredos")):
             await self.until(lambda before=number: run.err.count(b": ") > before)
             os.write(master, word.encode() + b"\n")
-        await self.until(lambda: shown.extend(has_line(master)) or b"bib_ana" in shown)
+        await self.until(lambda: shown.extend(read_available(master)) or b"bib_ana" in shown)
         self.assertEqual((await self.end(run))[0], 0)
         self.assertEqual(self.board.passwords, {"ana": "segredos"})
         self.assertNotIn(b"seg", shown)

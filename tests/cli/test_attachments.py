@@ -1,4 +1,4 @@
-"""Attachments in the commands, against the board's real rules."""
+"""Tests the commands that upload and download attachments."""
 
 from base64 import b64encode
 from pathlib import Path
@@ -26,7 +26,7 @@ class AttachmentTests(Commanded):
         self.file.write_bytes(b"x" * (2 * PIECE_BYTES + 1))
         self.post = ("publish", "--id", "job 7", "--file", str(self.file), "geral", "oi")
 
-    def test_a_file_is_shown_after_any_edit(self):
+    def test_attachment_is_still_shown_after_an_edit_by_any_client(self):
         self.run_command(*self.post)
         self.run_command("edit", "geral", "1", "new text")
         (text,) = self.board.texts()
@@ -38,14 +38,14 @@ class AttachmentTests(Commanded):
         )
         self.assertIn("plan.pdf (197 kB)", self.run_command("history", "geral")[1])
 
-    def test_an_edit_fails_rather_than_drop_the_lines_of_files(self):
+    def test_edit_fails_rather_than_drop_the_attachment_lines(self):
         self.run_command(*self.post)
         before = self.board.texts()
         self.board.refuses = lambda request: isinstance(request, History) and Refusal(Code.DISK_FULL)
         self.run_command("edit", "geral", "1", "new text", status=1)
         self.assertEqual(self.board.texts(), before)
 
-    def test_an_administrator_posts_a_file_in_a_private_channel_without_being_a_member(self):
+    def test_administrator_can_attach_files_in_a_private_channel_without_membership(self):
         owner = {"user": "bia", "token": self.board.account("bia"), "channel": "obras"}
         self.board.do("channel", **owner)
         self.board.do("set", setting="privado", value=True, **owner)
@@ -55,7 +55,7 @@ class AttachmentTests(Commanded):
         self.run_command(*post)
         self.assertEqual(len(self.board.posts(**owner)), 1)
 
-    def test_the_sender_downloads_an_old_private_file(self):
+    def test_sender_can_download_the_attachment_of_an_old_private_message(self):
         self.board.account("bia")
         self.run_command("send", "--file", str(self.file), "bia")
         for _ in range(60):  # more than a page
@@ -63,7 +63,7 @@ class AttachmentTests(Commanded):
         (path,) = self.run_command("download", "bia", "1", "--to", str(self.folder / "to"))
         self.assertEqual(Path(path).read_bytes(), self.file.read_bytes())
 
-    def test_unsafe_names_are_changed_with_a_notice(self):
+    def test_unsafe_file_names_are_sanitized_with_a_notice(self):
         names = {
             "férias 1.jpg": "férias 1.jpg",
             ".bash_profile": "_.bash_profile",
@@ -86,19 +86,19 @@ class AttachmentTests(Commanded):
             self.assertEqual(len(self.screen.complaints), int(name != saved))
             self.assertNotIn("\u202e", "".join(self.screen.complaints))
 
-    def test_a_folder_that_cannot_be_written_is_named(self):
+    def test_unwritable_download_folder_is_named_in_the_error(self):
         self.run_command(*self.post)
         self.run_command("download", "geral", "1", "--to", str(self.file / "to"), status=1)
         self.assertIn(str(self.file), self.screen.complaints[0])
 
     def stall_at_second_piece(self):
         busy = Refusal(Code.OVERLOADED)
-        self.board.refuses = lambda asked: isinstance(asked, Upload) and asked.number > 1 and busy
+        self.board.refuses = lambda request: isinstance(request, Upload) and request.number > 1 and busy
         self.begin(*self.post)
         self.assertEqual(self.board.file_bytes, self.file.stat().st_size)
         self.board.refuses = lambda _: None
 
-    def test_an_interruption_frees_the_space_and_the_same_command_posts_once(self):
+    def test_interrupted_upload_frees_its_space_and_can_be_retried(self):
         self.stall_at_second_piece()
         self.client.cancel()
         self.sockets.turn()
@@ -107,16 +107,16 @@ class AttachmentTests(Commanded):
             self.run_command(*self.post)
         self.assertEqual((len(self.board.texts()), self.board.file_bytes), (1, self.file.stat().st_size))
 
-    def test_an_interruption_does_not_wait_long_for_a_silent_board(self):
+    def test_cancelling_an_upload_times_out_if_the_board_is_silent(self):
         self.stall_at_second_piece()
         self.sockets.silent.add(BROKER)
         self.client.cancel()
         self.pass_time(CANCEL_TIMEOUT_SECONDS + 0.1)
         self.assertEqual(self.statuses, [130])
 
-    def test_only_a_final_refusal_frees_the_space(self):
+    def test_only_a_permanent_refusal_frees_the_uploads(self):
         for code, kept in ((Code.NO_LEADER, self.file.stat().st_size), (Code.FORBIDDEN, 0)):
-            self.board.refuses = lambda asked, code=code: isinstance(asked, Publish) and Refusal(code)
+            self.board.refuses = lambda request, code=code: isinstance(request, Publish) and Refusal(code)
             self.begin(*self.post)
             self.pass_time(6)
             self.assertEqual((self.statuses.pop(), self.board.file_bytes), (1, kept))

@@ -1,4 +1,4 @@
-"""The clocks' table against a reference in memory."""
+"""Tests the ``clocks`` command against a fake reference."""
 
 import io
 import json
@@ -33,11 +33,11 @@ ENDPOINT = "tcp://127.0.0.1:9"
 class FakeReference:
     def __init__(self):
         self.body = REPLY
-        self.asked = []
+        self.requests = []
 
     def answer(self, frame):
         request = wire.read_request(frame)
-        self.asked.append(request.body)
+        self.requests.append(request.body)
         return wire.encode(attrs.evolve(request, body=self.body, clock=7, timestamp=WALL))
 
 
@@ -62,7 +62,7 @@ class ClocksTests(Commanded):
     def complaints(self):
         return self.client.show.console.err.getvalue().decode().splitlines()
 
-    def test_once_where_it_is_no_terminal(self):
+    def test_table_is_printed_once_without_a_terminal(self):
         lines = self.run_clocks(status=0).splitlines()
         self.assertEqual(len(lines), 5)
         self.assertEqual(
@@ -80,9 +80,9 @@ class ClocksTests(Commanded):
             ],
         )
         self.assertNotIn("\x1b", "".join(lines))
-        self.assertEqual(self.reference.asked, [ClocksRequest()])
+        self.assertEqual(self.reference.requests, [ClocksRequest()])
 
-    def test_again_on_a_terminal_over_itself_until_interrupted(self):
+    def test_table_is_redrawn_on_a_terminal_until_interrupted(self):
         self.run_clocks(terminal=True)
         self.reference.body = attrs.evolve(REPLY, rounds=13)
         self.pass_time(1.0)
@@ -94,25 +94,24 @@ class ClocksTests(Commanded):
         self.stop()
         self.assertEqual(self.statuses, [0])
 
-    def test_once_on_a_terminal_if_asked_and_watched_elsewhere_if_asked(self):
+    def test_once_and_watch_override_the_terminal_detection(self):
         self.assertNotIn("\x1b", self.run_clocks("--once", terminal=True, status=0))
         self.run_clocks("--watch")
         self.pass_time(2.0)
         tables = self.out.getvalue().decode().split("\n\n")
         self.assertEqual((len(tables), self.statuses), (3, []))
 
-    def test_json(self):
+    def test_json_prints_one_object_per_clock(self):
         lines = [json.loads(line) for line in self.run_clocks("--json", terminal=True, status=0).splitlines()]
         self.assertEqual([line["name"] for line in lines], ["reference", "server1", "server2"])
         self.assertEqual(lines[1]["incerteza"], 0.0015)
         self.assertEqual((lines[1]["estado"], lines[1]["rodada"]), ("em_passo", "conta"))
         self.assertIsNone(lines[2]["offset"])
 
-    def test_portuguese(self):
+    def test_table_is_translated_to_portuguese(self):
         self.assertIn("estado", self.run_clocks("--lang", "pt", status=0))
 
-    def test_no_reference_is_status_3(self):
-        """And told together with the option that names another address."""
+    def test_unreachable_reference_exits_3_and_suggests_the_option(self):
         self.sockets.away = {ENDPOINT}
         self.run_clocks("--timeout", "2")
         self.pass_time(1.9)
@@ -124,7 +123,7 @@ class ClocksTests(Commanded):
         self.assertIn("--reference", advice)
         self.assertEqual(self.out.getvalue(), b"")
 
-    def test_a_reference_that_falls_silent_is_told_and_waited_for(self):
+    def test_watch_reports_a_silent_reference_and_resumes_when_it_returns(self):
         self.run_clocks(terminal=True)
         self.sockets.silent = {ENDPOINT}
         self.pass_time(9.0)
@@ -133,41 +132,40 @@ class ClocksTests(Commanded):
         self.pass_time(1.0)
         self.assertTrue(self.out.getvalue().decode().split("\x1b[J")[-1].startswith("The board's time is"))
 
-    def test_what_is_no_answer(self):
+    def test_unexpected_replies_are_ignored_until_the_timeout(self):
         for body in (ClockReply(1.0), Refusal(Code.UNKNOWN_OPERATION)):
             self.reference.body = body
             self.run_clocks("--timeout", "1")
             self.pass_time(1.1)
             self.assertEqual(self.statuses, [3])
 
-    def test_lines_are_as_wide_as_the_terminal(self):
+    def test_lines_are_clipped_to_the_terminal_width(self):
         self.patch(clocks.shutil, "get_terminal_size", lambda: clocks.shutil.os.terminal_size((30, 24)))
         out = self.run_clocks(terminal=True)
         self.assertEqual(max(map(len, out.splitlines())), 29)
 
 
 class TableTests(SynchronousTestCase):
-    def test_columns(self):
+    def test_columns_are_aligned_with_their_headings(self):
         lines = list(table_of(REPLY, Language(), UTC))
         self.assertEqual(lines[0], "The board's time is 2023-11-14 22:13:20, after 12 rounds.")
         self.assertEqual(lines[1].index("state"), lines[2].index("synchronized"))
         self.assertEqual(lines[1].index("latest round"), lines[4].index("no answer"))
 
-    def test_narrow(self):
-        """Where a column of numbers does not fit, it is left out whole, and the words stay."""
-        _, *whole = table_of(REPLY, Language(), UTC)
+    def test_numeric_columns_that_do_not_fit_are_dropped_entirely(self):
+        _, *full_lines = table_of(REPLY, Language(), UTC)
         for width in (80, 79, 60, 20):
             _, *lines = table_of(REPLY, Language(), UTC, width)
             self.assertIn("latest round", lines[0])
-            for line, all_of_it in zip(lines, whole, strict=True):
-                self.assertTrue(all_of_it.startswith(line))
-                self.assertEqual(line.split(), all_of_it.split()[: len(line.split())])
+            for line, full_line in zip(lines, full_lines, strict=True):
+                self.assertTrue(full_line.startswith(line))
+                self.assertEqual(line.split(), full_line.split()[: len(line.split())])
             if width > 40:
                 self.assertLessEqual(max(map(len, lines)), width)
-        self.assertEqual(list(table_of(REPLY, Language(), UTC, 500))[1:], whole)
+        self.assertEqual(list(table_of(REPLY, Language(), UTC, 500))[1:], full_lines)
 
-    def test_wide_names(self):
-        """A character may take two cells: a line that is too long would be wrapped, and not be drawn over."""
+    def test_double_width_characters_count_as_two_cells(self):
+        """A line that is too long would wrap, and the redraw would not erase it."""
         rows = [attrs.evolve(REPLY.clocks[0], name="サーバー一号機"), *REPLY.clocks]
         _, *lines = table_of(attrs.evolve(REPLY, clocks=rows), Language(), UTC, 60)
         self.assertLessEqual(max(map(wcswidth, lines)), 60)
@@ -175,7 +173,7 @@ class TableTests(SynchronousTestCase):
             wcswidth(lines[1].partition("synchronized")[0]), wcswidth(lines[2].partition("synchronized")[0])
         )
 
-    def test_a_time_that_no_calendar_has_is_a_number(self):
-        """Else the command would wait for ever for what it has."""
+    def test_out_of_range_time_is_shown_as_a_number(self):
+        """Otherwise the command would wait forever although it has a reply."""
         (first, *_) = table_of(attrs.evolve(REPLY, time=-1e11), Language(), UTC)
         self.assertEqual(first, "The board's time is -1e+11, after 12 rounds.")

@@ -1,4 +1,4 @@
-"""Each command against a board in memory: what it asks, what it shows, how it ends."""
+"""Runs each command against a board in memory, and checks its requests, output and exit status."""
 
 import errno
 import io
@@ -24,7 +24,7 @@ from tests.support.fake_board import WALL, FakeBoard, MemorySockets, Screen
 
 
 class Commanded(SynchronousTestCase):
-    """A board in memory, and a client of it."""
+    """Runs client commands against a `FakeBoard`, on a fake clock."""
 
     def setUp(self):
         self.board = FakeBoard()
@@ -58,7 +58,7 @@ class Commanded(SynchronousTestCase):
         self.sockets.turn()
 
     def stop(self):
-        """End a client that runs."""
+        """Stop the running client, if any, and assert that it leaves no timers behind."""
         if self.client is not None:
             self.successResultOf(self.client.stopService())
             self.client = None
@@ -70,7 +70,7 @@ class Commanded(SynchronousTestCase):
             self.sockets.turn()
 
     def run_command(self, *arguments, status=0, **options):
-        """A command from its begin to its end; gives its lines."""
+        """Run a command to completion, assert its exit status, and return its lines of output."""
         self.stop()
         self.statuses.clear()
         self.begin(*arguments, **options)
@@ -78,8 +78,8 @@ class Commanded(SynchronousTestCase):
         return self.screen.lines
 
 
-class Once(Commanded):
-    def test_wrong_usage(self):
+class OneShotCommandTests(Commanded):
+    def test_invalid_usage_exits_2_with_one_error_line(self):
         for words, expected in (
             ("history --since 3 --before 9 geral", "not both"),
             (f"tail {' '.join(map(str, range(901)))}", "900"),
@@ -95,28 +95,27 @@ class Once(Commanded):
             (complaint,) = self.screen.complaints
             self.assertIn(expected, complaint)
 
-    def test_login(self):
+    def test_login_greets_new_and_returning_users_in_their_language(self):
         (first,) = self.run_command("login", "ana")
         (again,) = self.run_command("login", "ana")
         (portuguese,) = self.run_command("--lang", "pt", "login", "ana")
         self.assertEqual(len({first, again, portuguese}), 3)
         self.assertEqual(self.board.users, ["ana"])
 
-    def test_lists(self):
-        """However many pages it takes."""
+    def test_users_and_channels_list_all_pages(self):
         self.board.users = [f"user{number}" for number in range(7)]
         self.assertEqual(self.run_command("users"), self.board.users)
         self.board.channels = ["geral"]
         self.assertEqual(self.run_command("channels"), ["geral"])
         self.assertEqual(self.run_command("--json", "channels"), ['{"channel": "geral"}'])
 
-    def test_create(self):
+    def test_create_makes_a_channel_as_the_current_user(self):
         self.assertEqual(len(self.run_command("create", "geral")), 1)
         self.assertEqual(self.board.channels, ["geral"])
         self.assertEqual(self.board.seen[0].request.user, "ana")
 
-    def test_a_refused_character(self):
-        """It is invisible, so its place is shown; line breaks of all kinds are taken."""
+    def test_control_character_is_refused_with_its_position(self):
+        """The position is needed because the character is invisible. Any kind of line break is accepted."""
         self.board.channels = ["geral"]
         self.run_command("publish", "geral", "um\vdo\x07is", status=1)
         self.assertIn("(U+0007, line 2, column 3)", " ".join(self.screen.complaints))
@@ -124,30 +123,29 @@ class Once(Commanded):
         (post,) = self.board.posts[Stream(StreamKind.CHANNEL, "geral")]
         self.assertEqual(post.message, "um\ndois")
 
-    def test_publish(self):
+    def test_publish_stores_the_post_and_prints_its_number(self):
         self.board.channels = ["geral"]
         self.assertEqual(self.run_command("publish", "geral", "oi"), ["Published as number 1 of geral."])
         (post,) = self.board.posts[Stream(StreamKind.CHANNEL, "geral")]
         self.assertEqual((post.user, post.message, post.id), ("ana", "oi", "00" * 7 + "01:1"))
 
-    def test_the_receipt_on_request(self):
+    def test_receipt_option_prints_the_receipt(self):
         self.board.channels = ["geral"]
         _, receipt = self.run_command("publish", "--receipt", "geral", "oi")
         self.assertIn("index 7, term 2, hash 000102", receipt)
 
-    def test_send(self):
+    def test_send_prints_the_recipient_and_the_number(self):
         lines = self.run_command("send", "bia", "oi")
         self.assertRegex(lines[0], r"bia.*\b1\b")
 
-    def test_refused(self):
-        """The reason on stderr, and then what to do; nothing on stdout, status 1."""
+    def test_refusal_exits_1_with_reason_and_hint_on_stderr(self):
         self.assertEqual(self.run_command("publish", "nada", "oi", status=1), [])
         reason, *advice = self.screen.complaints
         self.assertIn("channel", reason)
         self.assertIn("create nada", advice[-1])
 
-    def test_a_near_name(self):
-        """The near one is suggested, however far down the board's list it stands; without a list there is only the refusal."""
+    def test_mistyped_channel_gets_a_suggestion(self):
+        """The suggestion is found however far down the board's list it is."""
         self.board.channels = [*(f"canal{number}" for number in range(9)), "geral"]
         for arguments in (("publish", "gerla", "oi"), ("history", "gerla"), ("tail", "gerla")):
             self.begin(*arguments)
@@ -157,7 +155,7 @@ class Once(Commanded):
         (line,) = self.run_command("--json", "history", "gerla", status=1)
         self.assertIn("geral", json.loads(line)["description"])
 
-    def test_a_near_user(self):
+    def test_mistyped_user_gets_a_suggestion(self):
         self.board.users = ["ana", "bernardo"]
         apply = self.board.apply
 
@@ -171,8 +169,8 @@ class Once(Commanded):
         (complaint,) = self.screen.complaints
         self.assertIn("bernardo", complaint)
 
-    def like_the_board(self, *users):
-        """Have the board propose the name that exists, as a real one does."""
+    def suggest_existing_names(self, *users):
+        """Make the fake board suggest an existing spelling in its refusals, as a real board does."""
         self.board.users, self.board.channels = list(users), ["geral"]
         apply = self.board.apply
 
@@ -189,9 +187,9 @@ class Once(Commanded):
 
         self.board.apply = refuse
 
-    def test_the_existing_spelling(self):
-        """A name that looks the same is the one that exists; so is a channel that differs in capitals."""
-        self.like_the_board("jose\u0301")
+    def test_existing_spelling_of_a_name_is_used(self):
+        """This applies to a name that looks the same, and to a channel that differs only in case."""
+        self.suggest_existing_names("jose\u0301")
         self.run_command("login", "josé")
         self.assertEqual(self.board.users, ["jose\u0301"])
         self.run_command("publish", "GERAL", "oi")
@@ -201,9 +199,9 @@ class Once(Commanded):
         self.assertEqual((len(self.screen.lines), self.screen.complaints), (1, []))
         self.run_command("--exact", "publish", "GERAL", "oi", status=1)
 
-    def test_capitals_of_a_new_name(self):
-        """They may be meant: the refusal names the user that exists, and the option that makes another."""
-        self.like_the_board("maria")
+    def test_new_name_that_differs_only_in_case_needs_exact(self):
+        """The case may be deliberate, so the refusal names both the existing user and ``--exact``."""
+        self.suggest_existing_names("maria")
         self.run_command("login", "Maria", status=1)
         refused, hint = self.screen.complaints
         self.assertIn("maria", refused)
@@ -211,8 +209,7 @@ class Once(Commanded):
         self.run_command("login", "--exact", "Maria")
         self.assertEqual(self.board.users, ["maria", "Maria"])
 
-    def test_no_list_of_names(self):
-        """A suggestion that cannot be had within --timeout is done without."""
+    def test_suggestion_is_omitted_if_listing_the_names_times_out(self):
         apply = self.board.apply
 
         def refuse(request, id_):
@@ -224,14 +221,13 @@ class Once(Commanded):
         self.assertEqual(self.statuses, [1])
         self.assertEqual(self.screen.complaints[0], "There is no such channel.")
 
-    def test_refused_here(self):
-        """What is wrong in the request itself never goes to the board."""
+    def test_invalid_request_is_refused_without_being_sent(self):
         self.run_command("publish", "geral", "", status=1)
         self.assertEqual(self.board.seen, [])
         (complaint,) = self.screen.complaints
         self.assertIn("empty", complaint)
 
-    def test_history(self):
+    def test_history_prints_a_page_and_the_option_for_the_next_one(self):
         self.board.write("geral", "um", "dois", "tres")
         lines = self.run_command("history", "--limit", "2", "geral")
         self.assertEqual([line.rpartition(": ")[2] for line in lines], ["dois", "tres"])
@@ -241,8 +237,7 @@ class Once(Commanded):
         self.assertEqual(len(self.run_command("history", "--before", "3", "geral")), 2)
         self.assertEqual(self.screen.complaints, [])
 
-    def test_levels(self):
-        """Reads are linearizable unless asked otherwise."""
+    def test_reads_are_linearizable_unless_local_is_given(self):
         self.board.channels = ["geral"]
         self.run_command("history", "geral")
         self.run_command("history", "--local", "geral")
@@ -250,15 +245,15 @@ class Once(Commanded):
         levels = [incoming.request.level for incoming in self.board.seen]
         self.assertEqual(levels, [ReadLevel.LINEARIZABLE, ReadLevel.LOCAL, ReadLevel.LOCAL])
 
-    def test_inbox(self):
+    def test_inbox_shows_private_messages_and_filters_by_partner(self):
         self.run_command("send", "ana", "oi")
         (line,) = self.run_command("inbox")
         self.assertTrue(line.endswith("ana: oi"))
         self.run_command("inbox", "--with", "bia")
         self.assertEqual(self.board.seen[-1].request.query.partner, "bia")
 
-    def test_no_answer(self):
-        """Nobody is there: status 3; nothing can have taken effect."""
+    def test_unreachable_board_exits_3_after_the_timeout(self):
+        """Nothing was sent, so there is no warning that the post may have taken effect."""
         self.sockets.away = {"tcp://127.0.0.1:1"}
         self.begin("--timeout", "3", "publish", "geral", "oi")
         self.pass_time(2.9)
@@ -269,37 +264,38 @@ class Once(Commanded):
         self.assertIn("tcp://127.0.0.1:1", complaint)
         self.assertEqual(len(set(self.sockets.dealers[0].sent)), 1)
 
-    def test_settled_by_its_id(self):
-        """The same command with the id of the try that got no answer takes effect once."""
+    def test_retry_with_the_printed_id_posts_only_once(self):
         self.board.channels = ["geral"]
         self.sockets.silent = {"tcp://127.0.0.1:1"}
         self.begin("--timeout", "1", "publish", "geral", "oi")
         self.pass_time(1.1)
         (body,) = self.sockets.dealers[0].sent[0]
-        self.board.answer(body)  # it came late, and its reply was lost
+        self.board.answer(body)  # the request arrives late, and its reply is lost
         self.sockets.silent = set()
-        tried = "0000000000000001:1"
-        self.assertIn(f"--id {tried}", self.screen.complaints[-1])
+        request_id = "0000000000000001:1"
+        self.assertIn(f"--id {request_id}", self.screen.complaints[-1])
         for _ in range(2):
-            lines = self.run_command("--json", "publish", "--id", tried, "geral", "oi")
-            self.assertEqual((json.loads(lines[0])["id"], json.loads(lines[0])["seq"]), (tried, 1))
+            lines = self.run_command("--json", "publish", "--id", request_id, "geral", "oi")
+            self.assertEqual((json.loads(lines[0])["id"], json.loads(lines[0])["seq"]), (request_id, 1))
         self.assertEqual(len(self.board.posts[Stream(StreamKind.CHANNEL, "geral")]), 1)
 
-    def test_a_later_try_that_is_refused_says_nothing_of_the_first(self):
-        """Who believed that nothing was posted would post it twice."""
-        tried = "00000000000000ff:1"
+    def test_transient_refusal_of_a_retry_leaves_the_outcome_unknown(self):
+        """The first attempt may have succeeded. A user who is told otherwise would post twice."""
+        request_id = "00000000000000ff:1"
         self.board.refusal = Refusal(Code.NO_SERVERS)
         publish = ("--timeout", "1", "--json", "publish")
-        lines = self.refused_for_a_second(*publish, "--id", tried, "geral", "oi")
-        self.assertEqual((json.loads(lines[0])["definitivo"], json.loads(lines[0])["id"]), (False, tried))
-        self.assertIn(f"--id {tried}", " ".join(self.screen.complaints))
-        lines = self.refused_for_a_second(*publish, "geral", "oi")
+        lines = self.run_until_refused(*publish, "--id", request_id, "geral", "oi")
+        self.assertEqual(
+            (json.loads(lines[0])["definitivo"], json.loads(lines[0])["id"]), (False, request_id)
+        )
+        self.assertIn(f"--id {request_id}", " ".join(self.screen.complaints))
+        lines = self.run_until_refused(*publish, "geral", "oi")
         self.assertTrue(json.loads(lines[0])["definitivo"])
         self.board.refusal = Refusal(Code.NO_SUCH_CHANNEL)
-        lines = self.run_command("--json", "publish", "--id", tried, "geral", "oi", status=1)
+        lines = self.run_command("--json", "publish", "--id", request_id, "geral", "oi", status=1)
         self.assertTrue(json.loads(lines[0])["definitivo"])
 
-    def refused_for_a_second(self, *arguments):
+    def run_until_refused(self, *arguments):
         self.stop()
         self.statuses.clear()
         self.begin(*arguments)
@@ -307,15 +303,15 @@ class Once(Commanded):
         self.assertEqual(self.statuses, [1])
         return self.screen.lines
 
-    def test_an_id_of_ones_own(self):
+    def test_custom_id_is_sent_and_limited_to_64_bytes(self):
         self.run_command("send", "--id", "job 7", "bia", "oi")
         self.assertEqual(self.board.seen[-1].heading.id, "job 7")
         self.run_command("send", "--id", "x" * 65, "bia", "oi", status=1)
         (complaint,) = self.screen.complaints
         self.assertIn("64 bytes", complaint)
 
-    def test_the_wrong_port(self):
-        """The advice is another one if somebody takes requests and answers none, such as a broker's port for servers."""
+    def test_silent_endpoint_gets_different_advice_than_a_closed_one(self):
+        """A broker's port for servers is such an endpoint: it accepts requests and never replies."""
         endpoint, advice = "tcp://127.0.0.1:1", set()
         for self.sockets.away, self.sockets.silent in (({endpoint}, set()), (set(), {endpoint})):
             self.begin("--timeout", "1", "users")
@@ -323,8 +319,7 @@ class Once(Commanded):
             advice |= set(self.screen.complaints)
         self.assertEqual((self.statuses, len(advice)), ([3, 3], 2))
 
-    def test_a_read_takes_no_effect(self):
-        """Only of a write is it a question whether it took effect."""
+    def test_only_writes_warn_that_they_may_have_taken_effect(self):
         self.board.refusal = Refusal(Code.NO_LEADER, definite=False)
         for arguments, unknown in ((["users"], False), (["tail", "geral"], False), (["login", "ana"], True)):
             self.statuses.clear()
@@ -334,8 +329,7 @@ class Once(Commanded):
             certain = self.board.refusal.sentence("en")
             self.assertEqual(self.screen.complaints[0] != certain, unknown, arguments)
 
-    def test_another_broker(self):
-        """One broker is away: the other one answers, and it took effect once."""
+    def test_post_fails_over_to_another_broker_and_takes_effect_once(self):
         self.board.channels = ["geral"]
         self.sockets.away = {"tcp://127.0.0.1:1"}
         self.begin("publish", "geral", "oi", brokers="tcp://127.0.0.1:1,tcp://127.0.0.1:2")
@@ -343,8 +337,7 @@ class Once(Commanded):
         self.assertEqual(self.statuses, [0])
         self.assertEqual(len(self.board.posts[Stream(StreamKind.CHANNEL, "geral")]), 1)
 
-    def test_tried_again(self):
-        """A refusal of the moment is overcome."""
+    def test_transient_refusal_is_retried(self):
         self.board.refusal = Refusal(Code.NO_LEADER)
         self.begin("login", "ana")
         self.pass_time(0.5)
@@ -353,43 +346,39 @@ class Once(Commanded):
         self.pass_time(1.0)
         self.assertEqual(self.statuses, [0])
 
-    def test_interrupted(self):
-        """Stopped before there is an answer: 130."""
+    def test_interrupt_before_a_reply_exits_130(self):
         self.sockets.away = {"tcp://127.0.0.1:1"}
         self.begin("users")
         self.successResultOf(self.client.stopService())
         self.assertEqual((self.statuses, self.screen.complaints), ([130], []))
 
-    def test_interrupted_in_doubt(self):
-        """A post that was under way may have taken effect."""
+    def test_interrupted_post_prints_its_id_for_a_retry(self):
         self.sockets.silent = {"tcp://127.0.0.1:1"}
         self.begin("publish", "geral", "oi")
         self.successResultOf(self.client.stopService())
         self.assertEqual(self.statuses, [130])
         self.assertIn("--id 0000000000000001:1", self.screen.complaints[0])
 
-    def test_interrupted_before_anything_was_sent(self):
+    def test_post_interrupted_before_it_was_sent_prints_no_warning(self):
         self.sockets.away = {"tcp://127.0.0.1:1"}
         self.begin("publish", "geral", "oi")
         self.successResultOf(self.client.stopService())
         self.assertEqual((self.statuses, self.screen.complaints), ([130], []))
 
-    def test_output_lost(self):
-        """Whoever read the output has seen enough: no error.  A full disk is one."""
+    def test_broken_pipe_exits_0_but_full_disk_exits_1(self):
         self.board.write("geral", "um")
         for number, status in ((errno.EPIPE, 0), (errno.ENOSPC, 1)):
             self.stop()
             self.statuses.clear()
-            self.begin("history", "geral", console=Console(Broken(number), err := io.BytesIO()))
+            self.begin("history", "geral", console=Console(FailingOutput(number), err := io.BytesIO()))
             self.assertEqual(self.statuses, [status])
             self.assertEqual(b"broken" in err.getvalue(), status == 1)
             self.stop()
             self.statuses.clear()
-            self.begin("history", "geral", console=Console(Broken(number), Broken(number)))
+            self.begin("history", "geral", console=Console(FailingOutput(number), FailingOutput(number)))
             self.assertEqual(self.statuses, [status])
 
-    def test_bug(self):
-        """A mistake of ours is one sentence and the log's, never a traceback on the terminal."""
+    def test_unexpected_exception_is_logged_and_reported_in_one_line(self):
         self.patch(requests, "Login", lambda user, careful: 1 / 0)
         self.begin("login", "ana")
         self.assertEqual(self.statuses, [1])
@@ -397,8 +386,8 @@ class Once(Commanded):
         self.assertEqual(len(self.flushLoggedErrors(ZeroDivisionError)), 1)
 
 
-class Broken:
-    """An output that takes nothing."""
+class FailingOutput:
+    """An output whose writes fail with the given errno."""
 
     def __init__(self, number):
         self._number = number
@@ -407,12 +396,11 @@ class Broken:
         raise OSError(self._number, "broken")
 
 
-class Tail(Commanded):
+class TailTests(Commanded):
     def texts(self):
         return [line.rpartition(": ")[2] for line in self.screen.lines]
 
-    def test_subscribes_first(self):
-        """The subscription is there before the history is read."""
+    def test_tail_subscribes_before_it_reads_the_history(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral")
         (subscriber,) = self.sockets.subscribers
@@ -421,8 +409,7 @@ class Tail(Commanded):
         self.pass_time(0.1)
         self.assertEqual(self.texts(), ["um"])
 
-    def test_live(self):
-        """What is published appears at once; what was not is fetched."""
+    def test_tail_shows_published_posts_at_once_and_fetches_missed_ones(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral")
         self.pass_time(0.1)
@@ -436,51 +423,46 @@ class Tail(Commanded):
         self.pass_time(QUIET + 0.2)
         self.assertEqual(self.texts()[4:], ["cinco"])
 
-    def test_ends_when_interrupted(self):
-        """Ctrl-C is how a tail is meant to end."""
+    def test_interrupted_tail_exits_0(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral")
         self.successResultOf(self.client.stopService())
         self.assertEqual(self.statuses, [0])
 
-    def test_since_and_count(self):
+    def test_tail_starts_after_since_and_stops_after_count(self):
         self.board.write("geral", *"abcdef")
         self.begin("tail", "--since", "2", "--count", "3", "geral")
         self.pass_time(0.1)
         self.assertEqual(self.texts(), ["c", "d", "e"])
         self.assertEqual(self.statuses, [0])
 
-    def test_several(self):
-        """Posts of several channels say which."""
+    def test_tail_of_several_channels_labels_each_post(self):
         self.board.write("geral", "um")
         self.board.write("outro", "dois")
         self.begin("tail", "geral", "outro")
         self.pass_time(0.1)
         self.assertEqual([line.split()[0] for line in self.screen.lines], ["geral", "outro"])
 
-    def test_no_channel(self):
+    def test_tail_of_an_unknown_channel_exits_1(self):
         self.begin("tail", "nada")
         self.pass_time(0.1)
         self.assertEqual(self.statuses, [1])
         self.assertEqual(self.screen.complaints[0], "There is no such channel.")
 
-    def test_one_of_several(self):
-        """The one that there is not is named."""
+    def test_tail_of_several_channels_names_the_unknown_one(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral", "nada")
         self.pass_time(0.1)
         self.assertEqual(self.statuses, [1])
         self.assertIn("nada", self.screen.complaints[0])
 
-    def test_no_board(self):
-        """Never reached: status 3."""
+    def test_tail_exits_3_if_the_board_never_answers(self):
         self.sockets.away = {"tcp://127.0.0.1:1"}
         self.begin("tail", "geral")
         self.pass_time(5.2)
         self.assertEqual(self.statuses, [3])
 
-    def test_waits_for_the_board(self):
-        """Lost after it began: said once, waited for, and nothing is missing afterwards."""
+    def test_tail_reports_an_outage_once_and_misses_no_posts(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral")
         self.sockets.subscribers[0].linked(True)
@@ -495,22 +477,21 @@ class Tail(Commanded):
         self.assertEqual(len(self.screen.complaints), 2)
         self.assertEqual(self.texts(), ["um", "dois"])
 
-    def test_no_proxy(self):
-        """Said once when it is not there, when it is, and when it is lost."""
+    def test_tail_reports_each_loss_and_return_of_the_proxy_once(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral")
         self.pass_time(11)
-        (said,) = self.screen.complaints
-        self.assertIn("tcp://127.0.0.1:4", said)
+        (notice,) = self.screen.complaints
+        self.assertIn("tcp://127.0.0.1:4", notice)
         (subscriber,) = self.sockets.subscribers
         for up in (True, False):
             subscriber.linked(up)
             self.pass_time(11)
-        self.assertEqual(self.screen.complaints[::2], [said, said])
+        self.assertEqual(self.screen.complaints[::2], [notice, notice])
         self.assertEqual(len(self.screen.complaints), 3)
 
-    def test_a_board_that_restarts(self):
-        """One message for it, and one when it is back, however many channels and connections there are."""
+    def test_tail_reports_a_board_restart_as_one_outage(self):
+        """There is one notice for the outage and one for the recovery, however many channels are followed."""
         self.board.write("geral", "um")
         self.board.write("outro", "dois")
         self.begin("tail", "geral", "outro")
@@ -526,15 +507,14 @@ class Tail(Commanded):
             self.pass_time(seconds)
         self.assertEqual(len(self.screen.complaints), 2)
 
-    def test_reset(self):
-        """The board was set up anew: said, and read from its start."""
+    def test_tail_reports_a_reset_board_and_reads_it_from_the_start(self):
         self.board.write("geral", "um", "dois")
         self.begin("tail", "--since", "40", "geral")
         self.pass_time(0.2)
         self.assertEqual(len(self.screen.complaints), 1)
         self.assertEqual(self.texts(), ["um", "dois"])
 
-    def test_json(self):
+    def test_tail_prints_posts_as_json(self):
         self.board.write("geral", "um")
         self.begin("--json", "tail", "--count", "1", "geral")
         self.pass_time(0.1)

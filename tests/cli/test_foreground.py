@@ -1,4 +1,4 @@
-"""The client as a real process, against a board in this one: statuses, outputs, and what it leaves behind."""
+"""Runs the client as a real process against a fake board, and checks its exit status and output."""
 
 import io
 import json
@@ -28,13 +28,13 @@ from tests.support.fake_board import FakeBoard
 from tests.transport.loopback import Loopback
 
 TWISTD = "import sys; from twisted.scripts.twistd import run; sys.argv[0] = 'twistd'; run()"
-ANY = "tcp://127.0.0.1:0"
+ANY_PORT = "tcp://127.0.0.1:0"
 PIPE_BYTES = 65536
-"""What a pipe holds that nobody reads."""
+"""The capacity of a pipe's buffer."""
 
 
 class Run(ProcessProtocol):
-    """One process, from its begin to its end."""
+    """Collects the output and the exit status of a child process."""
 
     def __init__(self):
         self.out = self.err = b""
@@ -60,7 +60,7 @@ class Run(ProcessProtocol):
 
 
 class Commands(Loopback):
-    """Runs commands in a directory of their own, where they must leave nothing."""
+    """Runs commands as child processes, in a temporary directory that must stay empty."""
 
     timeout = 60
     program = TWISTD
@@ -69,8 +69,8 @@ class Commands(Loopback):
     def setUp(self):
         super().setUp()
         self.board = FakeBoard()
-        self.router = Router(self.transport, listen=[ANY], received=self.received)
-        self.publisher = Publisher(self.transport, listen=[ANY])
+        self.router = Router(self.transport, listen=[ANY_PORT], received=self.received)
+        self.publisher = Publisher(self.transport, listen=[ANY_PORT])
         self.directory = Path(tempfile.mkdtemp())
         state = tempfile.TemporaryDirectory()
         self.addCleanup(state.cleanup)
@@ -83,7 +83,7 @@ class Commands(Loopback):
             if not run.ended.called:
                 run.transport.signalProcess("KILL")
         ended = gatherResults([run.ended for run in self.running])
-        ended.addCallback(lambda _: self.directory.rmdir())  # it must be empty
+        ended.addCallback(lambda _: self.directory.rmdir())  # fails if a command left a file behind
         return ended
 
     def received(self, envelope, body):
@@ -127,14 +127,14 @@ class Commands(Loopback):
         return run.status, run.lines, run.complaints
 
 
-class Processes(Commands):
-    async def test_statuses(self):
-        """0, 1, 2 and 3, each with its sentence in the right place; no daemon, no pid file, no log, no traceback."""
+class ClientProcessTests(Commands):
+    async def test_each_outcome_has_its_exit_status_and_output_stream(self):
+        """No command daemonizes, or leaves a pid file, a log or a traceback."""
         self.board.channels = ["geral"]
         done = self.begin("--user", "ana", "publish", "geral", "-", stdin="olá\n".encode())
         refused = self.begin("--user", "ana", "publish", "nada", "oi")
-        wrong = self.begin("publish", "geral", "oi")
-        nobody = self.begin("--broker", "tcp://127.0.0.1:1", "--timeout", "0.5", "users")
+        misused = self.begin("publish", "geral", "oi")
+        unreachable = self.begin("--broker", "tcp://127.0.0.1:1", "--timeout", "0.5", "users")
         status, lines, complaints = await self.end(done)
         self.assertEqual((status, len(lines), complaints), (0, 1, []))
         (post,) = next(iter(self.board.posts.values()))
@@ -142,20 +142,19 @@ class Processes(Commands):
         status, lines, complaints = await self.end(refused)
         self.assertEqual((status, lines), (1, []))
         self.assertIn("channel", complaints[0])
-        status, lines, (complaint,) = await self.end(wrong)
+        status, lines, (complaint,) = await self.end(misused)
         self.assertEqual((status, lines), (2, []))
         self.assertIn("--user", complaint)
-        status, lines, complaints = await self.end(nobody)
+        status, lines, complaints = await self.end(unreachable)
         self.assertEqual((status, lines), (3, []))
         self.assertIn("tcp://127.0.0.1:1", complaints[0])
 
-    async def test_tail(self):
-        """It begins with the history, follows what is published, and Ctrl-C is its good end."""
+    async def test_tail_shows_history_then_new_posts_and_exits_0_on_ctrl_c(self):
         self.board.write("geral", "um")
         tail = self.begin("--json", "tail", "geral")
         await self.until(lambda: len(tail.lines) == 1)
         publications = self.board.write("geral", "dois")
-        # What is published before a subscription has arrived is lost; what comes again is known by its number.
+        # Publish repeatedly, because the subscription may not have arrived yet. The client drops duplicates.
         publishing = LoopingCall(
             lambda: [self.publisher.publish(*publication) for publication in publications]
         )
@@ -167,35 +166,33 @@ class Processes(Commands):
         self.assertEqual((status, complaints), (0, []))
         self.assertEqual([json.loads(line)["message"] for line in lines], ["um", "dois"])
 
-    async def test_interrupted(self):
-        """Ended by a signal before there is an answer."""
+    async def test_signal_before_a_reply_exits_130(self):
         self.board.refusal = Refusal(Code.OVERLOADED)
         run = self.begin("users")
         await self.until(lambda: self.board.seen)
         run.transport.signalProcess("TERM")
         self.assertEqual(await self.end(run), (130, [], []))
 
-    async def test_interrupted_while_nobody_reads(self):
-        """It waits in a write, where the reactor hears of no signal."""
+    async def test_signal_ends_a_process_that_is_blocked_on_a_full_pipe(self):
+        """The reactor can't handle the signal while the process is blocked in a write."""
         for _ in range(2):
             self.board.write("geral", "x" * PIPE_BYTES)
         reading, writing = os.pipe()
         self.addCleanup(os.close, reading)
         self.addCleanup(os.close, writing)
-        impatient = "from bulletin.roles import ending; ending.PATIENCE = 1; "
-        run = self.begin("history", "geral", out=writing, before=impatient)
+        short_timeout = "from bulletin.runtime import shutdown; shutdown.PATIENCE = 1; "
+        run = self.begin("history", "geral", out=writing, before=short_timeout)
         await self.until(lambda: not select.select([], [writing], [], 0)[1])
         run.transport.signalProcess("TERM")
         self.assertEqual(await self.end(run), (130, [], []))
 
-    async def test_reader_leaves(self):
-        """Whoever reads the output has seen enough: no error, no traceback."""
+    async def test_tail_exits_0_when_its_pipe_is_closed(self):
         self.board.write("geral", "um")
         reading, writing = os.pipe()
         os.set_blocking(reading, False)
         tail = self.begin("tail", "geral", out=writing)
         os.close(writing)
-        await self.until(lambda: has_line(reading))
+        await self.until(lambda: read_available(reading))
         os.close(reading)
         publishing = LoopingCall(lambda: self.publisher.publish(*self.board.write("geral", "mais")[0]))
         publishing.start(0.05)
@@ -203,37 +200,36 @@ class Processes(Commands):
         publishing.stop()
         self.assertEqual(ended, (0, [], []))
 
-    async def test_reader_leaves_a_quiet_channel(self):
-        """As ``tail geral | head -1`` does: nothing more is ever written, and the process ends all the same."""
+    async def test_tail_notices_a_closed_pipe_without_writing_to_it(self):
+        """``tail geral | head -1`` must end even if the channel gets no more posts."""
         self.board.write("geral", "um")
-        for make in (os.pipe, pipe_of_sockets):
+        for make in (os.pipe, socket_pair):
             reading, writing = make()
             os.set_blocking(reading, False)
             tail = self.begin("tail", "geral", out=writing)
             os.close(writing)
-            await self.until(lambda reading=reading: has_line(reading))
+            await self.until(lambda reading=reading: read_available(reading))
             os.close(reading)
             self.assertEqual(await self.end(tail), (0, [], []))
 
-    async def test_terminal_closed(self):
-        """One that no signal tells of it: a command in the background."""
+    async def test_tail_exits_when_its_terminal_is_closed(self):
+        """A background command gets no SIGHUP, so it must notice the hang-up itself."""
         self.board.write("geral", "um")
         master, terminal = pty.openpty()
         os.set_blocking(master, False)
         tail = self.begin("tail", "geral", out=terminal)
         os.close(terminal)
-        await self.until(lambda: has_line(master))
-        os.write(master, b"typed\n")  # that is no end: the next post is shown
+        await self.until(lambda: read_available(master))
+        os.write(master, b"typed\n")  # input is not a hang-up, so the next post is still shown
         publications = self.board.write("geral", "dois")
         publishing = LoopingCall(lambda: self.publisher.publish(*publications[0]))
         publishing.start(0.05)
-        await self.until(lambda: b"dois" in has_line(master))
+        await self.until(lambda: b"dois" in read_available(master))
         publishing.stop()
         os.close(master)
         self.assertEqual(await self.end(tail), (0, [], []))
 
-    async def test_in_doubt(self):
-        """The command that settles it is printed whole, as a shell takes it."""
+    async def test_unanswered_post_prints_a_shell_quoted_retry_command(self):
         self.patch(self.router, "send_to", lambda *_: None)
         self.board.write("geral", "um")
         run = self.begin("--user", "ana", "publish", "--timeout", "0.5", " geral", "-", stdin=b"it's\nme\n")
@@ -249,8 +245,8 @@ class Processes(Commands):
         )
         self.assertEqual(id_, self.board.seen[0].heading.id)
 
-    async def test_output_closed(self):
-        """By the shell's ``>&-``: a sentence and no traceback, and no socket gets the output's number."""
+    async def test_closed_stdout_is_an_error_but_closed_stderr_is_not(self):
+        """After the shell's ``>&-``, there is no traceback, and no socket takes over the descriptor."""
         self.board.users = ["ana"]
         run = self.begin("users", before="import os, sys; os.close(1); sys.stdout = sys.__stdout__ = None; ")
         status, lines, complaints = await self.end(run)
@@ -260,31 +256,28 @@ class Processes(Commands):
         run = self.begin("users", before="import os, sys; os.close(2); sys.stderr = sys.__stderr__ = None; ")
         self.assertEqual(await self.end(run), (0, ["ana"], []))
 
-    async def test_script(self):
-        """An interactive session whose lines come from a pipe: in order, and the status says what came of them."""
+    async def test_piped_session_runs_lines_in_order_and_reports_failure_in_its_status(self):
         self.board.write("geral", "um")
         lines = "/entrar geral\noi, bia\nção".encode()
-        status, shown, asides = await self.end(self.begin("--user", "ana", "interactive", stdin=lines))
+        status, shown, notices = await self.end(self.begin("--user", "ana", "interactive", stdin=lines))
         self.assertEqual((status, [line.partition(": ")[2] for line in shown]), (0, ["um", "oi, bia", "ção"]))
-        self.assertEqual(len(asides), 2)
-        status, shown, asides = await self.end(
+        self.assertEqual(len(notices), 2)
+        status, shown, notices = await self.end(
             self.begin("--user", "ana", "interactive", stdin=b"/join geral\n/jion\n")
         )
         self.assertEqual((status, len(shown)), (1, 3))
-        self.assertIn("/join", asides[-1])
-        status, shown, asides = await self.end(self.begin("interactive"))
-        self.assertEqual((status, shown, len(asides)), (2, [], 1))
+        self.assertIn("/join", notices[-1])
+        status, shown, notices = await self.end(self.begin("interactive"))
+        self.assertEqual((status, shown, len(notices)), (2, [], 1))
 
-    async def test_script_interrupted(self):
-        """While it waits for a line it can be ended."""
+    async def test_piped_session_can_be_interrupted_while_it_waits_for_input(self):
         run = self.begin("--user", "ana", "interactive", stdin=b"/users\n", more=True)
         await self.until(lambda: run.lines)
         run.transport.signalProcess("TERM")
         status, lines, _ = await self.end(run)
         self.assertEqual((status, lines), (130, ["ana"]))
 
-    async def test_log_on_request(self):
-        """``twistd --logfile`` is obeyed."""
+    async def test_twistd_logfile_option_writes_a_log(self):
         log = self.directory / "client.log"
         run = self.begin("users", twistd=["--logfile", str(log)])
         self.assertEqual(await self.end(run), (0, [], []))
@@ -292,31 +285,33 @@ class Processes(Commands):
         log.unlink()
 
 
-def pipe_of_sockets():
-    """What sshd gives a command that has no terminal."""
+def socket_pair():
+    """Return the descriptors of a socket pair, which is what sshd gives a command without a terminal."""
     return tuple(end.detach() for end in socket.socketpair())
 
 
-def has_line(descriptor):
-    """Whether a pipe has something to read, which is taken out."""
+def read_available(descriptor):
+    """Read what a non-blocking descriptor has available, which may be nothing."""
     try:
         return os.read(descriptor, 4096)
     except BlockingIOError:
         return b""
 
 
-class Ending(Loopback):
-    def test_what_cannot_start_is_said_once(self):
-        class Refused(Role):
+class StartupFailureTests(Loopback):
+    def test_startup_error_is_printed_once_and_exits_2(self):
+        class FailingRole(Role):
             label = "client"
 
             def open(self):
                 raise EndpointError("there is no such network interface")
 
         self.patch(sys, "__stderr__", io.StringIO())
-        self.patch(shutdown, "stop_on_signals", lambda reactor, overdue: None)  # they are this process's
+        self.patch(
+            shutdown, "stop_on_signals", lambda reactor, overdue: None
+        )  # leave the test runner's signal handlers alone
         clock = MemoryReactorClock()
-        foreground = Foreground(Refused(sockets=NO_SOCKETS, reactor=clock), Deferred(), clock)
+        foreground = Foreground(FailingRole(sockets=NO_SOCKETS, reactor=clock), Deferred(), clock)
         foreground.startService()
         clock.run()
         self.assertEqual(sys.__stderr__.getvalue(), "client: there is no such network interface.\n")

@@ -1,4 +1,4 @@
-"""What ``bulletin`` remembers, what wins over it, and the help."""
+"""Tests the saved configuration of ``bulletin``, what overrides it, and the help."""
 
 import json
 import sys
@@ -12,7 +12,7 @@ from bulletin.cli.main import Options, meant
 from bulletin.language import Complaint
 
 
-class Remembered(SynchronousTestCase):
+class SavedConfigTests(SynchronousTestCase):
     def setUp(self):
         folder = Path(self.mktemp()).absolute()
         self.environment = {"XDG_CONFIG_HOME": str(folder), "XDG_STATE_HOME": str(folder)}
@@ -24,26 +24,28 @@ class Remembered(SynchronousTestCase):
         options.parseOptions(arguments)
         return options
 
-    def test_options_and_variables_win(self):
-        def told(*arguments, **environment):
+    def test_options_and_variables_override_the_saved_config(self):
+        def broker_and_user(*arguments, **environment):
             options = self.parse(*arguments, **environment)
             return options["broker"][0], options["user"]
 
-        self.assertEqual(told("users"), ("tcp://127.0.0.1:5555", None))
+        self.assertEqual(broker_and_user("users"), ("tcp://127.0.0.1:5555", None))
         self.parse("users", "--broker", "a:1").remember(user="ana")
-        self.assertEqual(told("users"), ("tcp://a:1", "ana"))
-        self.assertEqual(told("users", BULLETIN_BROKER="b:2", BULLETIN_USER=""), ("tcp://b:2", "ana"))
+        self.assertEqual(broker_and_user("users"), ("tcp://a:1", "ana"))
         self.assertEqual(
-            told("users", "--broker", "c:3", "--user", "bia", BULLETIN_BROKER="b:2"), ("tcp://c:3", "bia")
+            broker_and_user("users", BULLETIN_BROKER="b:2", BULLETIN_USER=""), ("tcp://b:2", "ana")
+        )
+        self.assertEqual(
+            broker_and_user("users", "--broker", "c:3", "--user", "bia", BULLETIN_BROKER="b:2"),
+            ("tcp://c:3", "bia"),
         )
 
-    def test_a_command_that_needs_a_name(self):
-        """The advice is the command that remembers it."""
+    def test_missing_user_error_suggests_bulletin_login(self):
         self.patch(sys, "argv", ["/usr/bin/bulletin"])
         with self.assertRaisesRegex(usage.UsageError, "bulletin login"):
             self.parse("inbox")
 
-    def test_a_key_belongs_to_its_board(self):
+    def test_saved_key_is_used_only_with_the_saved_board(self):
         key = "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD"
         self.parse("users", "--broker", "a:1", "--board-key", key).remember()
         for words, environment, has_key in (
@@ -60,7 +62,7 @@ class Remembered(SynchronousTestCase):
         self.parse("connect", "b:2").remember()
         self.assertEqual(json.loads(self.path.read_text()), {"broker": "tcp://b:2"})
 
-    def test_what_a_later_version_keeps_there_stays(self):
+    def test_unknown_fields_in_the_config_are_preserved(self):
         self.path.write_text('{"broker": "tcp://a:1", "colours": {"tcp://a:1": "blue"}}')
         self.parse("connect", "b:2").remember()
         self.assertEqual(
@@ -68,7 +70,7 @@ class Remembered(SynchronousTestCase):
         )
         self.assertEqual(self.path.stat().st_mode & 0o777, 0o600)
 
-    def test_a_token_is_for_one_name_at_one_board(self):
+    def test_saved_token_applies_to_one_user_on_one_board(self):
         for user in ("bia", "ana"):
             self.parse("login", user, "--broker", "a:1").entered(user, f"bib_{user}")
         for arguments, token in (
@@ -84,8 +86,7 @@ class Remembered(SynchronousTestCase):
         self.parse("logout").left("ana")
         self.assertIsNone(self.parse("users")["token"])
 
-    def test_a_damaged_file(self):
-        """It is named, and stays as it is."""
+    def test_corrupt_config_is_reported_and_left_unchanged(self):
         options = self.parse("users")
         for damaged in ("", "[]", '{"user": 1}', "\0", "[" * 100_000):
             self.path.write_text(damaged)
@@ -94,8 +95,8 @@ class Remembered(SynchronousTestCase):
             self.assertEqual(self.path.read_text(), damaged)
 
 
-class Addresses(SynchronousTestCase):
-    def test_as_people_paste_them(self):
+class AddressTests(SynchronousTestCase):
+    def test_pasted_addresses_are_converted_to_broker_addresses(self):
         for pasted, address in (
             ("10.0.0.1", "10.0.0.1"),
             (" TCP://10.0.0.1:6555/ ", "10.0.0.1:6555"),
@@ -108,8 +109,8 @@ class Addresses(SynchronousTestCase):
             self.assertEqual(meant(pasted), address)
 
 
-class Help(SynchronousTestCase):
-    def test_one_screen_with_every_command(self):
+class HelpTests(SynchronousTestCase):
+    def test_help_names_every_command_and_fits_one_screen(self):
         self.patch(sys, "argv", ["/usr/bin/bulletin"])
         for language in ("en", "pt_BR"):
             options = Options({"LANG": language})

@@ -1,4 +1,4 @@
-"""How results look; above all, that nobody else's text commands or deceives a terminal."""
+"""Tests the output formats, and that untrusted text can't control a terminal or forge a post."""
 
 import errno
 import json
@@ -18,7 +18,7 @@ from tests.support.fake_board import Screen
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
 PUBLISHED = "Published as number {seq} of {stream}."
-ANYTHING = settings(deadline=None, max_examples=200, derandomize=True)
+PROPERTY_SETTINGS = settings(deadline=None, max_examples=200, derandomize=True)
 HOSTILE = st.text(
     st.characters() | st.sampled_from("\x1b\x07\x9b\r\n\t\x00\u202e\u2066\u200b\u2028\ufeff"), max_size=40
 )
@@ -28,12 +28,12 @@ def post(message, *, user="bob", stream="geral", received=1_700_000_000.0):
     return Published(StreamKind.CHANNEL, stream, 3, "b:1", user, message, 1.0, None, 103, received, 0.5)
 
 
-class ForPeople(SynchronousTestCase):
+class TextOutputTests(SynchronousTestCase):
     def setUp(self):
         self.screen = Screen()
         self.show = Show(self.screen.console, ENGLISH, zone=UTC)
 
-    def test_post(self):
+    def test_post_shows_its_number_time_author_and_text(self):
         self.show.post(post("oi"))
         self.show.post(post("oi"), stream=True)
         self.assertEqual(
@@ -41,17 +41,16 @@ class ForPeople(SynchronousTestCase):
             ["#3 2023-11-14 22:13:20 bob: oi", "geral #3 2023-11-14 22:13:20 bob: oi"],
         )
 
-    def test_lines(self):
-        """A text of several lines cannot look like several posts."""
+    def test_multiline_post_cannot_pose_as_several_posts(self):
         self.show.post(post("one\n#4 2023-11-14 22:13:21 eva: two\r\n\tthree\u2028four"))
         first, *rest = self.screen.lines
         self.assertEqual(first, "#3 2023-11-14 22:13:20 bob: one")
         self.assertEqual(len(rest), 3)
         self.assertTrue(all(line.startswith(CONTINUED) for line in rest))
 
-    @ANYTHING
+    @PROPERTY_SETTINGS
     @given(HOSTILE, HOSTILE)
-    def test_anything(self, message, user):
+    def test_no_post_can_emit_control_characters_or_forge_a_line(self, message, user):
         screen = Screen()
         Show(screen.console, ENGLISH, zone=UTC).post(post(message, user=user))
         text = screen.out.getvalue().decode()
@@ -60,17 +59,15 @@ class ForPeople(SynchronousTestCase):
         self.assertTrue(all(line.startswith(CONTINUED) for line in rest))
         self.assertFalse([c for c in text if unicodedata.category(c) == "Cc" and c != "\n"])
 
-    def test_times(self):
-        """A time that no calendar has is shown as it is."""
+    def test_out_of_range_timestamp_is_shown_as_a_number(self):
         self.show.post(post("oi", received=1e17))
         self.assertEqual(self.screen.lines, ["#3 1e+17 bob: oi"])
 
-    def test_bell(self):
+    def test_post_without_a_text_takes_one_line(self):
         self.show.post(post(None))
         self.assertEqual(len(self.screen.lines), 1)
 
-    def test_sentences(self):
-        """Both languages, and nobody's name as it is."""
+    def test_names_in_messages_are_escaped_in_both_languages(self):
         for language in (ENGLISH, PORTUGUESE):
             show = Show(self.screen.console, language)
             show.posted(PUBLISHED, "a\x1b", Posted("i", 3, Receipt(9, 2, bytes(2))), receipt=True)
@@ -79,8 +76,7 @@ class ForPeople(SynchronousTestCase):
         self.assertEqual(len(lines), 6)
         self.assertFalse([line for line in lines if "\x1b" in line])
 
-    def test_refusals(self):
-        """The sentence in the person's language; and whether it may have taken effect."""
+    def test_refusal_is_translated_and_warns_of_an_unknown_outcome(self):
         refusal = Refusal(Code.NO_SUCH_CHANNEL)
         for language in (ENGLISH, PORTUGUESE):
             self.assertEqual(refusal_words(refusal, "x", language), refusal.sentence(language.code))
@@ -92,15 +88,15 @@ class ForPeople(SynchronousTestCase):
             refusal_words(Refusal(Code.UNSPECIFIED, definite=True), "New\x1b!", ENGLISH), "New\\x1b!"
         )
 
-    def test_how_to_settle_a_doubt(self):
-        """By a command, with its line ends but harmless, where there is one; never after what is certain."""
+    def test_retry_command_is_shown_only_for_an_unknown_outcome(self):
+        """The command keeps its line breaks, but other control characters are escaped."""
         command = "twistd bulletin-client publish --id x:1 geral 'um\ndois\x1b'"
-        doubt = refusal_words(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH, command)
-        self.assertTrue(doubt.endswith(command.replace("\x1b", "\\x1b")))
+        advice = refusal_words(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH, command)
+        self.assertTrue(advice.endswith(command.replace("\x1b", "\\x1b")))
         self.assertNotIn("--id", refusal_words(Refusal(Code.NO_LEADER), "", ENGLISH, command))
 
 
-class ForPrograms(SynchronousTestCase):
+class JsonOutputTests(SynchronousTestCase):
     def setUp(self):
         self.screen = Screen()
         self.show = Show(self.screen.console, ENGLISH, json=True)
@@ -109,7 +105,7 @@ class ForPrograms(SynchronousTestCase):
     def objects(self):
         return [json.loads(line) for line in self.screen.lines]
 
-    def test_objects(self):
+    def test_each_result_is_one_json_object(self):
         self.show.result(["geral"], channel="geral")
         self.show.posted(PUBLISHED, "geral", Posted("i:1", 3, Receipt(9, 2, b"\xab")))
         self.show.more("--before", 7)
@@ -122,8 +118,7 @@ class ForPrograms(SynchronousTestCase):
             ],
         )
 
-    def test_post(self):
-        """The shape of the wire."""
+    def test_post_has_the_protocols_fields_on_one_ascii_line(self):
         self.show.post(post("o\x1bi\n"), stream=True)
         (line,) = self.screen.lines
         self.assertTrue(line.isascii() and line.isprintable())
@@ -132,40 +127,35 @@ class ForPrograms(SynchronousTestCase):
             (item["type"], item["message"], item["seq"], item["canal"]), ("channel", "o\x1bi\n", 3, "geral")
         )
 
-    def test_refusal(self):
-        """An object for the program, and the sentence for whoever looks."""
+    def test_refusal_is_an_object_on_stdout_and_a_message_on_stderr(self):
         self.show.refused(Refusal(Code.TIMED_OUT), "Not in time.")
         (item,) = self.objects
         self.assertEqual((item["erro"], item["definitivo"]), ("tempo_esgotado", False))
         self.assertEqual(self.screen.complaints, [item["description"]])
         self.assertNotIn("id", item)
 
-    def test_refusal_of_a_post(self):
-        """The id with which it can be settled, if there is a doubt."""
+    def test_refusal_includes_the_id_only_if_the_outcome_is_unknown(self):
         self.show.refused(Refusal(Code.TIMED_OUT), "", "x:1")
         self.show.refused(Refusal(Code.NO_SUCH_CHANNEL), "", "x:2")
         self.assertEqual([item.get("id") for item in self.objects], ["x:1", None])
 
-    def test_refusal_of_a_name(self):
-        """The existing one that was probably meant."""
+    def test_refusal_includes_the_similar_name(self):
         self.show.refused(Refusal(Code.SIMILAR_NAME, similar="José"), "")
         self.assertEqual(self.objects[0]["parecido"], "José")
 
-    def test_notice(self):
+    def test_notice_goes_to_stderr_only(self):
         self.show.notice("{channel}: the board is back.", channel="geral")
         self.assertEqual((self.screen.lines, len(self.screen.complaints)), ([], 1))
 
 
-class Outputs(SynchronousTestCase):
-    def test_encoding(self):
-        """What the terminal's encoding lacks is written out."""
+class ConsoleTests(SynchronousTestCase):
+    def test_characters_missing_from_the_encoding_are_escaped(self):
         screen = Screen()
         screen.console.encoding = "ascii"
         screen.console.line("olá ✓")
         self.assertEqual(screen.lines, ["ol\\xe1 \\u2713"])
 
-    def test_lost(self):
-        """Nobody reads any more: remembered, not raised."""
+    def test_broken_pipe_is_recorded_instead_of_raised(self):
 
         class Broken:
             def write(self, data):

@@ -1,4 +1,4 @@
-"""The library, the commands and the chat session can do the same things."""
+"""Checks that the library, the command line and the chat session offer the same operations."""
 
 from pathlib import Path
 from types import SimpleNamespace
@@ -13,8 +13,8 @@ from bulletin.core.wire.requests import BY_NAME
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
 
-ABILITIES = {
-    # operation: the method of Board, the command, the command of the session
+ENTRY_POINTS = {
+    # operation: (method of Board, command, slash command)
     "login": ("login", "login", "password"),
     "users": ("users", "users", "users"),
     "channel": ("create", "create", "create"),
@@ -31,16 +31,16 @@ ABILITIES = {
     "react": ("react", "react", "react"),
     "set": ("set", "channel", "topic"),
     "settings": ("settings", "channel", "topic"),
-    "present": ("present", None, "who"),  # a command is over at once
-    "create_webhook": ("create_webhook", "webhook", None),  # set up once, where the address is configured
+    "present": ("present", None, "who"),  # a one-shot command is never online
+    "create_webhook": ("create_webhook", "webhook", None),  # a one-time setup, done from a shell
     "webhooks": ("webhooks", "webhook", None),
     "revoke_webhook": ("revoke_webhook", "webhook", None),
-    "hook": (None, None, None),  # for the web role
+    "hook": (None, None, None),  # only the web role sends this
 }
 
 
 class SecretTests(SynchronousTestCase):
-    def test_a_post_with_an_id_of_the_caller_can_be_repeated_from_another_machine(self):
+    def test_default_secret_is_not_sent_with_a_caller_supplied_id(self):
         async def echo(request, _expected, **_options):
             return request
 
@@ -50,11 +50,11 @@ class SecretTests(SynchronousTestCase):
 
 
 class TableTests(SynchronousTestCase):
-    def test_each_operation_is_in_each_client(self):
-        self.assertEqual({BY_NAME[name] for name in ABILITIES}, set(BY_NAME.values()))
+    def test_every_operation_is_offered_by_every_client(self):
+        self.assertEqual({BY_NAME[name] for name in ENTRY_POINTS}, set(BY_NAME.values()))
         session = {name for command in slash_commands.COMMANDS for name in (command.name, *command.further)}
         offered = (set(dir(Board)), {command.name for command in Options.commands}, session)
-        for column, names in zip(zip(*ABILITIES.values(), strict=True), offered, strict=True):
+        for column, names in zip(zip(*ENTRY_POINTS.values(), strict=True), offered, strict=True):
             self.assertEqual(set(column) - {None} - names, set())
         self.assertEqual({"delete-channel", *CHANGES} - session, set())
 
@@ -65,7 +65,7 @@ class SessionTests(SessionTestCase):
         self.board = self.sockets.board = CoreBoard()
         self.board.do("login", user="bia")
 
-    def test_a_private_conversation_has_all_that_a_channel_has(self):
+    def test_private_conversation_supports_replies_files_reactions_and_edits(self):
         file = self.folder / "plan.txt"
         file.write_text("the plan")
         self.begin()
@@ -83,14 +83,16 @@ class SessionTests(SessionTestCase):
         self.type("/with bia /quit", "/with bia /delete", "/with bia /reply #9 x")
         self.assertEqual(len(self.errors), 3)
 
-    def test_an_owner_looks_after_a_channel(self):
+    def test_owner_can_configure_and_delete_a_channel_from_a_session(self):
         self.begin()
         self.type("/password")
         self.answer("a password", "a password")
         self.type("/create geral", "/title Turma A", "/keep-days 30", "/archive")
-        shown = self.board.do("settings", channel="geral")
-        shown = shown.get("ajustes", shown)
-        self.assertEqual((shown["titulo"], shown["guardar_dias"], shown["arquivado"]), ("Turma A", 30, True))
+        settings = self.board.do("settings", channel="geral")
+        settings = settings.get("ajustes", settings)
+        self.assertEqual(
+            (settings["titulo"], settings["guardar_dias"], settings["arquivado"]), ("Turma A", 30, True)
+        )
         self.type("/delete-channel other")
         self.assertEqual(self.board.do("channels")["channels"], ["geral"])
         self.type("/delete-channel geral")

@@ -1,4 +1,4 @@
-"""The client's command line."""
+"""Tests the parsing of the client's command line, its error messages and its help."""
 
 import io
 import os
@@ -18,14 +18,14 @@ from bulletin.runtime import text_input
 from tools import translations
 
 
-class Parsed(SynchronousTestCase):
+class ParserTests(SynchronousTestCase):
     def parse(self, *arguments, **environment):
         options = Options(environment)
         options.parseOptions(arguments)
         return options
 
-    def refused(self, *arguments, **environment):
-        """The one line of a mistake in the outer options, or the status and the line of one in the command's."""
+    def usage_error(self, *arguments, **environment):
+        """Parse an invalid command line, and return its one-line error message."""
         err = io.StringIO()
         self.patch(sys, "stderr", err)
         try:
@@ -36,9 +36,9 @@ class Parsed(SynchronousTestCase):
             self.assertEqual(end.code, 2)
             self.assertEqual(len(err.getvalue().splitlines()), 1)
             return err.getvalue().strip()
-        raise AssertionError(f"{arguments} was taken")
+        raise AssertionError(f"{arguments} was accepted")
 
-    def test_defaults(self):
+    def test_defaults_point_to_a_board_on_localhost(self):
         options = self.parse("tail", "geral")
         self.assertEqual(options["broker"], ("tcp://127.0.0.1:5555",))
         self.assertEqual(options["proxy"], ("tcp://127.0.0.1:5558",))
@@ -46,8 +46,8 @@ class Parsed(SynchronousTestCase):
             (options["timeout"], options["lang"], options["json"], options["user"]), (5.0, "en", False, None)
         )
 
-    def test_the_proxies_are_the_brokers(self):
-        """Those of another board would be heard as if their posts were this one's."""
+    def test_default_proxies_are_derived_from_the_brokers(self):
+        """A fixed default could be the proxy of another board, whose posts would be mistaken for this one's."""
         brokers = "tcp://10.0.0.1:6555,tcp://[::1]:7000"
         self.assertEqual(
             self.parse("--broker", brokers, "tail", "a")["proxy"], ("tcp://10.0.0.1:6558", "tcp://[::1]:7003")
@@ -56,22 +56,20 @@ class Parsed(SynchronousTestCase):
         options = self.parse("--broker", "ipc://b", "tail", "a", BULLETIN_PROXY="ipc://p")
         self.assertEqual(options["proxy"], ("ipc://p",))
         for broker in ("ipc://b", "tcp://a:65533"):
-            self.assertIn("--proxy", self.refused("--broker", broker, "tail", "a"))
+            self.assertIn("--proxy", self.usage_error("--broker", broker, "tail", "a"))
             self.assertEqual(self.parse("--broker", broker, "users")["broker"], (broker,))
 
-    def test_a_call_for_help_is_no_post(self):
-        self.assertIn("--help", self.refused("--user", "ana", "publish", "geral", "--help"))
+    def test_help_in_place_of_the_text_is_not_posted(self):
+        self.assertIn("--help", self.usage_error("--user", "ana", "publish", "geral", "--help"))
 
-    def test_every_command(self):
-        """Each command that is listed can be parsed with what it says that it needs."""
+    def test_every_command_parses_with_its_required_arguments(self):
         for command in COMMANDS:
             needed = [each for each in command.arguments if not each.optional]
-            given = ["👍" if each.key == "emoji" else str(number) for number, each in enumerate(needed, 1)]
-            options = self.parse("--user", "ana", command.name, *given)
+            words = ["👍" if each.key == "emoji" else str(number) for number, each in enumerate(needed, 1)]
+            options = self.parse("--user", "ana", command.name, *words)
             self.assertIs(options.command, command)
 
-    def test_before_and_after(self):
-        """Options for all commands may stand on either side; nearer to the end wins, and over the environment."""
+    def test_last_global_option_wins_over_earlier_ones_and_variables(self):
         options = self.parse(
             "--user", "ana", "--timeout", "2", "users", "--user", "bia", "--json", BULLETIN_USER="caio"
         )
@@ -79,43 +77,42 @@ class Parsed(SynchronousTestCase):
         self.assertEqual(self.parse("--user", "ana", "users", BULLETIN_USER="caio")["user"], "ana")
         self.assertEqual(self.parse("users", BULLETIN_USER="caio")["user"], "caio")
 
-    def test_options_behind_arguments(self):
+    def test_options_may_follow_the_arguments(self):
         options = self.parse("tail", "geral", "--limit", "3", "avisos", "--count=1", "--json")
         self.assertEqual(options.given["channels"], ("geral", "avisos"))
         self.assertEqual((options["limit"], options["count"]), (3, 1))
         self.assertTrue(options["json"])
 
-    def test_shortened_options(self):
-        """As long as it is clear which one is meant."""
+    def test_unambiguous_option_prefixes_are_accepted(self):
         for words in (["geral", "--loc"], ["--loc", "geral"], ["geral", "--loc", "--lim", "3"]):
             options = self.parse("history", *words)
             self.assertEqual((options.given["channel"], options["local"]), ("geral", True))
 
-    def test_a_mistyped_option_behind_an_argument(self):
-        self.assertIn("--sicne", self.refused("tail", "geral", "--sicne", "3"))
+    def test_mistyped_option_after_an_argument_is_reported(self):
+        self.assertIn("--sicne", self.usage_error("tail", "geral", "--sicne", "3"))
 
-    def test_own_environment(self):
+    def test_command_options_are_read_from_variables(self):
         self.assertEqual(self.parse("history", "geral", BULLETIN_LIMIT="7")["limit"], 7)
 
-    def test_several_endpoints(self):
+    def test_broker_option_accepts_several_endpoints(self):
         options = self.parse("--broker", "tcp://a:1,tcp://b:2", "users")
         self.assertEqual(options["broker"], ("tcp://a:1", "tcp://b:2"))
 
-    def test_text_that_looks_like_an_option(self):
-        """After the first argument everything is an argument."""
+    def test_post_text_may_look_like_an_option(self):
+        """In a command that posts, everything after the first argument is an argument."""
         options = self.parse("publish", "--user", "ana", "geral", "--json")
         self.assertEqual((options.given["channel"], options.given["text"]), ("geral", "--json"))
         self.assertFalse(options["json"])
 
-    def test_page(self):
-        given = self.parse("history", "--since", "0", "--limit", "3", "--local", "geral").given
-        self.assertEqual(given, {"channel": "geral", "since": 0, "before": None, "limit": 3, "local": True})
+    def test_history_receives_its_paging_options(self):
+        values = self.parse("history", "--since", "0", "--limit", "3", "--local", "geral").given
+        self.assertEqual(values, {"channel": "geral", "since": 0, "before": None, "limit": 3, "local": True})
 
-    def test_tail(self):
-        given = self.parse("tail", "--limit", "0", "geral", "outro").given
-        self.assertEqual(given, {"channels": ("geral", "outro"), "since": None, "limit": 0, "count": None})
+    def test_tail_accepts_several_channels_and_a_zero_limit(self):
+        values = self.parse("tail", "--limit", "0", "geral", "outro").given
+        self.assertEqual(values, {"channels": ("geral", "outro"), "since": None, "limit": 0, "count": None})
 
-    def test_standard_input(self):
+    def test_text_from_stdin_is_decoded_and_size_limited(self):
         for data, expected in (
             (b"oi\n", "oi"),
             (b"ol\xc3\xa1\r\n", "olá"),
@@ -131,19 +128,19 @@ class Parsed(SynchronousTestCase):
             self.assertEqual(options.given["text"], expected)
         for data in (b"\xff", b"\xff\xfea", b"x" * 65_538, b"x" * 300_000):
             self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(data)))
-            self.assertIn("tandard input", self.refused("--user", "ana", "send", "bia", "-"))
+            self.assertIn("tandard input", self.usage_error("--user", "ana", "send", "bia", "-"))
 
-    def test_the_command_that_settles_a_post_has_the_same_text(self):
-        """Also where that came from standard input: with another one the board would refuse the id."""
+    def test_retry_command_includes_the_text_that_came_from_stdin(self):
+        """The board would refuse the same id with a different text."""
         typed = ["--user=ana", "publish", "geral", "-"]
         self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(b"if a:\n\tb = 'c'\n\n")))
         options = self.parse(*typed)
         self.patch(sys, "argv", ["twistd", "bulletin-client", *typed])
-        said = in_doubt(Language("en"), with_id(options, "x:1"))
-        again = self.parse(*shlex.split(said.partition("twistd ")[2])[1:])
-        self.assertEqual(again.given, {**options.given, "id": "x:1"})
+        advice = in_doubt(Language("en"), with_id(options, "x:1"))
+        retry = self.parse(*shlex.split(advice.partition("twistd ")[2])[1:])
+        self.assertEqual(retry.given, {**options.given, "id": "x:1"})
 
-    def test_mistakes(self):
+    def test_usage_errors_say_what_is_wrong(self):
         for arguments, words in (
             ([], "a command is missing"),
             (["nope"], "'nope'. --help"),
@@ -170,10 +167,9 @@ class Parsed(SynchronousTestCase):
             (["--user", "ana", "delete", "geral", "last"], "'last'"),
             (["channel"], "CHANNEL is missing"),
         ):
-            self.assertIn(words.lower(), self.refused(*arguments).lower())
+            self.assertIn(words.lower(), self.usage_error(*arguments).lower())
 
-    def test_language(self):
-        """By the option wherever it stands, by its variable, else by the locale."""
+    def test_language_comes_from_the_option_then_the_variable_then_the_locale(self):
         for arguments, environment, expected in (
             (["users"], {}, "en"),
             (["users"], {"LANG": "pt_BR"}, "pt"),
@@ -184,7 +180,7 @@ class Parsed(SynchronousTestCase):
             options = self.parse(*arguments, **environment)
             self.assertEqual((options["lang"], options.language), (expected, Language(expected)))
 
-    def test_mistakes_in_portuguese(self):
+    def test_usage_errors_are_translated_to_portuguese(self):
         for arguments, words in (
             ([], "Falta o comando"),
             (["nope"], "comando 'nope'"),
@@ -199,21 +195,20 @@ class Parsed(SynchronousTestCase):
             (["inbox"], "--user NOME"),
         ):
             with self.subTest(arguments=arguments):
-                self.assertIn(words.lower(), self.refused(*arguments, LANG="pt_BR.UTF-8").lower())
-                self.assertIn(words.lower(), self.refused("--lang", "pt", *arguments).lower())
+                self.assertIn(words.lower(), self.usage_error(*arguments, LANG="pt_BR.UTF-8").lower())
+                self.assertIn(words.lower(), self.usage_error("--lang", "pt", *arguments).lower())
 
-    def test_short_options(self):
-        """There is none, whatever longer ones begin with."""
-        self.assertIn("'-l'", self.refused("-l", "users"))
+    def test_single_letter_options_are_rejected(self):
+        self.assertIn("'-l'", self.usage_error("-l", "users"))
 
-    def test_arguments_are_text_like_any_other(self):
-        """A file's text that a shell put there has its mark and its line ends."""
+    def test_arguments_are_decoded_like_the_text_of_a_file(self):
+        """Text that a shell substitutes from a file may have a byte order mark and CRLF line endings."""
         self.patch(text_input, "locale_encoding", lambda: "iso8859-1")
         for word in ("\ufeffolá\r\n2\r", os.fsdecode("olá\n2\n".encode("latin-1"))):
             options = self.parse("--user", "ana", "publish", "geral", word)
             self.assertEqual(options.given["text"], "olá\n2\n")
 
-    def test_an_address_is_enough(self):
+    def test_bare_host_gets_the_default_scheme_and_port(self):
         options = self.parse("--broker", "10.0.0.1", "--proxy", "board.local", "tail", "geral")
         self.assertEqual(
             (options["broker"], options["proxy"]), (("tcp://10.0.0.1:5555",), ("tcp://board.local:5558",))
@@ -221,31 +216,29 @@ class Parsed(SynchronousTestCase):
         options = self.parse("clocks", "--reference", "::1", "--broker", "a:6555")
         self.assertEqual((options["reference"], options["broker"]), ("tcp://[::1]:5560", ("tcp://a:6555",)))
 
-    def test_help(self):
-        """It says what there is, and nothing that there is not."""
+    def test_help_lists_our_commands_and_none_of_twisteds(self):
         shown = Options({}).help()
         for command in COMMANDS:
             self.assertIn(command.name, shown)
         self.assertNotIn("mktap", shown)
 
-    def test_help_of_each_command(self):
+    def test_help_of_each_command_includes_its_description(self):
         for command in COMMANDS:
             self.assertIn(command.about[:40], self.help(command.name, "--help"))
 
-    def test_help_in_portuguese(self):
-        """No sentence of it is left in English."""
+    def test_portuguese_help_has_no_english_left(self):
         (translated,) = (translations.read(path) for path in translations.files())
         english = {message.id for message in translated if message.id and message.id != message.string}
         shown = self.help("--lang", "pt", "--help")
         for command in COMMANDS:
             self.assertNotIn(command.phrase, shown)
-            whole = " ".join(self.help(command.name, "--help", LANG="pt_BR").split())
-            for sentence in english & {command.about, *(option.doc for option in command.options)}:
-                self.assertNotIn(sentence, whole)
+            command_help = " ".join(self.help(command.name, "--help", LANG="pt_BR").split())
+            for message in english & {command.about, *(option.doc for option in command.options)}:
+                self.assertNotIn(message, command_help)
         for words in ("Uso:", "Opções:", "Comandos:", "mostra esta ajuda"):
             self.assertIn(words, shown)
 
-    def test_help_on_narrow_and_poor_terminals(self):
+    def test_help_works_on_narrow_and_ascii_terminals(self):
         for columns in ("1", "no number"):
             self.patch(os, "environ", {**os.environ, "COLUMNS": columns})
             self.assertIn("--help", self.help("--help"))
@@ -259,36 +252,32 @@ class Parsed(SynchronousTestCase):
         out.flush()
         return out.buffer.getvalue().decode(encoding)
 
-    def test_words_without_quotes(self):
-        """The commonest mistake is told from the others."""
-        self.assertIn("quote", self.refused("--user", "ana", "publish", "geral", "bom", "dia"))
-        self.assertIn("quote", self.refused("create", "a", "b"))
-        self.assertIn("CHANNEL is missing", self.refused("create"))
-        self.assertIn("TEXT is missing", self.refused("--user", "ana", "publish", "geral"))
+    def test_unquoted_text_gets_a_hint_about_quotes(self):
+        self.assertIn("quote", self.usage_error("--user", "ana", "publish", "geral", "bom", "dia"))
+        self.assertIn("quote", self.usage_error("create", "a", "b"))
+        self.assertIn("CHANNEL is missing", self.usage_error("create"))
+        self.assertIn("TEXT is missing", self.usage_error("--user", "ana", "publish", "geral"))
 
-    def test_no_standard_input(self):
+    def test_closed_stdin_is_reported(self):
         self.patch(sys, "stdin", None)
-        self.assertIn("closed", self.refused("--user", "ana", "publish", "geral", "-"))
-        self.assertIn("closed", self.refused("--user", "ana", "interactive"))
+        self.assertIn("closed", self.usage_error("--user", "ana", "publish", "geral", "-"))
+        self.assertIn("closed", self.usage_error("--user", "ana", "interactive"))
 
 
-class Twistd(dict):
-    """Its options."""
-
+class FakeTwistdOptions(dict):
     subCommand = "bulletin-client"  # noqa: N815 - Twisted's name
 
 
-class Foreground(SynchronousTestCase):
-    def test_an_interruption_before_the_reactor_runs(self):
-        """It ends the process without a traceback, also while the text is awaited from standard input."""
+class TwistdTests(SynchronousTestCase):
+    def test_ctrl_c_before_the_reactor_runs_exits_without_a_traceback(self):
+        """This includes the time spent waiting for the text on standard input."""
         self.addCleanup(signal.signal, signal.SIGINT, signal.getsignal(signal.SIGINT))
         options = Options({})
-        options.parent = Twistd(logfile=None, logger=None, syslog=0)
+        options.parent = FakeTwistdOptions(logfile=None, logger=None, syslog=0)
         options.parseOptions(["users"])
         self.assertEqual(signal.getsignal(signal.SIGINT), signal.SIG_DFL)
 
-    def test_twistd(self):
-        """It is told to stay, and to leave no file; a log that was asked for is written."""
+    def test_twistd_stays_in_the_foreground_and_logs_only_on_request(self):
         twistd = {
             "nodaemon": 0,
             "no_save": False,
@@ -297,9 +286,9 @@ class Foreground(SynchronousTestCase):
             "logger": None,
             "syslog": 0,
         }
-        asked = {**twistd, "logfile": "client.log"}
+        with_logfile = {**twistd, "logfile": "client.log"}
         stay_in_foreground(twistd)
         self.assertTrue(twistd["nodaemon"] and twistd["no_save"])
         self.assertEqual((twistd["pidfile"], twistd["logger"]), ("", "twisted.logger.LogPublisher"))
-        stay_in_foreground(asked)
-        self.assertIsNone(asked["logger"])
+        stay_in_foreground(with_logfile)
+        self.assertIsNone(with_logfile["logger"])

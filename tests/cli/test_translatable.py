@@ -1,4 +1,4 @@
-"""No sentence that a person meets at the client, at ``bulletin-admin`` or at ``bulletin`` stands outside the catalogues."""
+"""Checks that every user-facing message of the library and the command line is marked for translation."""
 
 import ast
 import re
@@ -12,13 +12,16 @@ from bulletin.runtime import text_input
 MODULES = sorted(path for package in (cli, client) for path in Path(package.__file__).parent.rglob("*.py"))
 MODULES.append(Path(text_input.__file__))
 WORD = re.compile(r"[^\W\d_]{2,}")
-SENTENCE = re.compile(r"[^\W\d_]{2,}[,;:]? [^\W\d_]+")
-MARKS = {"N_", "count", "command", "usage"}  # the last two take the name of a command
-SHOWN_BY = {
+PHRASE = re.compile(r"[^\W\d_]{2,}[,;:]? [^\W\d_]+")
+MARKER_CALLS = {"N_", "count", "command", "usage"}  # the last two take the name of a command
+OUTPUT_CALLS = {
     "say",
     "_say",
     "notice",
     "complain",
+    "print_error",
+    "print_line",
+    "UserError",
     "line",
     "Mistake",
     "Complaint",
@@ -27,14 +30,14 @@ SHOWN_BY = {
     "print",
 }
 COMMANDS = {"twistd bulletin-admin"}
-FOR_DEVELOPERS = {
+DEVELOPER_CALLS = {
     "__init__",
     "debug",
     "info",
     "warn",
     "error",
     "failure",
-}  # exceptions' names for themselves, and logs
+}  # exception constructors and log calls, which are not translated
 
 
 def name_of(call):
@@ -42,45 +45,45 @@ def name_of(call):
 
 
 def literals(node):
-    """The texts in an expression, but for those that are marked."""
+    """Return the string literals in an expression, except those marked for translation."""
     if isinstance(node, ast.Constant):
         return [node.value] if isinstance(node.value, str) else []
-    if isinstance(node, ast.Call) and name_of(node) in MARKS:
+    if isinstance(node, ast.Call) and name_of(node) in MARKER_CALLS:
         return []
     return [text for child in ast.iter_child_nodes(node) for text in literals(child)]
 
 
-def texts(node):
-    """Lines, with the texts, of what would be shown as it stands."""
+def untranslated_texts(node):
+    """Yield the line number and text of each literal that would be shown untranslated."""
     match node:
-        case ast.Expr(ast.Constant()) | ast.Assert():  # a docstring; told to developers
+        case ast.Expr(ast.Constant()) | ast.Assert():  # docstrings and assertions are for developers
             return
-        case ast.Call() if name_of(node) in SHOWN_BY:
+        case ast.Call() if name_of(node) in OUTPUT_CALLS:
             arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
             for text in (text for argument in arguments for text in literals(argument)):
                 if WORD.search(text):
                     yield node.lineno, text
-        case ast.Call() if name_of(node) in MARKS | FOR_DEVELOPERS:
+        case ast.Call() if name_of(node) in MARKER_CALLS | DEVELOPER_CALLS:
             return
         case ast.Constant(str() as text):
-            if SENTENCE.search(text) and text.strip() not in COMMANDS and not text.startswith("ansi"):
+            if PHRASE.search(text) and text.strip() not in COMMANDS and not text.startswith("ansi"):
                 yield node.lineno, text
         case _:
             for child in ast.iter_child_nodes(node):
-                yield from texts(child)
+                yield from untranslated_texts(child)
 
 
 def unmarked(source):
-    return list(texts(ast.parse(source)))
+    return list(untranslated_texts(ast.parse(source)))
 
 
-class Sentences(SynchronousTestCase):
-    def test_all_are_marked(self):
-        """If this fails: write it as ``language.say(N_("…"))``, see bulletin/language.py."""
+class TranslationMarkTests(SynchronousTestCase):
+    def test_all_user_facing_messages_are_marked_for_translation(self):
+        """If this fails, wrap the message as ``language.say(N_("…"))``; see bulletin/language.py."""
         found = {str(path): shown for path in MODULES if (shown := unmarked(path.read_text()))}
         self.assertEqual(found, {})
 
-    def test_the_walk_finds_what_it_should(self):
+    def test_checker_finds_unmarked_messages(self):
         for source in (
             'show.notice("gone")',
             'raise Mistake(f"{x} is wrong")',
@@ -90,7 +93,7 @@ class Sentences(SynchronousTestCase):
         ):
             self.assertEqual(len(unmarked(source)), 1, source)
 
-    def test_the_walk_leaves_the_rest_alone(self):
+    def test_checker_ignores_marked_messages_logs_and_docstrings(self):
         for source in (
             'show.notice(N_("gone"), at=x)',
             'console.line(f"{where}#{seq}: {first}")',

@@ -1,4 +1,4 @@
-"""The command ``webhook``, against the board's real rules."""
+"""Tests the ``webhook`` command against the real server logic."""
 
 import json
 import socket
@@ -19,32 +19,32 @@ class WebhookTests(Commanded):
         self.run_command("channel", "geral", "private")
         self.patch(sys, "stdin", None)
 
-    def posts_with(self, address):
+    def can_post_to(self, address):
         channel, name, key = map(unquote, address.removeprefix(f"{ADDRESS}/hooks/").split("/"))
         return self.board.ask("hook", user=name, channel=channel, token=key, message="oi")["status"] != "erro"
 
-    def test_create_list_and_revoke(self):
+    def test_webhook_is_listed_and_can_post_until_it_is_revoked(self):
         (first,) = self.run_command("webhook", "GERAL", "--name", "a/b", "--invite", "unused")
         (second,) = map(json.loads, self.run_command("--json", "webhook", "geral"))
-        self.assertEqual((self.posts_with(first), self.posts_with(second["address"])), (True, True))
+        self.assertEqual((self.can_post_to(first), self.can_post_to(second["address"])), (True, True))
         listed = [json.loads(line) for line in self.run_command("--json", "webhook", "geral", "--list")]
         self.assertEqual(
             [(each["name"], each["creator"]) for each in listed], [("a/b", "ana"), ("webhook", "ana")]
         )
         self.run_command("webhook", "geral", "--revoke", second["id"])
-        self.assertEqual((self.posts_with(first), self.posts_with(second["address"])), (True, False))
+        self.assertEqual((self.can_post_to(first), self.can_post_to(second["address"])), (True, False))
         (line,) = self.run_command("webhook", "geral", "--list")
         self.assertIn(listed[0]["id"], line)
         self.run_command("webhook", "geral", "--revoke", second["id"], status=1)
         self.run_command("webhook", "geral", "--list", "--revoke", second["id"], status=2)
 
-    def test_a_name_that_somebody_has_stays_theirs(self):
+    def test_taking_a_users_name_needs_confirmation_and_fails_if_it_has_a_password(self):
         self.board.do("login", user="bia")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "bia", status=1), [])
         self.run_command("webhook", "geral", "--name", "bia", "--yes")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "ana", "--yes", status=1), [])
 
-    def test_a_login_on_a_machine_named_webhook_is_an_ordinary_one(self):
+    def test_login_from_a_host_named_webhook_is_not_treated_as_a_webhook(self):
         self.patch(socket, "gethostname", lambda: "webhook")
         del self.environment["BULLETIN_TOKEN"]
         self.environment["BULLETIN_PASSWORD"] = "a password"
@@ -52,7 +52,7 @@ class WebhookTests(Commanded):
         devices = self.board.settings.all_of(TOKEN, "ana")
         self.assertEqual(list(map(self.board.settings.legacy_webhook_user, devices)), [None, None])
 
-    def test_nothing_is_created_without_the_address_of_the_page(self):
+    def test_webhook_is_not_created_if_the_page_url_is_unknown(self):
         self.board.configure(PAGE, None)
         self.assertEqual(self.run_command("webhook", "geral", status=1), [])
         self.assertEqual(self.run_command("webhook", "geral", "--list"), [])

@@ -1,3 +1,5 @@
+"""Tests the queries behind ``/api/cluster``."""
+
 import json
 import re
 from pathlib import Path
@@ -37,21 +39,21 @@ MEMBERS = tuple(
 DOCUMENT = FoundingDocument(b"C" * 16, MEMBERS).encode()
 
 
-class Asking(Role):
+class QueryingRole(Role):
     def open(self):
         self.cluster = Cluster(self, ENDPOINT, LamportClock())
 
 
 class ClusterTests(SynchronousTestCase):
-    """A role that asks the shipped reference, over sockets in memory."""
+    """Queries the real reference logic over sockets in memory."""
 
     def setUp(self):
         self.clock = Clock()
         self.network = Network(self.clock)
         self.coordinator = Coordinator(Record((), DOCUMENT), LamportClock(), Random(1), self.now())
-        self.asked = []
-        self.answers = True
-        self.role = Asking(sockets=self.network.sockets, reactor=self.clock, instant=self.now)
+        self.requests = []
+        self.is_responsive = True
+        self.role = QueryingRole(sockets=self.network.sockets, reactor=self.clock, instant=self.now)
         self.role.startService()
         self.addCleanup(self.role.stopService)
 
@@ -63,14 +65,14 @@ class ClusterTests(SynchronousTestCase):
         self.router = self.network.sockets.Router(transport, listen=(ENDPOINT,), received=self.received)
 
     def received(self, route, parts):
-        self.asked.append(read_request(parts[0]).body)
-        if self.answers:
+        self.requests.append(read_request(parts[0]).body)
+        if self.is_responsive:
             self.coordinator.receive(route, parts, self.now())
             for to, frame in self.coordinator.ready(self.now()).replies:
                 self.router.send_to(to, frame)
 
-    def beat(self, name, log):
-        """A server says that it is alive."""
+    def send_heartbeat(self, name, log):
+        """Register a server with the reference, and send its heartbeat."""
         member = name.encode().ljust(16)
         for body in (
             RankRequest(name, f"tcp://{name}:1", member, DOCUMENT, 3),
@@ -84,14 +86,14 @@ class ClusterTests(SynchronousTestCase):
         return Deferred.fromCoroutine(self.role.cluster.state())
 
     def state(self):
-        asked = self.ask()
+        result = self.ask()
         self.clock.advance(0)
-        return json.loads(json.dumps(self.successResultOf(asked)))
+        return json.loads(json.dumps(self.successResultOf(result)))
 
-    def test_who_leads_how_far_the_logs_are_and_who_is_dead(self):
+    def test_state_reports_the_leader_log_positions_and_dead_servers(self):
         self.listen()
-        self.beat("a", LogState(4, 20, 19, "a"))
-        self.beat("b", LogState(4, 18, 18, "a"))
+        self.send_heartbeat("a", LogState(4, 20, 19, "a"))
+        self.send_heartbeat("b", LogState(4, 18, 18, "a"))
         state = self.state()
         self.assertEqual((state["reference"], state["leader"], state["term"]), (True, "a", 4))
         self.assertEqual([server["name"] for server in state["servers"]], ["a", "b", "c"])
@@ -100,51 +102,53 @@ class ClusterTests(SynchronousTestCase):
         self.assertEqual([server["committed"] for server in state["servers"]], [19, 18, None])
         self.assertEqual(state["clocks"][0]["name"], "reference")
 
-    def test_a_leader_that_was_replaced_leads_no_more(self):
+    def test_deposed_or_dead_leader_is_not_reported_as_leader(self):
         self.listen()
-        self.beat("a", LogState(4, 20, 19, "a"))
-        self.beat("b", LogState(5, 21, 21, "b"))
+        self.send_heartbeat("a", LogState(4, 20, 19, "a"))
+        self.send_heartbeat("b", LogState(5, 21, 21, "b"))
         self.assertEqual(self.state()["leader"], "b")
         self.clock.advance(2)
-        self.beat("c", LogState(6, 21, 21))
+        self.send_heartbeat("c", LogState(6, 21, 21))
         self.clock.advance(2)
         state = self.state()
         self.assertEqual((state["leader"], state["term"]), (None, None), "nobody else is alive")
 
-    def test_those_who_ask_at_the_same_time_share_a_question(self):
+    def test_concurrent_callers_share_one_query(self):
         self.listen()
         first, second = self.ask(), self.ask()
         self.clock.advance(0)
         self.assertEqual(self.successResultOf(first), self.successResultOf(second))
-        self.assertEqual(len(self.asked), 2, "one for the clocks, one for the members")
+        self.assertEqual(len(self.requests), 2, "one for the clocks, one for the members")
         self.clock.advance(100)
-        self.assertEqual(len(self.asked), 2, "nothing is asked while nobody looks")
+        self.assertEqual(len(self.requests), 2, "the reference is not polled in the background")
 
-    def test_without_the_reference_the_answer_says_so_at_once(self):
+    def test_unreachable_reference_is_reported_at_once(self):
         state = self.state()
         self.assertIs(state["reference"], False)
         self.assertEqual((state["leader"], state["servers"], state["clocks"]), (None, [], []))
         self.listen()
         self.assertIs(self.state()["reference"], True)
 
-    def test_a_reference_that_hangs(self):
+    def test_silent_reference_is_reported_after_the_timeout(self):
         self.listen()
-        self.answers = False
-        asked = self.ask()
+        self.is_responsive = False
+        result = self.ask()
         self.clock.advance(PATIENCE - 0.1)
-        self.assertNoResult(asked)
+        self.assertNoResult(result)
         self.clock.advance(0.2)
-        self.assertIs(self.successResultOf(asked)["reference"], False)
-        self.answers = True
+        self.assertIs(self.successResultOf(result)["reference"], False)
+        self.is_responsive = True
         self.assertIs(self.state()["reference"], True)
 
-    def test_the_manual_has_every_field_and_word(self):
+    def test_http_reference_documents_every_field_and_value(self):
         rows = [ClockRow("a", 1, state=state, standing=each) for state in State for each in (None, *Standing)]
 
         def received(route, parts):
-            asked = isinstance(read_request(parts[0]).body, ClocksRequest)
-            members = MembersReply((MemberRow("x", 1, True, 0.5, 3),))  # of another team, without a log
-            body = ClocksReply(1.7e9, 1, tuple(rows)) if asked else members
+            wants_clocks = isinstance(read_request(parts[0]).body, ClocksRequest)
+            members = MembersReply(
+                (MemberRow("x", 1, True, 0.5, 3),)
+            )  # a third-party server, which reports no log
+            body = ClocksReply(1.7e9, 1, tuple(rows)) if wants_clocks else members
             self.router.send_to(route, encode(Addressed(body, Dialect.SERVICE, 1, 1.0)))
 
         self.received = received

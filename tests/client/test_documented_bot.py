@@ -1,4 +1,4 @@
-"""Programs that use a board: the bot in the documentation, as people copy it."""
+"""Runs programs that call `bulletin.client.run`, including the example bot from the documentation."""
 
 import re
 from pathlib import Path
@@ -14,12 +14,11 @@ DOCUMENT = Path(__file__).parents[2] / "docs" / "running.md"
 (BOT,) = re.findall(r"^```python\n(.*?)^```", DOCUMENT.read_text(), re.MULTILINE | re.DOTALL)
 
 
-class Programs(Commands):
+class RunTests(Commands):
     program = BOT
     words = ()
 
-    async def test_the_documented_bot(self):
-        """It answers, and Ctrl-C ends it."""
+    async def test_documented_bot_replies_and_exits_quietly_on_ctrl_c(self):
         bot = self.begin()
         await self.until(lambda: any(isinstance(each.request, History) for each in self.board.seen))
         publications = self.board.write("geral", "Oi", "!hora")
@@ -34,8 +33,8 @@ class Programs(Commands):
         status, lines, complaints = await self.end(bot)
         self.assertEqual((lines, complaints), ([], []), status)
 
-    async def test_a_refusal_is_raised(self):
-        """In English, like all exceptions; what ``main`` returns is what ``run`` returns."""
+    async def test_refusal_raises_refused_with_an_english_message(self):
+        """This also checks that ``run`` returns what ``main`` returns."""
         self.program = """
 from bulletin.client import Refused, run
 async def main(board):
@@ -49,11 +48,10 @@ print(run(main, user="ana"))
         self.assertEqual((status, complaints), (0, []))
         self.assertEqual(line, Refusal(Code.NO_SUCH_CHANNEL).sentence("en"))
 
-    async def test_nobody_there(self):
-        """A login that fails is told in a sentence."""
-        with socket() as nobody:
-            nobody.bind(("127.0.0.1", 0))
-            broker = f"127.0.0.1:{nobody.getsockname()[1]}"
+    async def test_unreachable_board_exits_1_with_one_error_line(self):
+        with socket() as reserved_port:
+            reserved_port.bind(("127.0.0.1", 0))
+            broker = f"127.0.0.1:{reserved_port.getsockname()[1]}"
             self.program = f"""
 from bulletin.client import run
 async def main(board):
@@ -63,8 +61,7 @@ run(main, user="ana", broker="{broker}", timeout="0.2")
             status, lines, complaints = await self.end(self.begin())
         self.assertEqual((status, lines, len(complaints)), (1, [], 1), complaints)
 
-    async def test_following_again(self):
-        """A loop that was left doesn't keep the next one from its posts."""
+    async def test_channel_can_be_followed_again_after_leaving_a_loop(self):
         self.board.write("geral", "um", "dois", "tres")
         self.program = """
 from bulletin.client import run
@@ -77,8 +74,7 @@ run(main, user="ana")
 """
         self.assertEqual(await self.end(self.begin()), (0, ["um", "dois", "tres"], []))
 
-    async def test_one_after_the_other(self):
-        """As with ``asyncio.run``."""
+    async def test_run_can_be_called_twice_in_one_process(self):
         self.program = """
 from bulletin.client import run
 async def main(board):

@@ -1,16 +1,15 @@
-"""Names that are known, and the near ones."""
+"""Tests the matching of typed names, and the suggestions for mistyped ones."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.suggestions import Names, near
 
 
-class Known(SynchronousTestCase):
-    def test_spelled(self):
-        """The same name, or the only one that looks the same, or differs in case."""
+class SuggestionTests(SynchronousTestCase):
+    def test_name_resolves_to_its_only_match_ignoring_case_and_encoding(self):
         names = Names()
         names.listing(["jose\u0301", "Bia", "caio", "Caio", " eva"])
-        for typed, meant in (
+        for typed, expected in (
             ("josé", "jose\u0301"),
             ("JOSÉ", "jose\u0301"),
             ("bia ", "Bia"),
@@ -19,15 +18,14 @@ class Known(SynchronousTestCase):
             ("eva", " eva"),
             ("ana", None),
         ):
-            self.assertEqual(names.spelled(typed), meant, typed)
+            self.assertEqual(names.spelled(typed), expected, typed)
 
-    def test_near(self):
+    def test_only_a_similar_name_is_suggested(self):
         self.assertEqual(near("geal", ["avisos", "geral"]), "geral")
         self.assertEqual(near("#geral", ["avisos", "Geral"]), "Geral")
         self.assertIsNone(near("xyzzy", ["avisos", "geral"]))
         self.assertIsNone(near("x", []))
 
-    def test_near_among_many(self):
-        """Those that begin alike are looked at first."""
+    def test_names_with_the_same_initial_are_compared_first(self):
         many = [f"zz{number}" for number in range(5000)]
         self.assertEqual(near("geal", [*many, "geral"]), "geral")

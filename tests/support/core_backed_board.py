@@ -9,10 +9,10 @@ ADDRESS = "http://10.0.0.1:5559"
 
 
 class CoreBoard(Cluster):
-    """A board of one server.
+    """A single-server board that answers the same interface as `FakeBoard`.
 
-    :ivar seen: the requests that came through `answer`.
-    :ivar refuses: gets each of them, and may give a refusal to send in place of the board's answer.
+    :ivar seen: the requests received through `answer`.
+    :ivar refuses: called with each of these requests. If it returns a refusal, that is sent as the reply.
     """
 
     def __init__(self):
@@ -40,13 +40,13 @@ class CoreBoard(Cluster):
             super()._answered(envelope, body)
 
     def do(self, service, **data):
-        """Make a request that must succeed."""
+        """Send a request, assert that it succeeds, and return the reply."""
         answer = self.ask(service, **data)
         assert answer["status"] in {"OK", "sucesso"}, answer
         return answer
 
     def account(self, user):
-        """Give a name a password, and return its token."""
+        """Register a user with a password, and return the token."""
         return self.do("login", user=user, password="a password")["token"]
 
     @property
@@ -54,7 +54,7 @@ class CoreBoard(Cluster):
         return self.leader.replica.board.settings
 
     def configure(self, setting, value, which=""):
-        """Change a setting of the whole board.  With one server, no other can disagree."""
+        """Change a board-wide setting directly, bypassing the log. That is safe because there is only one server."""
         self.settings.set(setting, "", which, value)
 
     def with_page(self):
@@ -69,5 +69,5 @@ class CoreBoard(Cluster):
 
     @property
     def file_bytes(self):
-        """The space that files take."""
+        """The total size of the stored uploads."""
         return sum(self.settings.files.used.values())

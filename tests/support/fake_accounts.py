@@ -1,4 +1,4 @@
-"""The board in memory with passwords, settings, edits and a search, as far as a session needs them."""
+"""A fake board with the accounts and settings that tests of the chat session need."""
 
 import attrs
 
@@ -12,14 +12,14 @@ from tests.support.fake_board import WALL, FakeBoard
 
 
 class BoardWithAccounts(FakeBoard):
-    """See above.
+    """A `FakeBoard` that also supports passwords, settings, edits, reactions and search.
 
-    :ivar passwords: by user.
-    :ivar invite: the code that new accounts need, or None: everybody may write.
-    :ivar settings: values by name, channel or user, and whom they are about.
-    :ivar unopened: channels that came after everybody.
-    :ivar secrets: of posts, by their ids.
-    :ivar present: users who said that they are there, in order.
+    :ivar passwords: the passwords by user name.
+    :ivar invite: the invitation code that new accounts need, or None if the board is open to all.
+    :ivar settings: the values, keyed by setting, owning channel or user, and subject.
+    :ivar unopened: the channels that the settings report as new to the user.
+    :ivar secrets: the secret of each post, by post id.
+    :ivar present: the users who have reported their presence, in order.
     """
 
     def __init__(self):
@@ -37,17 +37,17 @@ class BoardWithAccounts(FakeBoard):
 
     def apply(self, request, id_):
         user = getattr(request, "user", "")
-        proven = self.token is not None and self.token == self.token_of(user)
-        ended = self.token is not None and self.token not in map(self.token_of, self.passwords)
-        if ended and not isinstance(request, requests.Enter):
+        authenticated = self.token is not None and self.token == self.token_of(user)
+        expired = self.token is not None and self.token not in map(self.token_of, self.passwords)
+        if expired and not isinstance(request, requests.Enter):
             return Refusal(Code.NOT_AUTHORIZED)
         if user in self.passwords and isinstance(request, requests.Write):
             if isinstance(request, requests.Enter):
                 if request.password != self.passwords[user]:
                     return Refusal(Code.WRONG_PASSWORD)
-            elif not proven:
+            elif not authenticated:
                 return Refusal(Code.NOT_AUTHORIZED)
-        if self.invite and user and not proven and isinstance(request, requests.ShowSettings):
+        if self.invite and user and not authenticated and isinstance(request, requests.ShowSettings):
             return Refusal(Code.NOT_AUTHORIZED)
         if self.invite and user and user not in self.passwords and isinstance(request, requests.Write):
             if not isinstance(request, requests.Enter):
@@ -62,8 +62,12 @@ class BoardWithAccounts(FakeBoard):
                 return LoggedIn(self.register(self.users, user), self.token_of(user))
             case requests.Amend(user, inbox, name, seq, message, secret):
                 stream = Stream(StreamKind.INBOX if inbox else StreamKind.CHANNEL, name)
-                mine = [post.id for post in self.posts.get(stream, ()) if self.secrets.get(post.id) == secret]
-                if proven or (secret and any(post.id in mine for post in self.posts[stream][seq - 1 : seq])):
+                own_ids = [
+                    post.id for post in self.posts.get(stream, ()) if self.secrets.get(post.id) == secret
+                ]
+                if authenticated or (
+                    secret and any(post.id in own_ids for post in self.posts[stream][seq - 1 : seq])
+                ):
                     return self.amend(stream, seq, message)
                 return Refusal(Code.NOT_AUTHORIZED)
             case requests.React(user, _, name, seq, emoji, removes):
@@ -74,12 +78,14 @@ class BoardWithAccounts(FakeBoard):
                 return Amended(seq)
             case requests.Publish(user, channel) if self.settings.get((MUTED, channel, user)):
                 return Refusal(Code.MUTED)
-            case requests.Set(user, what, channel, which, value):
-                whose = channel or user * (what in {READ, TOKEN})
-                self.settings[what, whose, which] = value if what != MUTED or value is None else WALL + value
+            case requests.Set(user, setting, channel, which, value):
+                owner = channel or user * (setting in {READ, TOKEN})
+                self.settings[setting, owner, which] = (
+                    value if setting != MUTED or value is None else WALL + value
+                )
                 return Noted()
             case requests.ShowSettings(_, user, channel):
-                return SettingsShown(self.shown(user, channel))
+                return SettingsShown(self.settings_for(user, channel))
             case requests.Search(_, _, text):
                 posts = [post for posts in self.posts.values() for post in posts if text in post.message]
                 return PublishedPage(tuple(reversed(posts)), more=False)
@@ -101,20 +107,22 @@ class BoardWithAccounts(FakeBoard):
         posts[seq - 1] = attrs.evolve(posts[seq - 1], **changes)
         return Amended(seq)
 
-    def shown(self, user, channel):
-        found = {TOPIC: "", PRIVATE: False, ROLE: {}, MUTED: {}} if channel else {}
-        for (what, whose, which), value in self.settings.items():
-            if whose == (channel or user) and value is not None:
+    def settings_for(self, user, channel):
+        values = {TOPIC: "", PRIVATE: False, ROLE: {}, MUTED: {}} if channel else {}
+        for (setting, owner, which), value in self.settings.items():
+            if owner == (channel or user) and value is not None:
                 if which:
-                    found.setdefault(what, {})[which] = value
+                    values.setdefault(setting, {})[which] = value
                 else:
-                    found[what] = value
-        private = [whose for (what, whose, _), value in self.settings.items() if what == PRIVATE and value]
+                    values[setting] = value
+        private = [
+            owner for (setting, owner, _), value in self.settings.items() if setting == PRIVATE and value
+        ]
         return (
-            found
+            values
             if channel
             else {
-                **found,
+                **values,
                 PASSWORD: user in self.passwords,
                 "privados": private,
                 "novos": self.unopened,

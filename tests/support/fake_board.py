@@ -1,4 +1,4 @@
-"""A board of one process for tests of the client: it answers requests from a few lists, and can be made to misbehave."""
+"""An in-memory fake of a board and of the client's sockets, with switches that inject failures."""
 
 import io
 import os
@@ -26,15 +26,15 @@ from bulletin.transport.bounds import Counters
 from tests.support.memory_sockets import Transport
 
 WALL = 1_700_000_000.0
-NAMES_A_PAGE = 3
+NAMES_PER_PAGE = 3
 
 
 class FakeBoard:
-    """Requests in, replies out.
+    """Answers encoded requests from a few lists in memory.
 
-    :ivar refusal: what every request is refused with, while it is set.
-    :ivar gone: how many of a stream's oldest posts are gone.
-    :ivar seen: the requests, in order, repetitions included.
+    :ivar refusal: while it is set, every request is refused with it.
+    :ivar gone: the number of oldest posts that have been removed, by stream.
+    :ivar seen: all requests received, in order, including retries.
     """
 
     def __init__(self):
@@ -94,7 +94,7 @@ class FakeBoard:
                 return Refusal(Code.UNKNOWN_OPERATION)
 
     def similar(self, names, name, careful):
-        """The refusal of a new name that looks like another one, or, for who is careful, differs in capitals only."""
+        """Return a refusal if a new name looks like an existing one or, with ``careful``, differs only in case."""
         if name not in names:
             for other in names:
                 if look(other) == look(name) or (careful and look(other).casefold() == look(name).casefold()):
@@ -108,7 +108,7 @@ class FakeBoard:
             names.append(name)
         return existing
 
-    def names(self, names, after, most=NAMES_A_PAGE):
+    def names(self, names, after, most=NAMES_PER_PAGE):
         if after and after not in names:
             return (), False
         start = names.index(after) + 1 if after else 0
@@ -117,7 +117,7 @@ class FakeBoard:
     def last(self, channel):
         return len(self.posts.get(Stream(StreamKind.CHANNEL, channel), ()))
 
-    def post(self, stream, user, message, id_, **more):
+    def post(self, stream, user, message, id_, **fields):
         posts = self.posts.setdefault(stream, [])
         seq = len(posts) + 1
         posts.append(
@@ -133,13 +133,13 @@ class FakeBoard:
                 100 + seq,
                 WALL + seq,
                 None,
-                **more,
+                **fields,
             )
         )
         return Posted(id_, seq, Receipt(7, 2, bytes(range(32))))
 
     def write(self, channel, *messages, user="bob"):
-        """Posts by somebody else; gives their publications."""
+        """Store posts by another user, and return their publications."""
         stream = Stream(StreamKind.CHANNEL, channel)
         self.register(self.channels, channel)
         for message in messages:
@@ -162,25 +162,25 @@ class FakeBoard:
             ]
             posts.sort(key=lambda post: post.clock)
         if query.since is not None:
-            chosen = [post for post in posts if post.seq > query.since]
-            return PublishedPage(tuple(chosen[: query.limit]), len(chosen) > query.limit, gone)
-        chosen = [post for post in posts if query.before is None or post.seq < query.before]
-        return PublishedPage(tuple(chosen[-query.limit :]), len(chosen) > query.limit, gone)
+            selected = [post for post in posts if post.seq > query.since]
+            return PublishedPage(tuple(selected[: query.limit]), len(selected) > query.limit, gone)
+        selected = [post for post in posts if query.before is None or post.seq < query.before]
+        return PublishedPage(tuple(selected[-query.limit :]), len(selected) > query.limit, gone)
 
 
 class Output(io.BytesIO):
-    """An output whose reader never leaves."""
+    """An output buffer with a real file descriptor that never hangs up."""
 
     def __init__(self):
         super().__init__()
-        self.file = Path(os.devnull).open("wb")  # noqa: SIM115 - as long as the output
+        self.file = Path(os.devnull).open("wb")  # noqa: SIM115 - stays open for the lifetime of the object
 
     def fileno(self):
         return self.file.fileno()
 
 
 class Screen:
-    """A console whose lines a test can read."""
+    """A console that captures its output for assertions."""
 
     def __init__(self):
         self.out, self.err = Output(), io.BytesIO()
@@ -196,10 +196,10 @@ class Screen:
 
 
 class MemorySockets:
-    """Sockets whose other end is a `FakeBoard`; a broker that is not there answers nothing.
+    """Replaces the client's ZeroMQ sockets, and connects them to a `FakeBoard`.
 
-    :ivar away: endpoints where nobody listens.
-    :ivar silent: endpoints that take everything and answer nothing.
+    :ivar away: the endpoints at which nothing listens.
+    :ivar silent: the endpoints that accept requests but never reply.
     """
 
     def __init__(self, board):
@@ -220,7 +220,7 @@ class MemorySockets:
         return self.subscribers[-1]
 
     def turn(self):
-        """Answer everything that was sent, over as many turns as it takes."""
+        """Answer all pending requests, including those that the replies trigger."""
         answered = True
         while answered:
             answered = sum(dealer.turn() for dealer in self.dealers)

@@ -1,4 +1,4 @@
-"""A session without a terminal: what a test types, and what a person or a script would see."""
+"""A fake terminal, and a base class for tests that type into a chat session and check its output."""
 
 import re
 import tempfile
@@ -23,9 +23,9 @@ PROXY = "tcp://127.0.0.1:2"
 
 
 class Seen:
-    """A terminal that remembers: errors, the texts that they give back, and all else.
+    """A fake terminal that records errors, the unsent texts shown with them, and all other lines.
 
-    :param names: what its user types when asked for a name.
+    :param names: the answers to the prompts for a user name.
     """
 
     width = 1000
@@ -83,7 +83,7 @@ class Seen:
 
 
 class SessionTestCase(SynchronousTestCase):
-    """A board in memory, and sessions of it; by default the user is ana, at a terminal."""
+    """Runs chat sessions against a board in memory, by default as the user ana at a terminal."""
 
     def setUp(self):
         self.board = BoardWithAccounts()
@@ -95,26 +95,26 @@ class SessionTestCase(SynchronousTestCase):
         self.client = None
         self.connections = 0
         self.up = True
-        self.told = []
-        """The sockets for publications that have been told how they are connected."""
+        self.notified_subscribers = []
+        """The subscriber sockets whose initial connection state has been reported."""
         self.notices = []
         notice = Voice.notice
 
-        def noted(voice, sentence, **values):
+        def record_notice(voice, sentence, **values):
             self.notices.append(voice.words(sentence, **values))
             notice(voice, sentence, **values)
 
-        self.patch(Voice, "notice", noted)
+        self.patch(Voice, "notice", record_notice)
         self.patch(service, "from_asyncio", lambda awaited: awaited)
         self.addCleanup(self.leave)
 
     def random_bytes(self, size):
-        """Others for each connection."""
+        """Return different bytes for each connection, so that session ids are unique."""
         self.connections += 1
         return self.connections.to_bytes(size, "big")
 
     def start(self, user, language="en", connected=True):
-        """Start a client, and let the board answer."""
+        """Start a client, replacing the previous one."""
         self.leave()
         self.sockets.dealers.clear()
         self.sockets.subscribers.clear()
@@ -141,7 +141,7 @@ class SessionTestCase(SynchronousTestCase):
             self.link(True)
 
     def begin(self, user="ana", *names, language="en", connected=True):
-        """Start a session at a terminal; ``names`` are typed if it asks for one."""
+        """Start a session at a terminal. ``names`` are the answers to its prompts for a user name."""
         self.screen = Seen(*names)
         self.patch(service, "at_terminal", lambda: True)
         self.patch(terminal, "make_screen", lambda *_: self.screen)
@@ -150,7 +150,10 @@ class SessionTestCase(SynchronousTestCase):
         return self.screen.session
 
     def script(self, *lines, user="ana", language="en", seconds=1.0, each=lambda text: text, more=False):
-        """Carry out a script's lines; gives the status, or None if it has not ended.  ``more``: others are to come."""
+        """Run a script, and return the exit status, or None if it is still running.
+
+        :param more: whether standard input stays open after the last line.
+        """
         self.left = list(lines)
         end = Deferred() if more else succeed(None)
         self.patch(service, "at_terminal", lambda: False)
@@ -165,7 +168,7 @@ class SessionTestCase(SynchronousTestCase):
 
     @property
     def status(self):
-        """The exit status, or None."""
+        """The exit status, or None while the client is running."""
         return self.client.done.result if self.client.done.called else None
 
     @property
@@ -178,12 +181,12 @@ class SessionTestCase(SynchronousTestCase):
             self.successResultOf(self.client.stopService())
 
     def crash(self):
-        """End it as ``kill -9`` would: nothing is written down any more."""
+        """End the session without saving its state, as ``kill -9`` would."""
         self.session.remember = lambda: None
         self.leave()
 
     def link(self, up):
-        """Broker and proxy are connected, or no longer."""
+        """Connect or disconnect the broker and the proxy."""
         self.up = up
         self.sockets.away = set() if up else {BROKER}
         for socket in [*self.sockets.dealers, *self.sockets.subscribers]:
@@ -194,8 +197,8 @@ class SessionTestCase(SynchronousTestCase):
             self.clock.advance(0.05)
             self.sockets.turn()
             for subscriber in self.sockets.subscribers:
-                if subscriber not in self.told:
-                    self.told.append(subscriber)
+                if subscriber not in self.notified_subscribers:
+                    self.notified_subscribers.append(subscriber)
                     subscriber.linked(self.up)
 
     def type(self, *lines, seconds=0.1):
@@ -206,7 +209,7 @@ class SessionTestCase(SynchronousTestCase):
         self.pass_time(seconds)
 
     def answer(self, *secrets):
-        """Answer the questions for passwords."""
+        """Answer password prompts, one for each secret."""
         for secret in secrets:
             self.screen.asked.callback(secret)
             self.pass_time(0.1)
@@ -224,13 +227,13 @@ class SessionTestCase(SynchronousTestCase):
         return self.screen.given_back
 
     def waiting(self):
-        """What stands above the prompt, without its mark."""
+        """Return the pending lines that are shown above the prompt, without their markers."""
         return [plain(row).partition(" ")[2] for row in self.session.waiting()]
 
     def texts(self):
-        """The texts of the posts that were shown."""
+        """Return the texts of the posts that have been shown."""
         return [line.split(": ", 1)[1] for line in self.lines if re.search(r" #\d+ \d", line)]
 
     def publish(self, channel, *messages, user="bob"):
-        """Somebody else posts, and it is published."""
+        """Post as another user, and deliver the publications."""
         self.sockets.publish(*self.board.write(channel, *messages, user=user))

@@ -1,4 +1,4 @@
-"""Whom a text calls: cases for the page and for the terminal, which agree."""
+"""Test cases for mentions, shared by the web page and the terminal so that both behave alike."""
 
 PEOPLE = ("bia", "ana maria", "ana", "Ana Maria Luz", "test")
 
@@ -20,4 +20,4 @@ CALLED = {
     "> @ana disse\n@bia": {"ana", "bia"},
     "```\n@ana": {"ana"},
 }
-"""Texts, and whom of these people each one calls."""
+"""Maps each text to the users that it mentions."""
