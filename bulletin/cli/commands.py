@@ -13,8 +13,9 @@ from bulletin.cli.foreground import Client
 from bulletin.cli.moderation import change_of, changes, describe
 from bulletin.cli.outage_notice import Connection
 from bulletin.cli.output import ANOTHER_BOARD, Host, Show
-from bulletin.cli.parser import JSON, LANG, TEXT, YES, Argument, Command, Program
+from bulletin.cli.parser import JSON, YES, Argument, Command, Program
 from bulletin.client.connection import NoAnswer, Refused, without_effect
+from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
 from bulletin.core import invocation
 from bulletin.core.board.settings import REMOVED
 from bulletin.core.client.caller import Unreachable
@@ -25,7 +26,7 @@ from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.core.wire.replies import Posted, PublishedPage
 from bulletin.language import N_, Complaint
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.key_options import BOARD_KEY, KEYS
+from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.options import (
     DIRECTORY,
     FLAG,
@@ -33,12 +34,10 @@ from bulletin.runtime.options import (
     Mistake,
     Option,
     endpoint,
-    endpoints,
     integer,
-    real,
 )
 from bulletin.runtime.text_input import closed, is_terminal
-from bulletin.transport.endpoints import proxies_beside, shown
+from bulletin.transport.endpoints import shown
 
 COUNT_MAX: Final = 10**9
 
@@ -520,27 +519,7 @@ class Options(Program):
     """The options of ``bulletin-client``."""
 
     commands: ClassVar[Sequence[Command]] = COMMANDS
-    table: ClassVar = (
-        Option(
-            "broker",
-            endpoints(listen=False),
-            N_("the board's address, such as 10.0.0.1; several are tried in turn: 10.0.0.1,10.0.0.2"),
-            "tcp://127.0.0.1:5555",
-        ),
-        Option(
-            "proxy",
-            endpoints(listen=False),
-            N_("delivers new posts; by default --broker, port + 3"),
-            port=5558,
-        ),
-        BOARD_KEY,
-        Option("user", TEXT, N_("your name")),
-        Option("token", TEXT, N_("what login --password printed; safer as a variable")),
-        Option("timeout", real(0.1, 3600), N_("seconds to wait for an answer"), "5"),
-        LANG,
-        JSON,
-        Option("exact", FLAG, N_("use names exactly as typed, even if a similar one exists")),
-    )
+    table: ClassVar = (*CONNECTION_OPTIONS, LANG, JSON, EXACT)
     about: ClassVar[str] = N_(
         "Exit status: 0 done, 1 refused by the board, 2 wrong usage, 3 no answer in time, 130 interrupted. "
         "COMMAND --help explains a command."
@@ -551,13 +530,12 @@ class Options(Program):
     def check(self) -> None:
         super().check()
         command = self.command
-        assert command is not None, "it was found"
+        assert command is not None, "the command line has been parsed"
+        complete_connection_options(self, needs_proxy=command.follows)
         if not self["exact"]:
-            for place in (self, self.given):
-                place.update({key: tidy(place[key]) for key in ("user", "channel", "with") if place.get(key)})
-        if self["proxy"] is None:
-            self["proxy"] = proxies_beside(self["broker"]) if command.follows else ()
-        self["board-key"] = self.get("keys") or self["board-key"]  # who has all keys needs no other one
+            names = ("user", "channel", "with")
+            self.given |= {key: tidy(self.given[key]) for key in names if self.given.get(key)}
+        self["board-key"] = self.get("keys") or self["board-key"]  # the key file includes the public key
         needs_user = command.user
         if command is INTERACTIVE:
             if self["json"]:

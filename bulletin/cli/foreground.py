@@ -17,11 +17,10 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 
 from bulletin.cli.moderation import say_until
-from bulletin.cli.outage_notice import not_there
 from bulletin.cli.output import Console, Show, failed, in_doubt, refusal_words
 from bulletin.cli.parser import DONE, INTERRUPTED, NO_ANSWER, REFUSED, WRONG_USAGE, Program
 from bulletin.client.api import Board
-from bulletin.client.connection import Link, NoAnswer, Refused, reach_of
+from bulletin.client.connection import Link, NoAnswer, Refused, reach_of, unreachable_message
 from bulletin.core import invocation
 from bulletin.core.errors import Code
 from bulletin.core.limits import MIB
@@ -224,7 +223,7 @@ class Client(Job):
             await self._report_refusal(refused)
             return REFUSED
         except NoAnswer as no_answer:
-            self.show.notice(not_there(self.link), brokers=", ".join(self.link.reach.brokers))
+            self.show.notice(unreachable_message(self.link), brokers=", ".join(self.link.reach.brokers))
             self._report_unknown_outcome(no_answer.write)
             return NO_ANSWER
         except CancelledError:

@@ -1,61 +1,54 @@
-"""The console script ``bulletin``: the commands of ``bulletin-client`` and ``bulletin-admin`` under short names.
+"""The entry point of ``bulletin``, which offers the commands of ``bulletin-client`` and ``bulletin-admin``.
 
-It remembers the board for the client's commands.  The file that ``connect`` writes is a JSON object with the options ``broker``, ``board-key`` and ``user``.  Whatever else is in it stays
-there, such as what a later version keeps.
+It adds the commands ``start`` and ``connect``. Unlike ``bulletin-client``, it saves the board, the user name
+and the token for later commands; see `bulletin.client.config`.
 """
 
 import getopt
-import json
 import os
 import re
 import sys
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
-from hashlib import sha256
 from importlib import import_module
 from pathlib import Path
-from secrets import token_hex
-from typing import Any, ClassVar, Final
+from typing import ClassVar, Final
 
 from twisted.logger import globalLogBeginner, textFileLogObserver
 
 from bulletin.cli import parser as table
-from bulletin.cli.chat.local_state import State, directory, key
 from bulletin.cli.commands import COMMANDS, Options as ClientOptions
 from bulletin.cli.foreground import Client
 from bulletin.cli.login import Entering, Typed
 from bulletin.cli.parser import Argument, Command, Program
-from bulletin.client.config import folder
+from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
 from bulletin.core import invocation
 from bulletin.core.errors import Code
-from bulletin.language import N_, Complaint
+from bulletin.language import N_
 from bulletin.roles.supervisor.layout import WEB_PORT_ON
-from bulletin.runtime.options import Option, in_columns, variable, wrapped
-from bulletin.storage.filesystem import replace_durably
+from bulletin.runtime.options import Option, in_columns, wrapped
 
 START: Final = "start"
 
 LOGFILE: Final = "--logfile"
-"""The option, before all others, for a log of what the program itself does wrong."""
+"""The option that writes a log for debugging. It must come before all other options."""
 
-REMEMBERED: Final = ("broker", "board-key", "user")
 
-EXPLAINED: Final = (
+COMMON_COMMANDS: Final = (
     *("connect", "interactive", "login", "channels", "create", "publish", "send", "history", "inbox"),
     *("tail", "search", "edit", "delete", "channel"),
 )
-"""Commands with a line of their own in the help.  It only names the others, and so fits one screen."""
+"""The commands that get their own line in the help. The others are only named, so that it fits one screen."""
 
-_PASTED: Final = re.compile(r"(tcp|http)://([^/,]+?)(?::([0-9]+))?(?:/.*)?", re.IGNORECASE)
+_URL: Final = re.compile(r"(tcp|http)://([^/,]+?)(?::([0-9]+))?(?:/.*)?", re.IGNORECASE)
 
 LOGIN: Final = next(each for each in COMMANDS if each.name == "login")
 
-_TABLE: Final[list[Command]] = []
+_OWN_COMMANDS: Final[list[Command]] = []
 
 
 @table.command(
-    _TABLE,
+    _OWN_COMMANDS,
     "connect",
     N_("use this board from now on"),
     N_(
@@ -65,114 +58,86 @@ _TABLE: Final[list[Command]] = []
     Argument(N_("ADDRESS"), "address", optional=True),
 )
 async def connect(client: Client, address: str | None) -> None:
-    """Remember a board that answers, and the user's name; without an address, show what is remembered."""
-    del address  # `Options.take` has made it --broker
-    options: Any = client.options
+    """Check that a board answers, and save it with the user's name. Without an address, show what is saved."""
+    del address  # `Options.take` has turned it into --broker
+    options = client.options
+    assert isinstance(options, Options), "only this program has the command"
     if options.chosen:
         try:
             await client.board.channels(local=True, most=1)
         except Refused as refused:
-            if refused.refusal.code is not Code.NOT_AUTHORIZED:  # it answers, but only members see its names
+            if refused.refusal.code is not Code.NOT_AUTHORIZED:  # a members-only board has answered too
                 raise
         options.remember()
         if options["user"] is not None:
             result = await Entering(client.board, Typed(client)).log_in()
             options.entered(client.board.user, result.token)
-    say, found, usual = client.show.language.say, recall(options.file), ",".join(options["broker"])
-    if "broker" not in found:
-        sentence = N_("No board is remembered. Commands use {broker}. To change that: {command} ADDRESS")
+    say, saved, current_broker = client.show.language.say, options.config.load(), ",".join(options["broker"])
+    if "broker" not in saved:
+        message = N_("No board is remembered. Commands use {broker}. To change that: {command} ADDRESS")
         command = invocation.command(invocation.CLIENT, "connect")
-        lines = [say(sentence, broker=usual, command=command)]
+        lines = [say(message, broker=current_broker, command=command)]
     else:
-        sentence = (
+        message = (
             N_("Your board is {broker}, and your name there is {user}.")
-            if "user" in found
+            if "user" in saved
             else N_("Your board is {broker}.")
         )
-        lines = [say(sentence, **found), say(N_("This is kept in {file}"), file=options.file)]
-    remembered = {name: found[name] for name in REMEMBERED if name in found}
-    client.show.result(lines, **{"broker": None, "user": None, **remembered}, file=str(options.file))
+        lines = [say(message, **saved), say(N_("This is kept in {file}"), file=options.config.path)]
+    remembered = {name: saved[name] for name in SAVED_OPTIONS if name in saved}
+    client.show.result(lines, **{"broker": None, "user": None, **remembered}, file=str(options.config.path))
 
 
 def meant(address: str) -> str:
-    """The broker behind an address as people paste it, which may be the link for browsers."""
-    found = _PASTED.fullmatch(address.strip())
-    if found is None:
+    """Convert a pasted address, which may be the URL of the board's web page, to the address of its broker."""
+    match = _URL.fullmatch(address.strip())
+    if match is None:
         return address
-    scheme, host, port = found.groups()
+    scheme, host, port = match.groups()
     if port is None:
         return host
     return f"{host}:{int(port) - (WEB_PORT_ON if scheme.lower() == 'http' else 0)}"
 
 
-def recall(file: Path) -> dict[str, Any]:
-    """What is remembered.
-
-    :raises Complaint: the file cannot be read.
-    """
-    try:
-        found = json.loads(file.read_bytes())
-        if isinstance(found, dict) and all(isinstance(found.get(name, ""), str) for name in REMEMBERED):
-            return found
-    except (FileNotFoundError, NotADirectoryError):
-        return {}
-    except (OSError, ValueError, RecursionError):
-        pass
-    command = invocation.command(invocation.CLIENT, "connect")
-    raise Complaint(
-        N_("{file} cannot be read. Delete it, and run: {command} ADDRESS"), file=file, command=command
-    )
-
-
 class Options(ClientOptions):
     """The options of ``bulletin`` for the client's commands."""
 
-    commands: ClassVar = (*_TABLE, *COMMANDS)
+    commands: ClassVar = (*_OWN_COMMANDS, *COMMANDS)
     nameless: ClassVar[str] = N_("this command needs your name. First run: {login} NAME")
     chosen = False
-    """Whether the command line has something that ``connect`` remembers."""
+    """Whether the command line has an option that ``connect`` saves."""
 
     @property
-    def file(self) -> Path:
-        return folder(self.environment, "XDG_CONFIG_HOME", ".config") / "board.json"
+    def config(self) -> Config:
+        return Config(self.environment)
 
     def take(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
-        """Take what is remembered where neither an option nor a variable says something."""
+        """Convert the options, and use the saved values as defaults."""
         if self.given.get("address"):
             given = {**given, "broker": meant(self.given["address"])}
-        self.chosen = any(name in given for name in REMEMBERED)
-        found = recall(self.file)
-        if "broker" in given or variable(self.environment, "BULLETIN_BROKER"):
-            found.pop("board-key", None)  # it belongs to the board that is remembered
-        remembered = {
-            option.name: found[option.name]
-            for option in table
-            if option.name in REMEMBERED
-            and found.get(option.name)
-            and not variable(self.environment, option.variable)
-        }
-        super().take({**remembered, **given}, table)
+        self.chosen = any(name in given for name in SAVED_OPTIONS)
+        super().take(self.config.with_saved_options(given, table), table)
 
     def check(self) -> None:
         super().check()
         user = self.given["user"] if self.command is LOGIN else self["user"]
         if self["token"] is None and user is not None:
-            self["token"] = self._state(user).token()
+            self["token"] = self.config.token(user, self["broker"])
 
     def help(self) -> str:
-        """One screen with all commands; those for administrators by their names alone."""
+        """Return the help of the chosen command, or else an overview of all commands that fits one screen."""
         if self.command is not None:
             return super().help()
-        from bulletin.cli.admin import Options as AdminOptions  # noqa: PLC0415 - few commands need it
+        from bulletin.cli.admin import Options as AdminOptions  # noqa: PLC0415 - lazy, for a faster start
 
         say = self.language.say
-        explained = [each for each in self.commands if each.name in EXPLAINED]
+        common = [each for each in self.commands if each.name in COMMON_COMMANDS]
         commands = [(START, say(N_("Start a board on this machine")))]
-        commands += [(each.short, each.line(self.language)) for each in explained]
-        rare = ", ".join(each.short for each in self.commands if each not in explained)
+        commands += [(each.short, each.line(self.language)) for each in common]
+        uncommon = ", ".join(each.short for each in self.commands if each not in common)
         administration = ", ".join(each.short for each in AdminOptions.commands)
         others = (
-            say(N_("Also: {names}."), names=rare),
+            say(N_("Also: {names}."), names=uncommon),
             say(N_("For administrators: {names}."), names=administration),
             say(N_("See COMMAND --help.")),
         )
@@ -187,68 +152,40 @@ class Options(ClientOptions):
         )
         return "\n".join((*lines, "", *in_columns(commands), "", *wrapped(" ".join(others))))
 
-    def remember(self, **more: str) -> None:
-        public = self["board-key"] and self["board-key"].public.decode()
-        values = recall(self.file) | {"broker": ",".join(self["broker"]), "board-key": public, **more}
-        self._keep({name: value for name, value in values.items() if value or name not in REMEMBERED})
-
-    def _keep(self, values: dict[str, Any]) -> None:
-        try:
-            self.file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-            replace_durably(self.file, json.dumps(values, ensure_ascii=False, indent=2).encode() + b"\n")
-        except OSError as error:
-            raise _unwritten(error) from None
+    def remember(self, **fields: str) -> None:
+        """Save the current board, and any further fields, for later commands."""
+        public_key = self["board-key"] and self["board-key"].public.decode()
+        self.config.update({"broker": ",".join(self["broker"]), "board-key": public_key, **fields})
 
     @property
     def secret(self) -> str:
-        """See `Board.secret`: another one for each user of each board, or empty if it can't be stored."""
-        kept = recall(self.file)
-        with suppress(Complaint):
-            if "secret" not in kept:
-                kept["secret"] = token_hex()
-                self._keep(kept)
-            return sha256(f"{kept['secret']} {key(self['user'], self['broker'])}".encode()).hexdigest()
-        return ""
+        return self.config.secret(self["user"], self["broker"])
 
     def entered(self, user: str, token: str) -> bool:
         self.remember(user=user)
         if token:
-            self._keep_token(user, token)
+            self.config.save_token(user, self["broker"], token)
         return True
 
     def left(self, user: str) -> None:
-        self._keep_token(user, "")
-
-    def _keep_token(self, user: str, token: str) -> None:
-        try:
-            self._state(user).keep_token(token)
-        except OSError as error:
-            raise _unwritten(error) from None
-
-    def _state(self, user: str) -> State:
-        """Where sessions keep the token: whoever logs in there is logged in here."""
-        return State(directory(self.environment), key(user, self["broker"]))
-
-
-def _unwritten(error: OSError) -> Complaint:
-    return Complaint(N_("Cannot write {file}: {why}"), file=error.filename, why=error.strerror)
+        self.config.save_token(user, self["broker"], "")
 
 
 def parted(words: Sequence[str]) -> tuple[list[str], str, list[str]]:
-    """The options before the command's name, that name, and what follows; without a name, all words are options."""
+    """Split a command line into the words before the command's name, the name (or ""), and the words after it."""
     names = [option.name if option.kind.flag else f"{option.name}=" for option in Options.table]
     try:
         _, rest = getopt.getopt(list(words), "", ["help", "version", "data=", *names])
-    except getopt.GetoptError:  # the program says what is wrong
+    except getopt.GetoptError:  # the full parser will report the error
         return list(words), "", []
     before = list(words[: len(words) - len(rest)])
     return before, "".join(rest[:1]).strip().lower(), list(rest[1:])
 
 
 def program_of(name: str) -> type[Program]:
-    """The options of the program that has a command."""
+    """Return the parser of the program that has this command. The default is the client."""
     if name and not Options.has(name):
-        from bulletin.cli.admin import Options as AdminOptions  # noqa: PLC0415 - few commands need it
+        from bulletin.cli.admin import Options as AdminOptions  # noqa: PLC0415 - lazy, for a faster start
 
         if AdminOptions.has(name):
             return AdminOptions
@@ -256,19 +193,19 @@ def program_of(name: str) -> type[Program]:
 
 
 def main() -> None:
-    """Run the command; the process ends with its status."""
+    """Run the command, and exit with its status."""
     words = sys.argv[1:]
     log, words = (words[:2], words[2:]) if words[:1] == [LOGFILE] else ([], words)
     before, name, after = parted(words)
     if name == START:
-        # The board is a service like the other roles: twistd runs it.
+        # The supervisor is a long-running role, so twistd runs it.
         sys.argv[1:] = ["--nodaemon", *log, invocation.BOARD, *before, *after]
         import_module("twisted.scripts.twistd").run()
         return
     program = program_of(name)
     options = program(os.environ, invocation.SHORT)
     options.parseOptions(words or ["--help"])
-    file = Path(log[1]).open("a") if len(log) == 2 else None  # noqa: SIM115 - until the process ends
+    file = Path(log[1]).open("a") if len(log) == 2 else None  # noqa: SIM115 - stays open until the process exits
     observers = [] if file is None else [textFileLogObserver(file)]
     globalLogBeginner.beginLoggingTo(observers, redirectStandardIO=False)
     module = "bulletin.cli.service" if program is Options else "bulletin.cli.admin"

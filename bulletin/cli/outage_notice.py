@@ -9,7 +9,7 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Final
 
-from bulletin.client.connection import Link
+from bulletin.client.connection import Link, unreachable_message
 from bulletin.core.client.caller import Finished, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
@@ -28,23 +28,6 @@ class Trouble(Enum):
 
 REPORT_DELAY_SECONDS: Final = {Trouble.BOARD: 2.0, Trouble.PROXY: 10.0}
 """How long each kind of outage must last before it is reported."""
-
-
-def not_there(link: Link) -> str:
-    """Why no broker has answered yet, and what to do: a sentence with a place for the ``brokers``."""
-    if link.has_sent:  # a broker that waits for its servers says so only after some seconds
-        return N_(
-            "The board at {brokers} accepts connections but does not answer. Check that most of its servers are running, "
-            "and that --broker is right."
-        )
-    if link.wrong_key:
-        return N_(
-            "The --board-key for {brokers} is missing or wrong. Ask the board's administrator for it: the command keys shows it."
-        )
-    return N_(
-        "The board does not answer at {brokers}. Check that it is running (for other machines, with --open), and that "
-        "this is its address (--broker). If the board is encrypted, add --board-key."
-    )
 
 
 def passes(refusal: Refusal) -> bool:
@@ -165,7 +148,7 @@ class Connection:
             )
             self._notify(message, proxies=", ".join(reach.proxies))
         elif self._refusal is None and not self._has_answered:
-            self._notify(not_there(self._link), brokers=", ".join(reach.brokers))
+            self._notify(unreachable_message(self._link), brokers=", ".join(reach.brokers))
         else:
             say = self._language.say
             lost = N_("The connection to the board is lost.")

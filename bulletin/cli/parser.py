@@ -5,27 +5,23 @@ A command is a coroutine decorated with `command`. The chat session's slash comm
 """
 
 import os
-import re
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, ClassVar, Final
 
 import attrs
 
+from bulletin.client.options import TEXT, decode_argument, requested_language
 from bulletin.client.suggestions import near
 from bulletin.core import invocation
-from bulletin.core.errors import ENGLISH, PORTUGUESE
 from bulletin.language import N_, Language
-from bulletin.runtime import text_input as text
 from bulletin.runtime.options import (
     FLAG,
     Kind,
     Mistake,
     Option,
     RoleOptions,
-    choice,
     in_columns,
     table_of_options,
-    variable,
     wrapped,
 )
 from bulletin.runtime.text_input import text_of
@@ -37,21 +33,6 @@ WRONG_USAGE: Final = 2
 NO_ANSWER: Final = 3
 INTERRUPTED: Final = 130
 
-LANGUAGES: Final = (ENGLISH, PORTUGUESE)
-
-
-def typed(word: str) -> str:
-    """A word of the command line, read like all text that people bring: Python has only the locale's view of it."""
-    try:
-        return text.decode(os.fsencode(word))
-    except (UnicodeDecodeError, UnicodeEncodeError) as error:
-        raise Mistake(N_("an argument is not valid {encoding}"), encoding=error.encoding.upper()) from None
-
-
-TEXT: Final = Kind(typed)
-"""Any text.  The board checks names and ids."""
-
-LANG: Final = Option("lang", choice(*LANGUAGES), N_("en or pt; by default the language of LANG"))
 
 JSON: Final = Option("json", FLAG, N_("print one JSON object per line"))
 
@@ -166,9 +147,9 @@ class Command:
         rest = list(words)
         for argument in arguments:
             if argument.many:
-                values[argument.key], rest = tuple(map(typed, rest)), []
+                values[argument.key], rest = tuple(map(decode_argument, rest)), []
             elif rest:
-                text = typed(rest.pop(0))
+                text = decode_argument(rest.pop(0))
                 values[argument.key] = argument.kind.parse(text_of(text) if argument.free else text)
         if rest:
             admin = invocation.command(invocation.ADMIN, self.name)
@@ -224,7 +205,7 @@ class Program(RoleOptions):
 
     def read(self, words: Sequence[str]) -> None:
         """Parse the command line. Global options may come before or after the command's name."""
-        self.language = asked_language(words, self.environment)
+        self.language = requested_language(words, self.environment)
         before, rest = self.split(words, self.table)
         if not rest:
             names = ", ".join(map(self.called, self.commands))
@@ -333,16 +314,6 @@ class Program(RoleOptions):
         return "\n".join((usage, *options, "", *wrapped(about), *commands))
 
 
-def asked_language(words: Iterable[str], environment: Mapping[str, str]) -> Language:
-    """The language to speak before the options are read, for mistakes in them.
-
-    :param words: the command line.
-    """
-    given = re.findall("^--lang[=\n](.*)$", "\n".join(words), re.MULTILINE)
-    asked = given[-1] if given else variable(environment, "BULLETIN_LANG")
-    return Language(asked) if asked in LANGUAGES else Language.of(environment)
-
-
 def stay_in_foreground(twistd: Any) -> None:
     """Tell twistd not to fork, and to write no pid file and no log unless one was requested.
 
@@ -353,3 +324,6 @@ def stay_in_foreground(twistd: Any) -> None:
     twistd["pidfile"] = ""
     if not (twistd["logfile"] or twistd["logger"] or twistd["syslog"]):
         twistd["logger"] = "twisted.logger.LogPublisher"  # a publisher without observers discards the log
+
+
+from bulletin.client.options import LANG, TEXT  # noqa: E402, F401, F811 - MOVED

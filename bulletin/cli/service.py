@@ -10,6 +10,7 @@ from bulletin.cli.commands import INTERACTIVE, Options
 from bulletin.cli.foreground import Client, Foreground, standard_console
 from bulletin.cli.output import Show
 from bulletin.cli.parser import WRONG_USAGE
+from bulletin.client.reactor import install_asyncio_reactor
 from bulletin.runtime import shutdown
 
 __all__ = ["Options", "makeService"]
@@ -21,7 +22,7 @@ def makeService(options: Options) -> Foreground:
     if options.command is INTERACTIVE:
         from bulletin.cli.chat import service  # noqa: PLC0415 - lazy, for a faster start
 
-        error = service.choose_reactor() if service.at_terminal() else None
+        error = install_asyncio_reactor() if service.at_terminal() else None
         if error is not None:
             shutdown.say(options.language.say(error))
             raise SystemExit(WRONG_USAGE)

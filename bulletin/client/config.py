@@ -1,20 +1,160 @@
-"""Where the user's own files are, by the XDG rules."""
+"""The client's saved settings and tokens, which the library and the ``bulletin`` command share.
 
-from collections.abc import Mapping
+``board.json``, in the XDG configuration directory, is a JSON object with the options ``broker``,
+``board-key`` and ``user``, and the seed of the secrets for editing posts. Unknown fields are preserved,
+because a later version may have written them. Tokens are in the XDG state directory, in one file for each
+user of each board.
+"""
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from hashlib import sha256
 from pathlib import Path
+from secrets import token_hex
+from typing import Any, Final
+
+from bulletin.core import invocation
+from bulletin.language import N_, Complaint
+from bulletin.runtime.options import Option, variable
+from bulletin.storage.filesystem import replace_durably
+
+SAVED_OPTIONS: Final = ("broker", "board-key", "user")
 
 
-def folder(environment: Mapping[str, str], variable: str, usual: str) -> Path:
-    """Our folder for files of one kind; it need not be there yet.
+def folder(environment: Mapping[str, str], xdg_variable: str, default: str) -> Path:
+    """Return the client's folder in an XDG base directory. It may not exist yet.
 
-    :param variable: the kind's, such as ``XDG_STATE_HOME``.
-    :param usual: below the home, where the variable says nothing.
+    :param xdg_variable: the variable that names the base directory, such as ``XDG_STATE_HOME``.
+    :param default: the base directory, relative to the home directory, if the variable has no absolute path.
     """
-    given = environment.get(variable, "")
-    if given.startswith("/"):
-        return Path(given) / "bulletin"
+    base = environment.get(xdg_variable, "")
+    if base.startswith("/"):
+        return Path(base) / "bulletin"
     try:
         home = Path.home()
-    except RuntimeError:  # a user whom the system does not know has none
+    except RuntimeError:  # a user id without a passwd entry has no home directory
         home = Path("/")
-    return home / usual / "bulletin"
+    return home / default / "bulletin"
+
+
+def state_folder(environment: Mapping[str, str]) -> Path:
+    """Return the folder for tokens and for the chat session's files."""
+    return folder(environment, "XDG_STATE_HOME", ".local/state")
+
+
+def account_key(user: str, brokers: Iterable[str]) -> str:
+    """Return a short hash that identifies one user of one board, for use in file names."""
+    return sha256(json.dumps([user, sorted(brokers)]).encode()).hexdigest()[:16]
+
+
+class TokenFile:
+    """Stores the token of one user of one board, readable only by the file's owner.
+
+    :param directory: the result of `state_folder`.
+    :param key: the result of `account_key`.
+    """
+
+    def __init__(self, directory: Path, key: str) -> None:
+        self._path = directory / f"token-{key}"
+
+    def load(self) -> str | None:
+        """Return the token of the last login with a password, or None."""
+        try:
+            return self._path.read_text() or None
+        except (OSError, UnicodeDecodeError):
+            return None
+
+    def save(self, token: str) -> None:
+        """Save a token, or forget the saved one if ``token`` is empty."""
+        _write_private(self._path, token.encode())
+
+
+class Config:
+    """Reads and writes the saved board, user name, secret and tokens.
+
+    Methods raise `Complaint` if ``board.json`` is unreadable or a file can't be written.
+
+    :param environment: the environment variables, which locate the files and override saved options.
+    """
+
+    def __init__(self, environment: Mapping[str, str]) -> None:
+        self._environment = environment
+        self.path = folder(environment, "XDG_CONFIG_HOME", ".config") / "board.json"
+
+    def load(self) -> dict[str, Any]:
+        """Return the contents of ``board.json``, which are empty if the file doesn't exist."""
+        try:
+            saved = json.loads(self.path.read_bytes())
+            if isinstance(saved, dict) and all(
+                isinstance(saved.get(name, ""), str) for name in SAVED_OPTIONS
+            ):
+                return saved
+        except (FileNotFoundError, NotADirectoryError):
+            return {}
+        except (OSError, ValueError, RecursionError):
+            pass
+        command = invocation.command(invocation.CLIENT, "connect")
+        raise Complaint(
+            N_("{file} cannot be read. Delete it, and run: {command} ADDRESS"),
+            file=self.path,
+            command=command,
+        )
+
+    def update(self, changes: Mapping[str, str | None]) -> None:
+        """Change fields of ``board.json``. An option whose value is empty or None is removed."""
+        values = {**self.load(), **changes}
+        self._store({name: value for name, value in values.items() if value or name not in SAVED_OPTIONS})
+
+    def with_saved_options(self, explicit: Mapping[str, str], table: Sequence[Option]) -> dict[str, str]:
+        """Return the explicit options, plus the saved ones that no option or variable overrides."""
+        saved = self.load()
+        if "broker" in explicit or variable(self._environment, "BULLETIN_BROKER"):
+            saved.pop("board-key", None)  # the saved key belongs to the saved board
+        defaults = {
+            option.name: saved[option.name]
+            for option in table
+            if option.name in SAVED_OPTIONS
+            and saved.get(option.name)
+            and not variable(self._environment, option.variable)
+        }
+        return {**defaults, **explicit}
+
+    def secret(self, user: str, brokers: Iterable[str]) -> str:
+        """Return the `Board.secret` for one user of one board, or an empty string if no seed can be stored."""
+        saved = self.load()
+        with suppress(Complaint):
+            if "secret" not in saved:
+                saved["secret"] = token_hex()
+                self._store(saved)
+            return sha256(f"{saved['secret']} {account_key(user, brokers)}".encode()).hexdigest()
+        return ""
+
+    def token(self, user: str, brokers: Iterable[str]) -> str | None:
+        """Return the token that a command or a chat session has saved for this user and board, or None."""
+        return self._token_file(user, brokers).load()
+
+    def save_token(self, user: str, brokers: Iterable[str], token: str) -> None:
+        """Save a token, or forget the saved one if ``token`` is empty."""
+        try:
+            self._token_file(user, brokers).save(token)
+        except OSError as error:
+            raise _write_error(error) from None
+
+    def _token_file(self, user: str, brokers: Iterable[str]) -> TokenFile:
+        return TokenFile(state_folder(self._environment), account_key(user, brokers))
+
+    def _store(self, values: dict[str, Any]) -> None:
+        try:
+            _write_private(self.path, json.dumps(values, ensure_ascii=False, indent=2).encode() + b"\n")
+        except OSError as error:
+            raise _write_error(error) from None
+
+
+def _write_private(path: Path, data: bytes) -> None:
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    replace_durably(path, data)
+
+
+def _write_error(error: OSError) -> Complaint:
+    return Complaint(N_("Cannot write {file}: {why}"), file=error.filename, why=error.strerror)

@@ -278,3 +278,20 @@ class Link:
         except Full:
             # The dealer counts the dropped request, and the caller retries it.
             self._role.quiet.info("broker full", "A broker takes nothing at the moment.")
+
+
+def unreachable_message(link: Link) -> str:
+    """Return the likely reason that no broker has answered, as a template with the placeholder ``brokers``."""
+    if link.has_sent:  # a broker without servers takes some seconds to report that
+        return N_(
+            "The board at {brokers} accepts connections but does not answer. Check that most of its servers are running, "
+            "and that --broker is right."
+        )
+    if link.wrong_key:
+        return N_(
+            "The --board-key for {brokers} is missing or wrong. Ask the board's administrator for it: the command keys shows it."
+        )
+    return N_(
+        "The board does not answer at {brokers}. Check that it is running (for other machines, with --open), and that "
+        "this is its address (--broker). If the board is encrypted, add --board-key."
+    )

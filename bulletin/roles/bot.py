@@ -12,9 +12,9 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 from twisted.python.failure import Failure
 
-from bulletin.cli.parser import TEXT
 from bulletin.client.api import Board
 from bulletin.client.connection import NO_BOARD, Link, Refused, reach_of
+from bulletin.client.options import TEXT
 from bulletin.core.board.validation import RESERVED_NAMES
 from bulletin.core.errors import Code
 from bulletin.monitoring.health import Health

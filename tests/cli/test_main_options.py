@@ -16,7 +16,7 @@ class SavedConfigTests(SynchronousTestCase):
     def setUp(self):
         folder = Path(self.mktemp()).absolute()
         self.environment = {"XDG_CONFIG_HOME": str(folder), "XDG_STATE_HOME": str(folder)}
-        self.path = Options(self.environment).file
+        self.path = Options(self.environment).config.path
         self.path.parent.mkdir(parents=True)
 
     def parse(self, *arguments, **environment):

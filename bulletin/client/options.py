@@ -1,0 +1,95 @@
+"""The connection options that `bulletin.client.run` and the command line share."""
+
+import os
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any, ClassVar, Final
+
+from bulletin.client.config import Config
+from bulletin.core.client.naming import tidy
+from bulletin.core.errors import ENGLISH, PORTUGUESE
+from bulletin.language import N_, Language
+from bulletin.runtime import text_input
+from bulletin.runtime.key_options import BOARD_KEY
+from bulletin.runtime.options import (
+    FLAG,
+    Kind,
+    Mistake,
+    Option,
+    RoleOptions,
+    choice,
+    endpoints,
+    real,
+    variable,
+)
+from bulletin.transport.endpoints import proxies_beside
+
+LANGUAGES: Final = (ENGLISH, PORTUGUESE)
+
+
+def decode_argument(word: str) -> str:
+    """Decode a command-line argument by the rules for all user input, not just by the locale as Python does."""
+    try:
+        return text_input.decode(os.fsencode(word))
+    except (UnicodeDecodeError, UnicodeEncodeError) as error:
+        raise Mistake(N_("an argument is not valid {encoding}"), encoding=error.encoding.upper()) from None
+
+
+TEXT: Final = Kind(decode_argument)
+"""Accepts any text. Names and ids are validated by the board."""
+
+CONNECTION_OPTIONS: Final = (
+    Option(
+        "broker",
+        endpoints(listen=False),
+        N_("the board's address, such as 10.0.0.1; several are tried in turn: 10.0.0.1,10.0.0.2"),
+        "tcp://127.0.0.1:5555",
+    ),
+    Option(
+        "proxy", endpoints(listen=False), N_("delivers new posts; by default --broker, port + 3"), port=5558
+    ),
+    BOARD_KEY,
+    Option("user", TEXT, N_("your name")),
+    Option("token", TEXT, N_("what login --password printed; safer as a variable")),
+    Option("timeout", real(0.1, 3600), N_("seconds to wait for an answer"), "5"),
+)
+
+LANG: Final = Option("lang", choice(*LANGUAGES), N_("en or pt; by default the language of LANG"))
+
+EXACT: Final = Option("exact", FLAG, N_("use names exactly as typed, even if a similar one exists"))
+
+
+def requested_language(words: Iterable[str], environment: Mapping[str, str]) -> Language:
+    """Find the user's language before the options are parsed, so that errors in them can be translated.
+
+    :param words: the command line.
+    """
+    codes = re.findall("^--lang[=\n](.*)$", "\n".join(words), re.MULTILINE)
+    code = codes[-1] if codes else variable(environment, "BULLETIN_LANG")
+    return Language(code) if code in LANGUAGES else Language.of(environment)
+
+
+def complete_connection_options(options: dict[str, Any], *, needs_proxy: bool) -> None:
+    """Normalize the user name unless ``--exact`` is set, and derive the default proxies from the brokers."""
+    if options["user"] and not options["exact"]:
+        options["user"] = tidy(options["user"])
+    if options["proxy"] is None:
+        options["proxy"] = proxies_beside(options["broker"]) if needs_proxy else ()
+
+
+class LibraryOptions(RoleOptions):
+    """Parses the options of `bulletin.client.run`, with the same defaults as the ``bulletin`` command."""
+
+    table: ClassVar = (*CONNECTION_OPTIONS, LANG, EXACT)
+
+    def read(self, words: Sequence[str]) -> None:
+        self.language = requested_language(words, self.environment)
+        super().read(words)
+
+    def take(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
+        super().take(Config(self.environment).with_saved_options(given, table), table)
+
+    def check(self) -> None:
+        complete_connection_options(self, needs_proxy=True)  # any program may follow a channel
+        if self["token"] is None and self["user"] is not None:
+            self["token"] = Config(self.environment).token(self["user"], self["broker"])

@@ -1,0 +1,22 @@
+"""Runs Twisted on asyncio's event loop, which `bulletin.client.run` and the chat session's terminal need."""
+
+import asyncio
+import sys
+
+from bulletin.language import N_
+
+
+def install_asyncio_reactor() -> str | None:
+    """Install Twisted's asyncio reactor. Call this before anything imports the reactor.
+
+    :returns: an error message if another reactor is already installed, or None.
+    """
+    from twisted.internet import asyncioreactor  # noqa: PLC0415 - lazy: most processes use the default reactor
+
+    installed = sys.modules.get("twisted.internet.reactor")
+    if installed is None:
+        asyncio.set_event_loop(asyncio.new_event_loop())  # Python 3.14 no longer creates a loop implicitly
+        asyncioreactor.install()
+    elif not isinstance(installed, asyncioreactor.AsyncioSelectorReactor):
+        return N_("An interactive session does not work with --reactor. Run the command without it.")
+    return None
