@@ -1,174 +1,31 @@
-"""A process that runs one coroutine in the foreground, and ends with what it returns: a command, or a session."""
+"""Runs one client command against a board, and explains refusals and timeouts to the user."""
 
-import errno
 import os
 import re
 import shlex
 import sys
-from abc import abstractmethod
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
-from threading import Thread
-from typing import Any, ClassVar, Final, NoReturn, TypeVar
+from typing import Any, Final
 
 import attrs
-from twisted.application.service import Service
-from twisted.internet.defer import CancelledError, Deferred
-from twisted.logger import Logger
+from twisted.internet.defer import CancelledError
 
+from bulletin.cli.foreground_job import Job
 from bulletin.cli.moderation import say_until
-from bulletin.cli.output import Console, Show, failed, in_doubt, refusal_words
-from bulletin.cli.parser import DONE, INTERRUPTED, NO_ANSWER, REFUSED, WRONG_USAGE, Program
+from bulletin.cli.output import Show, in_doubt, refusal_words
+from bulletin.cli.parser import DONE, NO_ANSWER, REFUSED, Program
 from bulletin.client.api import Board
 from bulletin.client.connection import Link, NoAnswer, Refused, reach_of, unreachable_message
 from bulletin.core import invocation
 from bulletin.core.errors import Code
 from bulletin.core.limits import MIB
 from bulletin.core.wire.replies import Posted
-from bulletin.language import N_, Complaint, Language
-from bulletin.runtime import shutdown
+from bulletin.language import N_
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.service import Role, StartError, take_reactor
-from bulletin.runtime.text_input import can_ask, locale_encoding
-
-T = TypeVar("T")
 
 PROGRESS_BYTES_MIN: Final = 4 * MIB
 """Upload progress is shown for files that are larger than this."""
-
-_log: Final = Logger()
-
-
-def standard_console() -> Console:
-    """Open file descriptors 1 and 2 directly, because twistd redirects ``sys.stdout`` and ``sys.stderr``."""
-    # Occupy any standard descriptor that the shell has closed, or the next socket would get its number.
-    while (descriptor := os.open(os.devnull, os.O_RDONLY)) <= 2:
-        pass
-    os.close(descriptor)
-    return Console(os.fdopen(1, "wb", closefd=False), os.fdopen(2, "wb", closefd=False), locale_encoding())
-
-
-def _final_status(status: int, console: Console, language: Language) -> int:
-    """Return the final exit status. Failing to write the result is an error, except for a broken pipe."""
-    error = console.lost
-    if status != DONE or error is None or error.errno == errno.EPIPE:
-        return status
-    _log.error("Cannot write the result: {why}", why=error)
-    console.complain(language.say(N_("Cannot write the result: {why}"), why=error.strerror))
-    return REFUSED
-
-
-class Job(Role):
-    """A service that runs one coroutine, and cancels it when the process is interrupted.
-
-    :param show: prints results and messages.
-    :param arguments: passed to :class:`Role`.
-    """
-
-    label = "client"
-    program: ClassVar[str] = invocation.CLIENT
-
-    def __init__(self, show: Show, **arguments: Any) -> None:
-        super().__init__(**arguments)
-        self.show = show
-        self.done: Deferred[int] = Deferred()
-        """Fires with the exit status."""
-        self.interrupted = INTERRUPTED
-        """The exit status after an interruption."""
-        self._running: Deferred[None] | None = None
-
-    @abstractmethod
-    async def run(self) -> int:
-        """Do the work, and return the exit status.
-
-        :raises Complaint: the work failed for a reason that is shown to the user.
-        """
-
-    def open(self) -> None:
-        self._running = Deferred.fromCoroutine(self._run())
-
-    def close(self) -> Deferred[None] | None:
-        self.cancel()
-        return self._running
-
-    def cancel(self) -> None:
-        """Cancel the coroutine."""
-        if self._running is not None:
-            self._running.cancel()
-
-    def wait_in_thread(self, function: Callable[[], T]) -> Deferred[T]:
-        """Call a function that may block forever, in a daemon thread that doesn't delay the exit."""
-        done: Deferred[T] = Deferred()
-        Thread(target=lambda: self.reactor.callFromThread(done.callback, function()), daemon=True).start()
-        return done
-
-    async def read_line(self) -> bytes:
-        """Read a line from the terminal. The result is empty after Ctrl-D."""
-        # Bypass sys.stdin, whose lock the blocked thread would still hold when the process exits.
-        return await self.wait_in_thread(lambda: os.read(0, 4096))
-
-    async def confirm(self, question: str, **values: object) -> None:
-        """Ask for confirmation at the terminal before an irreversible action.
-
-        :raises Complaint: the user declined, or there is no terminal.
-        """
-        if not can_ask():
-            raise Complaint(N_("This needs a confirmation, but there is no terminal. Add --yes."))
-        self.show.notice(question, **values)
-        if (await self.read_line()).strip().lower() not in {b"y", b"yes", b"s", b"sim"}:
-            raise Complaint(N_("Nothing was changed."))
-
-    async def _run(self) -> None:
-        show = self.show
-        try:
-            status = await self.run()
-        except CancelledError:
-            status = self.interrupted
-        except Complaint as error:
-            show.notice(error.sentence, **error.values)
-            status = REFUSED
-        except Exception:  # noqa: BLE001 - logged and reported
-            _log.failure("The command failed")
-            show.console.complain(failed(show.language, self.program))
-            status = REFUSED
-        self.done.callback(_final_status(status, show.console, show.language))
-
-
-class Foreground(Service):
-    """Runs a role in the foreground, and exits the process with the role's status.
-
-    :param role: started once the reactor runs, so that a signal always causes a clean shutdown.
-    :param done: fires with the exit status.
-    :param reactor: replaces the global reactor in tests.
-    """
-
-    def __init__(self, role: Role, done: Deferred[int], reactor: Any = None) -> None:
-        self.reactor = reactor
-        self.status = DONE
-        self._role = role
-        done.addCallback(self._on_done)
-
-    def startService(self) -> None:
-        super().startService()
-        self.reactor = self.reactor or take_reactor()
-        shutdown.stop_on_signals(self.reactor, overdue=INTERRUPTED)
-        self.reactor.addSystemEventTrigger("before", "shutdown", self._role.stopService)
-        self.reactor.addSystemEventTrigger("after", "shutdown", self._exit_process)
-        self.reactor.callWhenRunning(self._start_role)
-
-    def _start_role(self) -> None:
-        try:
-            self._role.startService()
-        except StartError:  # the role has already printed the error
-            self._on_done(WRONG_USAGE)
-
-    def _on_done(self, status: int) -> None:
-        self.status = status
-        self.reactor.callWhenRunning(shutdown.stop, self.reactor)
-
-    def _exit_process(self) -> NoReturn:
-        """Exit with our status. Otherwise twistd would exit with 0, or by the signal that stopped it."""
-        os._exit(self.status)
 
 
 ADVICE: Final = {
@@ -324,3 +181,6 @@ def with_id(options: Program, id_: str) -> str:
     user_option = [] if options["user"] in argv else ["--user", options["user"]]
     id_option = [] if options["id"] else ["--id", id_]
     return shlex.join([*before, *user_option, *id_option, *command_options, arguments[0], text])
+
+
+from bulletin.cli.foreground_job import Foreground, Job, standard_console  # noqa: E402, F401 - MOVED

@@ -326,4 +326,4 @@ def stay_in_foreground(twistd: Any) -> None:
         twistd["logger"] = "twisted.logger.LogPublisher"  # a publisher without observers discards the log
 
 
-from bulletin.client.options import LANG, TEXT  # noqa: E402, F401, F811 - MOVED
+from bulletin.client.options import LANG, TEXT  # noqa: E402, F401 - MOVED

@@ -7,7 +7,8 @@ The commands are defined in `bulletin.cli.commands`. Unlike a role, the client s
 import attrs
 
 from bulletin.cli.commands import INTERACTIVE, Options
-from bulletin.cli.foreground import Client, Foreground, standard_console
+from bulletin.cli.foreground import Client
+from bulletin.cli.foreground_job import Foreground, standard_console
 from bulletin.cli.output import Show
 from bulletin.cli.parser import WRONG_USAGE
 from bulletin.client.reactor import install_asyncio_reactor

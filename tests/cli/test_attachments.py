@@ -3,18 +3,36 @@
 from base64 import b64encode
 from pathlib import Path
 
+import attrs
+
 from bulletin.client.attachments import CANCEL_TIMEOUT_SECONDS
-from bulletin.core.board.settings import ADMINISTRATOR
+from bulletin.core.board.outcome import File
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    PAGE,
+)
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.requests import History, Publish, Upload
-from tests.cli.test_commands import Commanded
+from bulletin.core.wire import requests
+from bulletin.core.wire.replies import (
+    FileRead,
+    PieceStored,
+)
+from bulletin.core.wire.requests import (
+    History,
+    Publish,
+    Upload,
+)
+from tests.support.canned_accounts import AccountBoard, Accounts
+from tests.support.command_test_case import Commanded
 from tests.support.core_backed_board import ADDRESS, CoreBoard
 
 BROKER = "tcp://127.0.0.1:1"
 
 
 class AttachmentTests(Commanded):
+    """Runs the commands against the real server logic."""
+
     def setUp(self):
         super().setUp()
         self.board = self.sockets.board = CoreBoard().with_page()
@@ -120,3 +138,95 @@ class AttachmentTests(Commanded):
             self.begin(*self.post)
             self.pass_time(6)
             self.assertEqual((self.statuses.pop(), self.board.file_bytes), (1, kept))
+
+
+class FileStoringBoard(AccountBoard):
+    """An `AccountBoard` that also stores and serves attachments."""
+
+    def __init__(self):
+        super().__init__()
+        self.pieces = {}
+        self.settings = {PAGE: ADDRESS}
+
+    def apply(self, request, id_):
+        match request:
+            case requests.Upload(_, file, _, number, data):
+                self.pieces.setdefault(file, {})[number] = data
+                return PieceStored(len(self.pieces[file]))
+            case requests.Download(_, _, file, since):
+                pieces = self.pieces[file]
+                return FileRead("x", "text/plain", 0, (pieces[since + 1],), since + 1 < len(pieces))
+            case requests.ShowSettings(_, _, channel) if channel and channel not in self.channels:
+                return Refusal(Code.NO_SUCH_CHANNEL, "canal")
+        return super().apply(request, id_)
+
+    def page(self, query):
+        """Return a page of posts with their attachments, as a real board does."""
+        page = super().page(query)
+        requests_by_id = {each.heading.id: each.request for each in self.seen}
+        posts = []
+        for post in page.posts:
+            files = getattr(requests_by_id.get(post.id), "files", ())
+            files = tuple(File(file.id, file.name, file.type, 3_000_000) for file in files)
+            posts.append(attrs.evolve(post, files=files))
+        return attrs.evolve(page, posts=tuple(posts))
+
+
+class TransferTests(Accounts):
+    """Runs the commands against a fake board, to inspect their requests and to send hostile replies."""
+
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = FileStoringBoard()
+        self.board.channels = ["geral"]
+        self.folder = Path(self.mktemp()).absolute()
+        self.folder.mkdir()
+        self.file = self.folder / "plano é.pdf"
+        self.file.write_bytes(b"x" * (PIECE_BYTES + 1))
+
+    def test_uploaded_files_download_intact_without_overwriting(self):
+        (self.folder / "vazio").touch()
+        files = ["--file", str(self.file), "--file", str(self.folder / "vazio")]
+        self.run_command("publish", *files, "--reply", "3", "geral")
+        request = self.last_request(requests.Publish)
+        self.assertEqual(
+            (request.reply, [file.name for file in request.files]), (3, ["plano é.pdf", "vazio"])
+        )
+        self.assertEqual(request.files[0].type, "application/pdf")
+        first, _ = request.message.split("\n")
+        self.assertEqual(first, f"plano é.pdf {ADDRESS}/api/file/{request.files[0].id}/plano%20%C3%A9.pdf")
+        for names in (("plano é.pdf", "vazio"), ("plano é (2).pdf", "vazio (2)")):
+            lines = self.run_command("download", "geral", "1", "--to", str(self.folder / "to"))
+            self.assertEqual([Path(line).name for line in lines], list(names))
+            self.assertEqual(Path(lines[0]).read_bytes(), self.file.read_bytes())
+            self.assertEqual(Path(lines[1]).read_bytes(), b"")
+
+    def test_retry_with_the_same_id_sends_an_identical_post(self):
+        """The ids of the attachments must be the same too."""
+        for _ in range(2):
+            self.run_command("publish", "--id", "job 7", "--file", str(self.file), "geral", "oi")
+        first, second = (
+            each.request for each in self.board.seen if isinstance(each.request, requests.Publish)
+        )
+        self.assertEqual(first, second)
+
+    def test_download_of_a_post_without_attachments_fails(self):
+        self.board.write("geral", "oi")
+        self.run_command("download", "geral", "1", status=1)
+
+    def test_unknown_channel_is_detected_before_the_upload(self):
+        self.run_command("publish", "--file", str(self.file), "nada", "oi", status=1)
+        self.assertEqual(self.board.pieces, {})
+
+    def test_download_never_writes_outside_the_target_folder(self):
+        """A real board rejects such file names, but the client can't trust the board."""
+        self.board.write("geral", "oi")
+        self.board.pieces["f" * 32] = {1: ""}
+        page = self.board.page
+        for name in ("../x", "/etc/x", "x" * 300 + ".pdf", ".."):
+            file = File("f" * 32, name, "", 0)
+            self.board.page = lambda query, file=file: attrs.evolve(
+                page(query), posts=(attrs.evolve(page(query).posts[0], files=(file,)),)
+            )
+            (line,) = self.run_command("download", "geral", "1", "--to", str(self.folder / "to"))
+            self.assertEqual(Path(line).parent, self.folder / "to")

@@ -16,7 +16,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.reference import ClockReply, ClockRow, ClocksReply, ClocksRequest
 from bulletin.language import Language
-from tests.cli.test_commands import Commanded
+from tests.support.command_test_case import Commanded
 from tests.support.fake_board import WALL, Output
 
 ROWS = (

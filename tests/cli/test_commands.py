@@ -4,78 +4,25 @@ import errno
 import io
 import json
 
-from twisted.internet.task import Clock
-from twisted.trial.unittest import SynchronousTestCase
-
-from bulletin.cli.commands import Options
-from bulletin.cli.foreground import Client
-from bulletin.cli.output import Console, Show
+from bulletin.cli.output import Console
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.validation import look
 from bulletin.core.client.reader import QUIET
 from bulletin.core.client.streams import Stream
-from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
 from bulletin.core.wire.publications import CHANGES_TOPIC, HEADS_TOPIC
-from bulletin.core.wire.requests import History, ListChannels, Login, Publish, ReadLevel, Send
-from tests.support.fake_board import WALL, FakeBoard, MemorySockets, Screen
-
-
-class Commanded(SynchronousTestCase):
-    """Runs client commands against a `FakeBoard`, on a fake clock."""
-
-    def setUp(self):
-        self.board = FakeBoard()
-        self.sockets = MemorySockets(self.board)
-        self.clock = Clock()
-        self.statuses = []
-        self.client = None
-        self.session = 0
-        self.environment = {}
-        self.addCleanup(self.stop)
-
-    def begin(self, *arguments, brokers="tcp://127.0.0.1:1", console=None):
-        """Start a command, and let the board answer."""
-        self.stop()
-        self.sockets.dealers.clear()
-        self.session += 1
-        options = Options({"BULLETIN_USER": "ana", "BULLETIN_BROKER": brokers, **self.environment})
-        options.parseOptions(arguments)
-        self.screen = Screen()
-        show = Show(console or self.screen.console, options.language, options["json"])
-        self.client = Client(
-            options,
-            show,
-            random_bytes=lambda size: self.session.to_bytes(size, "big"),
-            sockets=self.sockets,
-            reactor=self.clock,
-            instant=lambda: Instant(self.clock.seconds(), WALL + self.clock.seconds()),
-        )
-        self.client.done.addCallback(self.statuses.append)
-        self.client.startService()
-        self.sockets.turn()
-
-    def stop(self):
-        """Stop the running client, if any, and assert that it leaves no timers behind."""
-        if self.client is not None:
-            self.successResultOf(self.client.stopService())
-            self.client = None
-        self.assertEqual(self.clock.getDelayedCalls(), [])
-
-    def pass_time(self, seconds):
-        for _ in range(round(seconds / 0.05)):
-            self.clock.advance(0.05)
-            self.sockets.turn()
-
-    def run_command(self, *arguments, status=0, **options):
-        """Run a command to completion, assert its exit status, and return its lines of output."""
-        self.stop()
-        self.statuses.clear()
-        self.begin(*arguments, **options)
-        self.assertEqual(self.statuses, [status])
-        return self.screen.lines
+from bulletin.core.wire.requests import (
+    History,
+    ListChannels,
+    Login,
+    Publish,
+    ReadLevel,
+    Send,
+)
+from tests.support.canned_accounts import Accounts
+from tests.support.command_test_case import Commanded
 
 
 class OneShotCommandTests(Commanded):
@@ -519,3 +466,48 @@ class TailTests(Commanded):
         self.begin("--json", "tail", "--count", "1", "geral")
         self.pass_time(0.1)
         self.assertIn('"message": "um"', self.screen.lines[0])
+
+
+class PostChangeTests(Accounts):
+    def setUp(self):
+        super().setUp()
+        self.board.channels = ["geral"]
+
+    def test_edit_and_delete_work_in_channels_and_inboxes(self):
+        self.board.users = ["bia"]
+        (line,) = self.run_command("--json", "edit", "geral", "#3", "Boa noite")
+        self.assertEqual(json.loads(line), {"seq": 3})
+        self.assertEqual(
+            self.last_request(requests.Amend), requests.Amend("ana", False, "geral", 3, "Boa noite")
+        )
+        self.run_command("delete", "bia", "4")
+        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", True, "bia", 4, ""))
+        self.run_command("delete", "BIA", "5")
+        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", True, "bia", 5, ""))
+        self.run_command("delete", "GERAL", "6")
+        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", False, "geral", 6, ""))
+        self.run_command("delete", "gerla", "4", status=1)
+        self.assertIn("geral", " ".join(self.screen.complaints))
+
+    def test_react_targets_a_channel_or_the_users_own_inbox(self):
+        self.run_command("react", "geral", "1", "👍")
+        self.run_command("react", "ana", "1", "👍", "--remove")
+        sent = [each.request for each in self.board.seen]
+        self.assertEqual(
+            sent,
+            [
+                requests.React("ana", False, "geral", 1, "👍"),
+                requests.React("ana", True, "ana", 1, "👍", True),
+            ],
+        )
+
+
+class SearchTests(Accounts):
+    def test_search_prints_matches_with_the_newest_last(self):
+        self.board.write("geral", "bom dia", "boa noite", "bom dia a todos")
+        lines = self.run_command("search", "bom", "dia")
+        self.assertEqual([line.rpartition(": ")[2] for line in lines], ["bom dia", "bom dia a todos"])
+        self.run_command("search", "--limit", "1", "bom dia")
+        self.assertIn("--before 103", self.screen.complaints[0])
+        self.assertEqual(self.run_command("search", "nada"), [])
+        self.assertEqual(len(self.screen.complaints), 1)

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import START, Options, parted
-from tests.cli.test_foreground import Commands
+from tests.support.command_process import Commands
 
 UNSET_BROKER = "import os; os.environ.pop('BULLETIN_BROKER'); "
 

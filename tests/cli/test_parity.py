@@ -1,7 +1,6 @@
 """Checks that the library, the command line and the chat session offer the same operations."""
 
 from pathlib import Path
-from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -37,16 +36,6 @@ ENTRY_POINTS = {
     "revoke_webhook": ("revoke_webhook", "webhook", None),
     "hook": (None, None, None),  # only the web role sends this
 }
-
-
-class SecretTests(SynchronousTestCase):
-    def test_default_secret_is_not_sent_with_a_caller_supplied_id(self):
-        async def echo(request, _expected, **_options):
-            return request
-
-        board = Board(SimpleNamespace(ask=echo), "robo", default_secret="of this machine")
-        for id_, secret in (("job 7", ""), ("42:7", ""), ("1b2c3d4e5f607182:3", "of this machine")):
-            self.assertEqual(self.successResultOf(board.publish("geral", "oi", id=id_)).secret, secret)
 
 
 class TableTests(SynchronousTestCase):

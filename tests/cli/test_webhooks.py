@@ -6,7 +6,7 @@ import sys
 from urllib.parse import unquote
 
 from bulletin.core.board.settings import PAGE, TOKEN
-from tests.cli.test_commands import Commanded
+from tests.support.command_test_case import Commanded
 from tests.support.core_backed_board import ADDRESS, CoreBoard
 
 

@@ -8,7 +8,7 @@ from twisted.internet.task import LoopingCall
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.requests import History
-from tests.cli.test_foreground import Commands
+from tests.support.command_process import Commands
 
 DOCUMENT = Path(__file__).parents[2] / "docs" / "running.md"
 (BOT,) = re.findall(r"^```python\n(.*?)^```", DOCUMENT.read_text(), re.MULTILINE | re.DOTALL)

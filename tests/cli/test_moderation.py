@@ -1,0 +1,82 @@
+"""Tests the ``channel`` command, and what a muted user is told."""
+
+import json
+import sys
+
+from bulletin.core.board.settings import (
+    KEEP_DAYS,
+    KEEP_POSTS,
+    MUTED,
+    PRIVATE,
+    REMOVED,
+    ROLE,
+    TITLE,
+    TOPIC,
+)
+from bulletin.core.wire import requests
+from tests.support.canned_accounts import Accounts
+from tests.support.fake_board import WALL
+
+
+class ModerationTests(Accounts):
+    def setUp(self):
+        super().setUp()
+        self.board.channels = ["geral"]
+
+    def test_each_subcommand_sends_its_setting(self):
+        for words, change in (
+            ("topic Bom dia", (TOPIC, "", "Bom dia")),
+            ("topic ''", (TOPIC, "", None)),
+            ("private", (PRIVATE, "", True)),
+            ("PUBLIC", (PRIVATE, "", None)),
+            ("member bia", (ROLE, "bia", "membro")),
+            ("moderator bia", (ROLE, "bia", "moderador")),
+            ("owner bia", (ROLE, "bia", "dono")),
+            ("remove bia", (ROLE, "bia", None)),
+            ("mute bia 2h", (MUTED, "bia", 7200)),
+            ("ban bia", (MUTED, "bia", 10**10)),
+            ("unmute bia", (MUTED, "bia", None)),
+            ("mute bia 30min", (MUTED, "bia", 1800)),
+            ("unban bia", (MUTED, "bia", None)),
+            ("keep-days 30", (KEEP_DAYS, "", 30)),
+            ("keep-posts 0", (KEEP_POSTS, "", None)),
+        ):
+            with self.subTest(words=words):
+                self.run_command("channel", "geral", *words.replace("''", " ").split(" "))
+                what, which, value = change
+                self.assertEqual(
+                    self.last_request(requests.Set), requests.Set("ana", what, "geral", which, value)
+                )
+
+    def test_channel_shows_topic_roles_and_active_mutes(self):
+        self.board.settings = {
+            TOPIC: "Avisos\x1b",
+            PRIVATE: True,
+            ROLE: {"ana": "dono", "bia": "membro", "caio": "membro"},
+            MUTED: {"eva": WALL + 60, "ivo": WALL - 60, "leo": WALL + 1e10},
+            KEEP_DAYS: 30,
+        }
+        lines = self.run_command("channel", "geral")
+        self.assertIn("Avisos\\x1b", lines[0])
+        self.assertIn("bia, caio", " ".join(lines))
+        self.assertIn("30", " ".join(lines))
+        self.assertEqual([name in " ".join(lines) for name in ("eva", "ivo", "leo")], [True, False, True])
+        (line,) = self.run_command("channel", "geral", "--json")
+        self.assertEqual(json.loads(line), {"channel": "geral", **self.board.settings})
+        del self.board.settings[ROLE]["ana"]  # the line about a missing owner replaces the list of owners
+        self.assertEqual(len(self.run_command("channel", "geral")), len(lines))
+
+    def test_muted_user_is_told_the_expiry_unless_banned(self):
+        for until, lines in ((WALL + 7200, 2), (WALL + 1e10, 1)):
+            self.board.settings = {MUTED: {"ana": until}}
+            self.run_command("publish", "geral", "oi", status=1)
+            self.assertEqual(len(self.screen.complaints), lines)
+
+    def test_title_is_set_directly_but_deletion_needs_confirmation(self):
+        self.run_command("channel", "geral", "title", "Turma", "A")
+        self.assertEqual(self.last_request(requests.Set), requests.Set("ana", TITLE, "geral", "", "Turma A"))
+        self.patch(sys, "stdin", None)
+        self.run_command("channel", "geral", "delete", status=1)
+        self.assertEqual(self.last_request(requests.Set).what, TITLE)
+        (line,) = self.run_command("--json", "channel", "geral", "delete", "--yes")
+        self.assertEqual(json.loads(line), {"channel": "geral", REMOVED: True})

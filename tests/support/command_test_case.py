@@ -1,0 +1,65 @@
+"""A base class for tests that run client commands in memory."""
+
+from twisted.internet.task import Clock
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.cli.commands import Options
+from bulletin.cli.foreground import Client
+from bulletin.cli.output import Show
+from bulletin.core.clocks import Instant
+from tests.support.fake_board import WALL, FakeBoard, MemorySockets, Screen
+
+
+class Commanded(SynchronousTestCase):
+    """Runs client commands against a `FakeBoard`, on a fake clock."""
+
+    def setUp(self):
+        self.board = FakeBoard()
+        self.sockets = MemorySockets(self.board)
+        self.clock = Clock()
+        self.statuses = []
+        self.client = None
+        self.session = 0
+        self.environment = {}
+        self.addCleanup(self.stop)
+
+    def begin(self, *arguments, brokers="tcp://127.0.0.1:1", console=None):
+        """Start a command, and let the board answer."""
+        self.stop()
+        self.sockets.dealers.clear()
+        self.session += 1
+        options = Options({"BULLETIN_USER": "ana", "BULLETIN_BROKER": brokers, **self.environment})
+        options.parseOptions(arguments)
+        self.screen = Screen()
+        show = Show(console or self.screen.console, options.language, options["json"])
+        self.client = Client(
+            options,
+            show,
+            random_bytes=lambda size: self.session.to_bytes(size, "big"),
+            sockets=self.sockets,
+            reactor=self.clock,
+            instant=lambda: Instant(self.clock.seconds(), WALL + self.clock.seconds()),
+        )
+        self.client.done.addCallback(self.statuses.append)
+        self.client.startService()
+        self.sockets.turn()
+
+    def stop(self):
+        """Stop the running client, if any, and assert that it leaves no timers behind."""
+        if self.client is not None:
+            self.successResultOf(self.client.stopService())
+            self.client = None
+        self.assertEqual(self.clock.getDelayedCalls(), [])
+
+    def pass_time(self, seconds):
+        for _ in range(round(seconds / 0.05)):
+            self.clock.advance(0.05)
+            self.sockets.turn()
+
+    def run_command(self, *arguments, status=0, **options):
+        """Run a command to completion, assert its exit status, and return its lines of output."""
+        self.stop()
+        self.statuses.clear()
+        self.begin(*arguments, **options)
+        self.assertEqual(self.statuses, [status])
+        return self.screen.lines
