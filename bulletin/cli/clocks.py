@@ -11,7 +11,7 @@ from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutErro
 from bulletin.cli.foreground import Client
 from bulletin.cli.output import Show, moment
 from bulletin.cli.parser import DONE, NO_ANSWER
-from bulletin.client.cluster_status import Reference
+from bulletin.client.cluster_status import ReferenceConnection
 from bulletin.core.clocks import Standing, State
 from bulletin.core.wire.fields import sent
 from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
@@ -63,11 +63,11 @@ async def clocks(client: Client, reference: str | None, *, once: bool, watch: bo
         if isinstance(body, ClocksReply) and not answer.called:
             answer.callback(body)
 
-    connection = Reference(client, endpoint, client.link.clock, on_reply, 1)
+    connection = ReferenceConnection(client, endpoint, client.link.clock, on_reply, 1)
     latest, replied_at = None, client.now().monotonic
     lines_drawn = 0
     while latest is not None or client.now().monotonic - replied_at < timeout:
-        connection.ask(ClocksRequest())
+        connection.send(ClocksRequest())
         try:
             latest = await answer.addTimeout(min(REFRESH_SECONDS, timeout), client.reactor)
             replied_at, stale_seconds = client.now().monotonic, 0.0
@@ -82,7 +82,7 @@ async def clocks(client: Client, reference: str | None, *, once: bool, watch: bo
         answer = Deferred()
     message = N_("The reference did not answer within {seconds:g} s ({endpoint}).")
     show.notice(message, seconds=timeout, endpoint=endpoint)
-    if connection.locked_out:
+    if connection.has_wrong_key:
         show.notice(N_("It needs the board's key file: --keys FILE"))
     else:
         show.notice(
@@ -106,7 +106,7 @@ def _draw(show: Show, reply: ClocksReply, stale_seconds: float, lines_drawn: int
         return 0
     terminal = show.console.out.isatty()
     width = shutil.get_terminal_size().columns - 1 if terminal else None
-    lines = list(table_of(reply, show.language, show.zone, width))
+    lines = list(format_table(reply, show.language, show.zone, width))
     if stale_seconds:
         message = N_("The reference has not answered for {seconds:.0f} s. These are its last values:")
         lines[0] = show.language.say(message, seconds=stale_seconds)
@@ -117,7 +117,7 @@ def _draw(show: Show, reply: ClocksReply, stale_seconds: float, lines_drawn: int
     return len(lines)
 
 
-def table_of(
+def format_table(
     reply: ClocksReply, language: Language, zone: tzinfo | None = None, width: int | None = None
 ) -> Iterable[str]:
     """Yield the lines of the table: the board's time, the headings, and a row for each clock.

@@ -10,9 +10,9 @@ import attrs
 
 from bulletin.cli import login, parser as table, webhooks
 from bulletin.cli.foreground import Client
-from bulletin.cli.moderation import change_of, changes, describe
+from bulletin.cli.moderation import describe, parse_subcommand, subcommand_help
 from bulletin.cli.outage_notice import Connection
-from bulletin.cli.output import ANOTHER_BOARD, Host, Show
+from bulletin.cli.output import ANOTHER_BOARD, CommandContext, Show
 from bulletin.cli.parser import JSON, YES, Argument, Command, Program
 from bulletin.client.connection import NoAnswer, Refused, without_effect
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
@@ -106,7 +106,7 @@ command = partial(table.command, COMMANDS)
     N_("open a session to read and write in"),
     N_("What you type is posted, and /help lists the commands. A script writes lines to standard input."),
     short="chat",
-    follows=True,
+    needs_proxy=True,
 )
 async def interactive(client: Client) -> int:
     raise AssertionError(client)  # makeService substitutes the session, whose module imports this table
@@ -129,7 +129,7 @@ command(
         Option("new-password", FLAG, N_("change your password; other devices are logged out")),
         Option("invite", TEXT, N_("the invitation code, if the board wants one")),
     ),
-    extra=N_(
+    too_many_arguments=N_(
         "too many arguments for {wanted}. Type a password when you are asked for it, not in the command"
     ),
 )(login.login)
@@ -140,7 +140,7 @@ command(
     N_("list the users, the oldest first"),
     "",
     options=(LOCAL,),
-    extra=N_("this command only lists the users. For administrators there is: {admin}"),
+    too_many_arguments=N_("this command only lists the users. For administrators there is: {admin}"),
 )
 async def users(client: Client, *, local: bool) -> None:
     for user in await client.board.users(local=local):
@@ -170,7 +170,7 @@ async def create(client: Client, channel: str) -> None:
     POST_TEXT,
     options=(FILE, REPLY, ID, RECEIPT),
     short="post",
-    user=True,
+    needs_user=True,
 )
 async def publish(client: Client, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
@@ -178,7 +178,13 @@ async def publish(client: Client, channel: str, text: str, reply: int | None, **
 
 
 @command(
-    "send", N_("send a private message"), "", USER, POST_TEXT, options=(FILE, REPLY, ID, RECEIPT), user=True
+    "send",
+    N_("send a private message"),
+    "",
+    USER,
+    POST_TEXT,
+    options=(FILE, REPLY, ID, RECEIPT),
+    needs_user=True,
 )
 async def send(client: Client, user: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.send, user, text, reply=reply or 0)
@@ -222,7 +228,7 @@ async def history(client: Client, channel: str, **page: Any) -> None:
         limit_option(PAGE_POSTS_DEFAULT),
         LOCAL,
     ),
-    user=True,
+    needs_user=True,
 )
 async def inbox(client: Client, **page: Any) -> None:
     partner = page.pop("with")
@@ -262,7 +268,7 @@ async def _show_page(
         Option("limit", integer(0, PAGE_POSTS_MAX), N_("how many earlier posts to show first"), "10"),
         Option("count", integer(1, COUNT_MAX), N_("stop after this many posts")),
     ),
-    follows=True,
+    needs_proxy=True,
 )
 async def tail(
     client: Client, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None
@@ -338,7 +344,7 @@ def _show_event(show: Show, event: Event, *, several: bool) -> None:
     ),
     portuguese="buscar",
 )
-async def search(host: Host, words: tuple[str, ...], **options: Any) -> None:
+async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -> None:
     page = await host.board.search(" ".join(words), **options)
     for post in reversed(page.posts):
         host.show.post(post, stream=True)
@@ -355,7 +361,7 @@ async def search(host: Host, words: tuple[str, ...], **options: Any) -> None:
     CHANNEL,
     NUMBER,
     POST_TEXT,
-    user=True,
+    needs_user=True,
 )
 async def edit(client: Client, channel: str, seq: int, text: str) -> None:
     await client.board.edit(channel, seq, text)
@@ -370,7 +376,7 @@ async def edit(client: Client, channel: str, seq: int, text: str) -> None:
     ),
     CHANNEL,
     NUMBER,
-    user=True,
+    needs_user=True,
 )
 async def delete(client: Client, channel: str, seq: int) -> None:
     await client.board.delete(channel, seq)
@@ -390,7 +396,7 @@ def _confirm_change(client: Client, message: str, channel: str, seq: int) -> Non
     NUMBER,
     EMOJI,
     options=(Option("remove", FLAG, N_("take it back")),),
-    user=True,
+    needs_user=True,
 )
 async def react(client: Client, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
     await client.board.react(channel, seq, emoji, remove=remove)
@@ -414,7 +420,7 @@ async def react(client: Client, channel: str, seq: int, emoji: str, *, remove: b
     NUMBER,
     options=(Option("to", DIRECTORY, N_("where to; by default the current directory")),),
 )
-async def download(host: Host, channel: str, seq: int, to: Path | None = None) -> None:
+async def download(host: CommandContext, channel: str, seq: int, to: Path | None = None) -> None:
     def renamed(name: str, path: Path) -> None:
         message = N_("{name} is saved as {file}, because its name is unsafe, too long or taken.")
         host.show.notice(message, name=name, file=path.name)
@@ -456,11 +462,11 @@ command(
     CHANNEL,
     Argument(N_("COMMAND"), "words", optional=True, many=True),
     options=(YES,),
-    parts=changes,
+    subcommands=subcommand_help,
 )
 async def channel(client: Client, channel: str, words: tuple[str, ...], *, yes: bool) -> None:
     if words:
-        setting, value, user = change_of(words, client.options)
+        setting, value, user = parse_subcommand(words, client.options)
         if setting == REMOVED and not yes:
             await client.confirm(
                 N_("Delete {channel} with all its posts, for good? [y/N]"), channel=harmless(channel)
@@ -479,7 +485,7 @@ command(
     "devices",
     N_("show where you are logged in"),
     N_("Shows where you are logged in with your password. The command logout ends a login."),
-    user=True,
+    needs_user=True,
     portuguese="aparelhos",
 )(login.devices)
 
@@ -489,7 +495,7 @@ command(
     N_("log out, here or on a lost device"),
     N_("Logs you out here, or on DEVICE: write its name or number as the command devices shows it."),
     Argument(N_("DEVICE"), "device", optional=True),
-    user=True,
+    needs_user=True,
     portuguese="desconectar",
 )(login.logout)
 
@@ -524,26 +530,26 @@ class Options(Program):
         "Exit status: 0 done, 1 refused by the board, 2 wrong usage, 3 no answer in time, 130 interrupted. "
         "COMMAND --help explains a command."
     )
-    nameless: ClassVar[str] = N_("--user NAME is required for {command} (or set BULLETIN_USER)")
+    missing_user_message: ClassVar[str] = N_("--user NAME is required for {command} (or set BULLETIN_USER)")
     """The error message for a command that requires ``--user``."""
 
     def check(self) -> None:
         super().check()
         command = self.command
         assert command is not None, "the command line has been parsed"
-        complete_connection_options(self, needs_proxy=command.follows)
+        complete_connection_options(self, needs_proxy=command.needs_proxy)
         if not self["exact"]:
             names = ("user", "channel", "with")
             self.given |= {key: tidy(self.given[key]) for key in names if self.given.get(key)}
         self["board-key"] = self.get("keys") or self["board-key"]  # the key file includes the public key
-        needs_user = command.user
+        needs_user = command.needs_user
         if command is INTERACTIVE:
             if self["json"]:
-                name = self.called(command)
+                name = self.name_of(command)
                 raise Mistake(N_("{command} does not take --json. Use tail or history"), command=name)
             if sys.stdin is None:
                 raise closed()
             needs_user = not (is_terminal(sys.stdin) and is_terminal(sys.stdout))
         if needs_user and self["user"] is None:
             login_ = invocation.command(invocation.CLIENT, "login")
-            raise Mistake(self.nameless, command=self.called(command), login=login_)
+            raise Mistake(self.missing_user_message, command=self.name_of(command), login=login_)

@@ -13,7 +13,7 @@ from twisted.internet.defer import CancelledError
 
 from bulletin.cli.foreground_job import Job
 from bulletin.cli.moderation import say_until
-from bulletin.cli.output import Show, in_doubt, refusal_words
+from bulletin.cli.output import Show, refusal_words, unknown_outcome_advice
 from bulletin.cli.parser import DONE, NO_ANSWER, REFUSED, Program
 from bulletin.client.api import Board
 from bulletin.client.connection import Link, NoAnswer, Refused, reach_of, unreachable_message
@@ -28,7 +28,7 @@ PROGRESS_BYTES_MIN: Final = 4 * MIB
 """Upload progress is shown for files that are larger than this."""
 
 
-ADVICE: Final = {
+HINTS: Final = {
     Code.NO_SUCH_CHANNEL: N_("To list the channels, run: {channels}\nTo create this one, run: {create}"),
     Code.NO_SUCH_USER: N_("To list the users, run: {users}"),
     Code.NOT_AUTHORIZED: N_("To log in, run: {login} --password"),
@@ -125,7 +125,7 @@ class Client(Job):
         self.options.left(self.board.user)
 
     def _watch_output(self) -> None:
-        if self.show.console.hung_up():
+        if self.show.console.is_hung_up():
             self.interrupted = DONE
             self.cancel()
 
@@ -133,14 +133,14 @@ class Client(Job):
 
     def _report_unknown_outcome(self, write: bool) -> None:
         if write and self.link.has_sent:
-            retry_command = with_id(self.options, self.board.last_id) if self._posting else None
-            self.show.console.complain(in_doubt(self.show.language, retry_command))
+            retry_command = command_with_id(self.options, self.board.last_id) if self._posting else None
+            self.show.console.complain(unknown_outcome_advice(self.show.language, retry_command))
 
     async def _report_refusal(self, refused: Refused) -> None:
         show, refusal = self.show, refused.refusal
         suggestion = await self.board.near(refused)
         id_ = self.board.last_id if self._posting else None
-        retry_command = None if id_ is None else with_id(self.options, id_)
+        retry_command = None if id_ is None else command_with_id(self.options, id_)
         show.refused(
             refusal, refusal_words(refusal, refused.sentence, show.language, retry_command, suggestion), id_
         )
@@ -148,8 +148,8 @@ class Client(Job):
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:
             await say_until(self.board, show, self.options.given.get("channel") or "", self.now().wall)
-        elif suggestion is None and refusal.code in ADVICE:
-            self._show_hint(ADVICE[refusal.code], refused)
+        elif suggestion is None and refusal.code in HINTS:
+            self._show_hint(HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
             show.notice(N_("To use the name as you typed it, add --exact."))
 
@@ -162,15 +162,17 @@ class Client(Job):
         for placeholder in re.findall(r"\{(\w+)\}", template):
             command = self.options.find(placeholder)
             arguments = (
-                shlex.quote(harmless(name)) if (name := names.get(argument.key)) else argument.shown(language)
+                shlex.quote(harmless(name))
+                if (name := names.get(argument.key))
+                else argument.placeholder(language)
                 for argument in command.arguments
                 if not argument.optional
             )
-            commands[placeholder] = " ".join((shlex.join(before), self.options.called(command), *arguments))
+            commands[placeholder] = " ".join((shlex.join(before), self.options.name_of(command), *arguments))
         self.show.notice(template, **commands)
 
 
-def with_id(options: Program, id_: str) -> str:
+def command_with_id(options: Program, id_: str) -> str:
     """Return this process's command line with ``--id`` added, so that running it again posts at most once."""
     argv = [*invocation.words(), *sys.argv[1:]]
     words, arguments, text = options.words, options.arguments, options.given["text"]

@@ -12,7 +12,7 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 
 from bulletin.cli.output import Console, Show, failed
-from bulletin.cli.parser import DONE, INTERRUPTED, REFUSED, WRONG_USAGE
+from bulletin.cli.parser import DONE, EXIT_USAGE, INTERRUPTED, REFUSED
 from bulletin.core import invocation
 from bulletin.language import N_, Complaint, Language
 from bulletin.runtime import shutdown
@@ -145,7 +145,7 @@ class Foreground(Service):
         try:
             self._role.startService()
         except StartError:  # the role has already printed the error
-            self._on_done(WRONG_USAGE)
+            self._on_done(EXIT_USAGE)
 
     def _on_done(self, status: int) -> None:
         self.status = status

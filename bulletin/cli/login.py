@@ -5,7 +5,7 @@ import unicodedata
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
-from bulletin.cli.output import Host, moment, refusal_words
+from bulletin.cli.output import CommandContext, moment, refusal_words
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import TOKEN
@@ -32,7 +32,7 @@ _SHORT_ID_DIGITS: Final = 6
 """How many digits of a login's id are shown. That is enough, because a user has few logins."""
 
 
-class Asks(Protocol):
+class PasswordPrompter(Protocol):
     """The source of passwords for a login: a terminal, a chat session or a script.
 
     If `person` is true, a new password must be typed twice, and a wrong one can be retried. `secret` reads a
@@ -55,7 +55,7 @@ class Entering:
     :param prompter: the source of passwords.
     """
 
-    def __init__(self, board: Board, prompter: Asks) -> None:
+    def __init__(self, board: Board, prompter: PasswordPrompter) -> None:
         self._board = board
         self._prompter = prompter
 
@@ -144,7 +144,7 @@ def _normalize(password: str) -> str:
     return unicodedata.normalize("NFC", password)
 
 
-class Typed:
+class TerminalPrompter:
     """Reads passwords from the terminal, or takes those that a script has supplied.
 
     :param client: the running command.
@@ -197,7 +197,7 @@ async def login(
     if (password + new_password > len(secrets) or invite) and not can_ask():
         secrets += filter(None, standard_input().split("\n"))
     client.board.user = user
-    prompt = Entering(client.board, Typed(client, secrets))
+    prompt = Entering(client.board, TerminalPrompter(client, secrets))
     if password or new_password or invite:
         result = await prompt.with_password(change=new_password, invite=invite)
         assert result is not None, "cancelling at a terminal raises an error"
@@ -218,7 +218,7 @@ async def login(
     show.record(user=client.board.user, existente=result.existing, **({"token": token} if token else {}))
 
 
-async def _fetch_logins(host: Host) -> dict[str, dict[str, Any]]:
+async def _fetch_logins(host: CommandContext) -> dict[str, dict[str, Any]]:
     """Return the user's active logins by id.
 
     :raises Refused: the client is not authenticated as this user.
@@ -229,7 +229,7 @@ async def _fetch_logins(host: Host) -> dict[str, dict[str, Any]]:
     return logins
 
 
-async def devices(host: Host) -> None:
+async def devices(host: CommandContext) -> None:
     """List the devices on which the user is logged in with a password, oldest first."""
     logins = await _fetch_logins(host)
     if not logins:
@@ -248,7 +248,7 @@ async def devices(host: Host) -> None:
         host.show.result([line], id=id_, **device)
 
 
-async def logout(host: Host, device: str | None) -> None:
+async def logout(host: CommandContext, device: str | None) -> None:
     """Revoke a login that was made with a password.
 
     :param device: the device's name or a prefix of the login's id, or None for this device.

@@ -18,7 +18,7 @@ from twisted.logger import globalLogBeginner, textFileLogObserver
 from bulletin.cli import parser as table
 from bulletin.cli.commands import COMMANDS, Options as ClientOptions
 from bulletin.cli.foreground import Client
-from bulletin.cli.login import Entering, Typed
+from bulletin.cli.login import Entering, TerminalPrompter
 from bulletin.cli.parser import Argument, Command, Program
 from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
@@ -62,15 +62,15 @@ async def connect(client: Client, address: str | None) -> None:
     del address  # `Options.take` has turned it into --broker
     options = client.options
     assert isinstance(options, Options), "only this program has the command"
-    if options.chosen:
+    if options.has_options_to_save:
         try:
             await client.board.channels(local=True, most=1)
         except Refused as refused:
             if refused.refusal.code is not Code.NOT_AUTHORIZED:  # a members-only board has answered too
                 raise
-        options.remember()
+        options.save_board()
         if options["user"] is not None:
-            result = await Entering(client.board, Typed(client)).log_in()
+            result = await Entering(client.board, TerminalPrompter(client)).log_in()
             options.entered(client.board.user, result.token)
     say, saved, current_broker = client.show.language.say, options.config.load(), ",".join(options["broker"])
     if "broker" not in saved:
@@ -88,7 +88,7 @@ async def connect(client: Client, address: str | None) -> None:
     client.show.result(lines, **{"broker": None, "user": None, **remembered}, file=str(options.config.path))
 
 
-def meant(address: str) -> str:
+def broker_address(address: str) -> str:
     """Convert a pasted address, which may be the URL of the board's web page, to the address of its broker."""
     match = _URL.fullmatch(address.strip())
     if match is None:
@@ -103,8 +103,8 @@ class Options(ClientOptions):
     """The options of ``bulletin`` for the client's commands."""
 
     commands: ClassVar = (*_OWN_COMMANDS, *COMMANDS)
-    nameless: ClassVar[str] = N_("this command needs your name. First run: {login} NAME")
-    chosen = False
+    missing_user_message: ClassVar[str] = N_("this command needs your name. First run: {login} NAME")
+    has_options_to_save = False
     """Whether the command line has an option that ``connect`` saves."""
 
     @property
@@ -114,8 +114,8 @@ class Options(ClientOptions):
     def take(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
         """Convert the options, and use the saved values as defaults."""
         if self.given.get("address"):
-            given = {**given, "broker": meant(self.given["address"])}
-        self.chosen = any(name in given for name in SAVED_OPTIONS)
+            given = {**given, "broker": broker_address(self.given["address"])}
+        self.has_options_to_save = any(name in given for name in SAVED_OPTIONS)
         super().take(self.config.with_saved_options(given, table), table)
 
     def check(self) -> None:
@@ -133,7 +133,7 @@ class Options(ClientOptions):
         say = self.language.say
         common = [each for each in self.commands if each.name in COMMON_COMMANDS]
         commands = [(START, say(N_("Start a board on this machine")))]
-        commands += [(each.short, each.line(self.language)) for each in common]
+        commands += [(each.short, each.summary_line(self.language)) for each in common]
         uncommon = ", ".join(each.short for each in self.commands if each not in common)
         administration = ", ".join(each.short for each in AdminOptions.commands)
         others = (
@@ -152,7 +152,7 @@ class Options(ClientOptions):
         )
         return "\n".join((*lines, "", *in_columns(commands), "", *wrapped(" ".join(others))))
 
-    def remember(self, **fields: str) -> None:
+    def save_board(self, **fields: str) -> None:
         """Save the current board, and any further fields, for later commands."""
         public_key = self["board-key"] and self["board-key"].public.decode()
         self.config.update({"broker": ",".join(self["broker"]), "board-key": public_key, **fields})
@@ -162,7 +162,7 @@ class Options(ClientOptions):
         return self.config.secret(self["user"], self["broker"])
 
     def entered(self, user: str, token: str) -> bool:
-        self.remember(user=user)
+        self.save_board(user=user)
         if token:
             self.config.save_token(user, self["broker"], token)
         return True

@@ -81,7 +81,7 @@ _FIXED_VALUES: Final[dict[str, tuple[str, Value]]] = {
 _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 
 
-def changes(language: Language) -> list[tuple[str, str]]:
+def subcommand_help(language: Language) -> list[tuple[str, str]]:
     """Return the name and the description of each subcommand, for the help of ``channel``."""
     rows = []
     for name, (arguments, summary) in CHANGES.items():
@@ -90,7 +90,7 @@ def changes(language: Language) -> list[tuple[str, str]]:
     return rows
 
 
-def change_of(words: Sequence[str], program: Program) -> tuple[str, Value, str]:
+def parse_subcommand(words: Sequence[str], program: Program) -> tuple[str, Value, str]:
     """Parse a subcommand, and return the setting, its new value, and the user it applies to (or "").
 
     :param words: the words that follow the channel's name.
@@ -99,7 +99,7 @@ def change_of(words: Sequence[str], program: Program) -> tuple[str, Value, str]:
     change, *words = words
     change = change.lower()
     if change not in CHANGES:
-        raise program.unknown(change, CHANGES)
+        raise program.unknown_command_error(change, CHANGES)
     arguments, _ = CHANGES[change]
     if arguments == ("TEXT",) and words:
         words = [" ".join(words)]

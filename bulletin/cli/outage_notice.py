@@ -80,7 +80,7 @@ class Connection:
         if broker is not None:
             (self._connected_brokers.add if up else self._connected_brokers.discard)(broker)
             if not self._connected_brokers:
-                self.failed()
+                self.record_failure()
         elif up:
             self._mark_recovered(Trouble.PROXY)
         else:
@@ -89,14 +89,14 @@ class Connection:
 
     def heard(self, outcome: object) -> None:
         if isinstance(outcome, Unreachable):
-            self.failed()
+            self.record_failure()
         elif isinstance(outcome, Refusal) and passes(outcome):
-            self.failed(outcome)
+            self.record_failure(outcome)
         else:
             self._mark_recovered(Trouble.BOARD)
             self._has_answered = True
 
-    def failed(self, why: Refusal | None = None) -> None:
+    def record_failure(self, why: Refusal | None = None) -> None:
         """Record that the board is unreachable or temporarily unavailable.
 
         :param why: the board's refusal, if it sent one.

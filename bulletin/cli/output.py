@@ -11,7 +11,7 @@ from typing import IO, Any, Final, Protocol
 import attrs
 
 from bulletin.client.api import Board
-from bulletin.client.attachments import described
+from bulletin.client.attachments import text_with_attachments
 from bulletin.core import invocation
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
@@ -76,7 +76,7 @@ class Console:
             if error.errno not in {errno.EPIPE, errno.EBADF, errno.EIO}:
                 self.lost = error
 
-    def hung_up(self) -> bool:
+    def is_hung_up(self) -> bool:
         """Return whether standard output is gone, because its pipe or terminal is closed or a write failed."""
         poller = select.poll()
         poller.register(self.out.fileno(), 0)  # with an empty mask, poll reports only errors and hang-ups
@@ -170,7 +170,7 @@ class Show:
 
     def text(self, post: Published) -> str:
         """Return the text of a post with its attachments, marked if it was edited or deleted."""
-        text = described(post.message or "", post.files)
+        text = text_with_attachments(post.message or "", post.files)
         if post.deleted:
             text = self.language.say(N_("(deleted)"))
         return text if post.edited is None else text + " " + self.language.say(N_("(edited)"))
@@ -196,7 +196,7 @@ class Show:
         self.console.complain(words)
 
 
-class Host(Protocol):
+class CommandContext(Protocol):
     """The context in which a command runs: a one-shot process or a chat session."""
 
     @property
@@ -220,7 +220,7 @@ def refusal_words(
     """Return the translated explanation of a refusal, with advice if the outcome is unknown.
 
     :param sentence: the board's own message, which is used if the error code is unknown to this client.
-    :param again: the command to retry with; see `in_doubt`.
+    :param again: the command to retry with; see `unknown_outcome_advice`.
     :param near: the name that was probably meant, or None.
     """
     near = refusal.similar or near
@@ -233,7 +233,7 @@ def refusal_words(
     if near is not None:
         text += " " + language.say(N_("Do you mean {near}?"), near=harmless(near))
     if not refusal.definite:
-        text += " " + in_doubt(language, again)
+        text += " " + unknown_outcome_advice(language, again)
     return text
 
 
@@ -246,7 +246,7 @@ def failed(language: Language, program: str = invocation.CLIENT) -> str:
 ANOTHER_BOARD: Final = N_("This is a new board. Its posts are shown from the first one on.")
 
 
-def in_doubt(language: Language, again: str | None) -> str:
+def unknown_outcome_advice(language: Language, again: str | None) -> str:
     """Return the advice for a request that may or may not have taken effect.
 
     :param again: the full command that retries it safely, or None if the same command can be run again.

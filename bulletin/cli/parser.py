@@ -29,7 +29,7 @@ from bulletin.transport.endpoints import EndpointError, shown
 
 DONE: Final = 0
 REFUSED: Final = 1
-WRONG_USAGE: Final = 2
+EXIT_USAGE: Final = 2
 NO_ANSWER: Final = 3
 INTERRUPTED: Final = 130
 
@@ -58,7 +58,7 @@ class Argument:
     many: bool = False
     free: bool = False
 
-    def shown(self, language: Language) -> str:
+    def placeholder(self, language: Language) -> str:
         name = language.say(self.name) + ("…" if self.many else "")
         return f"[{name}]" if self.optional else name
 
@@ -79,10 +79,10 @@ class Command:
     :param echoed: whether the session echoes the typed line. Commands that post show the post instead.
     :param enters: whether it switches to a channel. If that fails, the session does not post the lines typed
         after it.
-    :param user: whether it requires ``--user``.
-    :param follows: whether it subscribes to new posts at the proxy.
-    :param parts: returns the names and descriptions of its subcommands, for its help.
-    :param extra: a custom error message for too many arguments.
+    :param needs_user: whether it requires ``--user``.
+    :param needs_proxy: whether it subscribes to new posts at the proxy.
+    :param subcommands: returns the names and descriptions of its subcommands, for its help.
+    :param too_many_arguments: a custom error message for too many arguments.
     """
 
     run: Callable[..., Awaitable[int | None]]
@@ -97,10 +97,10 @@ class Command:
     listed: bool = False
     echoed: bool = True
     enters: bool = False
-    user: bool = False
-    follows: bool = False
-    parts: Callable[[Language], Sequence[tuple[str, str]]] = lambda _: ()
-    extra: str | None = None
+    needs_user: bool = False
+    needs_proxy: bool = False
+    subcommands: Callable[[Language], Sequence[tuple[str, str]]] = lambda _: ()
+    too_many_arguments: str | None = None
 
     @property
     def free(self) -> bool:
@@ -108,7 +108,7 @@ class Command:
         return any(argument.free for argument in self.arguments)
 
     def usage(self, language: Language) -> str:
-        return " ".join(argument.shown(language) for argument in self.arguments)
+        return " ".join(argument.placeholder(language) for argument in self.arguments)
 
     def defaults(self) -> dict[str, Any]:
         """Return the default values of the command's arguments and options, by parameter name."""
@@ -118,7 +118,7 @@ class Command:
             values[option.name.replace("-", "_")] = value
         return values
 
-    def line(self, language: Language) -> str:
+    def summary_line(self, language: Language) -> str:
         """Return the text that follows the command's name in the list of commands."""
         phrase, usage = language.say(self.phrase), self.usage(language)
         return f"{usage}: {phrase}" if usage else phrase[:1].upper() + phrase[1:]
@@ -132,7 +132,7 @@ class Command:
             )
         return about
 
-    def read(self, words: Sequence[str], language: Language, line: str) -> dict[str, Any]:
+    def parse_arguments(self, words: Sequence[str], language: Language, line: str) -> dict[str, Any]:
         """Parse the positional arguments, and return their values by key.
 
         :param line: the command line up to the command's name, for the usage hint.
@@ -140,7 +140,7 @@ class Command:
         """
         arguments, usage = self.arguments, self.usage(language)
         if len(words) < sum(not argument.optional for argument in arguments):
-            missing = arguments[len(words)].shown(language)
+            missing = arguments[len(words)].placeholder(language)
             message = N_("{missing} is missing. Type it like this: {usage}")
             raise Mistake(message, missing=missing, usage=f"{line} {usage}".lstrip())
         values: dict[str, Any] = dict.fromkeys(argument.key for argument in arguments)
@@ -160,7 +160,7 @@ class Command:
                 if arguments
                 else N_("this command takes no arguments, but got {given}")
             )
-            raise Mistake(self.extra or message, wanted=usage, given=shown(rest[0]), admin=admin)
+            raise Mistake(self.too_many_arguments or message, wanted=usage, given=shown(rest[0]), admin=admin)
         return values
 
 
@@ -185,7 +185,7 @@ class Program(RoleOptions):
     After parsing, `command` is the chosen command, and `given` holds the keyword arguments for its coroutine.
     """
 
-    exit_status: ClassVar[int] = WRONG_USAGE
+    exit_status: ClassVar[int] = EXIT_USAGE
     commands: ClassVar[Sequence[Command]]
     """The program's commands, in the order in which the help lists them."""
     about: ClassVar[str]
@@ -194,7 +194,7 @@ class Program(RoleOptions):
 
     def __init__(self, environment: Mapping[str, str] = os.environ, called: str = "") -> None:
         super().__init__(environment, called)
-        self.short = called == invocation.SHORT
+        self.uses_short_names = called == invocation.SHORT
         """Whether commands go by their short names, as they do under ``bulletin``."""
         self.language = Language.of(environment)
         self.given: dict[str, Any] = {}
@@ -208,7 +208,7 @@ class Program(RoleOptions):
         self.language = requested_language(words, self.environment)
         before, rest = self.split(words, self.table)
         if not rest:
-            names = ", ".join(map(self.called, self.commands))
+            names = ", ".join(map(self.name_of, self.commands))
             message = N_("a command is missing: {names}. {help} explains them")
             raise Mistake(message, names=names, help=self.help_line)
         self.command = command = self.find(rest[0])
@@ -216,7 +216,7 @@ class Program(RoleOptions):
         after, self.arguments = self.split(self.words, table, anywhere=not command.free)
         # The text is optional if a file is attached.
         arguments = [*self.arguments, ""] if "file" in after and len(self.arguments) == 1 else self.arguments
-        self.given = command.read(arguments, self.language, self.typed_line)
+        self.given = command.parse_arguments(arguments, self.language, self.typed_line)
         self.take({**before, **after}, table)
 
     def _wrong_option(self, name: str, words: Sequence[str], table: Sequence[Option]) -> Mistake:
@@ -251,8 +251,8 @@ class Program(RoleOptions):
         try:
             return await self.command.run(host, **self.given) or DONE
         except (Mistake, EndpointError) as error:
-            host.show.console.complain(f"{self.called(self.command)}: {self._sentence(error)}")
-            return WRONG_USAGE
+            host.show.console.complain(f"{self.name_of(self.command)}: {self._sentence(error)}")
+            return EXIT_USAGE
 
     def find(self, name: str) -> Command:
         """Return the command with this name.
@@ -261,15 +261,15 @@ class Program(RoleOptions):
         """
         wanted = name.strip().lower()
         for command in self.commands:
-            if wanted in {self.called(command), command.name}:
+            if wanted in {self.name_of(command), command.name}:
                 return command
-        raise self.unknown(name, map(self.called, self.commands))
+        raise self.unknown_command_error(name, map(self.name_of, self.commands))
 
     @classmethod
     def has(cls, name: str) -> bool:
         return any(name in {command.name, command.short} for command in cls.commands)
 
-    def unknown(self, name: str, names: Iterable[str]) -> Mistake:
+    def unknown_command_error(self, name: str, names: Iterable[str]) -> Mistake:
         """Return the error for an unknown command, with a suggestion if one is similar.
 
         :param names: the names of the valid commands.
@@ -291,23 +291,23 @@ class Program(RoleOptions):
         if self.parent is not None:
             stay_in_foreground(self.parent)
 
-    def called(self, command: Command) -> str:
-        return command.short if self.short else command.name
+    def name_of(self, command: Command) -> str:
+        return command.short if self.uses_short_names else command.name
 
     @property
     def command_line(self) -> str:
-        name = "" if self.command is None else self.called(self.command)
+        name = "" if self.command is None else self.name_of(self.command)
         return f"{super().command_line} {name}".strip()
 
     def help(self) -> str:
         say, command = self.language.say, self.command
         if command is None:
             words, about = say(N_("[options] COMMAND [options] [argument…]")), say(self.about)
-            rows = [(self.called(each), each.line(self.language)) for each in self.commands]
+            rows = [(self.name_of(each), each.summary_line(self.language)) for each in self.commands]
         else:
             words = " ".join((say(N_("[options]")), command.usage(self.language)))
             about = command.help(self.language)
-            rows = list(command.parts(self.language))
+            rows = list(command.subcommands(self.language))
         usage = say(N_("Usage: {words}"), words=f"{self.command_line} {words}".strip())
         commands = ["", say(N_("Commands:")), *in_columns(rows)] if rows else []
         options = table_of_options((*(command.options if command else ()), *self.table), self.language)

@@ -10,7 +10,7 @@ from bulletin.cli.commands import INTERACTIVE, Options
 from bulletin.cli.foreground import Client
 from bulletin.cli.foreground_job import Foreground, standard_console
 from bulletin.cli.output import Show
-from bulletin.cli.parser import WRONG_USAGE
+from bulletin.cli.parser import EXIT_USAGE
 from bulletin.client.reactor import install_asyncio_reactor
 from bulletin.runtime import shutdown
 
@@ -26,7 +26,7 @@ def makeService(options: Options) -> Foreground:
         error = install_asyncio_reactor() if service.at_terminal() else None
         if error is not None:
             shutdown.say(options.language.say(error))
-            raise SystemExit(WRONG_USAGE)
+            raise SystemExit(EXIT_USAGE)
         options.command = attrs.evolve(INTERACTIVE, run=service.talk)
     client = Client(options, Show(console, options.language, options["json"]))
     return Foreground(client, client.done)

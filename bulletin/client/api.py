@@ -25,7 +25,7 @@ from twisted.internet.defer import CancelledError, DeferredQueue
 from bulletin.client.attachments import cancel_uploads, line_of, reader_of, split_file_lines, upload
 from bulletin.client.connection import SESSION_BYTES, AnyResult, Link, NoAnswer, Refused, without_effect
 from bulletin.client.downloads import save
-from bulletin.client.suggestions import COMPARED_MAX, near
+from bulletin.client.suggestions import COMPARED_NAMES_MAX, near
 from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
@@ -63,7 +63,7 @@ _ATTRIBUTES_BY_FIELD: Final[dict[str, tuple[str, ...]]] = {
 _NAME_ATTRIBUTES: Final = frozenset(chain.from_iterable(_ATTRIBUTES_BY_FIELD.values()))
 
 
-class Extras(TypedDict, total=False):
+class PostOptions(TypedDict, total=False):
     """The optional keyword arguments of `Board.publish` and `Board.send`."""
 
     id: str | None
@@ -138,7 +138,7 @@ class Board:
             return refusal.similar
         list_names = self.users if refusal.code is Code.NO_SUCH_USER else self.channels
         try:
-            return near(name, await list_names(local=True, most=COMPARED_MAX))
+            return near(name, await list_names(local=True, most=COMPARED_NAMES_MAX))
         except (Refused, NoAnswer):  # a suggestion is optional
             return None
 
@@ -278,7 +278,7 @@ class Board:
     # Posts
 
     async def publish(
-        self, channel: str, text: str = "", *, reply: int = 0, **extras: Unpack[Extras]
+        self, channel: str, text: str = "", *, reply: int = 0, **extras: Unpack[PostOptions]
     ) -> Posted:
         """Publish a post in a channel.
 
@@ -301,7 +301,9 @@ class Board:
             if refused.refusal.code is not Code.FORBIDDEN or not (await self.settings())[ADMINISTRATOR]:
                 raise
 
-    async def send(self, user: str, text: str = "", *, reply: int = 0, **extras: Unpack[Extras]) -> Posted:
+    async def send(
+        self, user: str, text: str = "", *, reply: int = 0, **extras: Unpack[PostOptions]
+    ) -> Posted:
         """Send a private message.
 
         :param reply: the number of the message from that user that this one replies to.
@@ -312,7 +314,7 @@ class Board:
         clock = (await self.received(user, reply)).clock if reply else 0
         return await self._post(requests.Send(self.user, user, text, self._careful, clock), **extras)
 
-    async def _post(self, request: requests.Publish | requests.Send, **extras: Unpack[Extras]) -> Posted:
+    async def _post(self, request: requests.Publish | requests.Send, **extras: Unpack[PostOptions]) -> Posted:
         id_ = extras.get("id")
         is_callers_id = id_ is not None and _GENERATED_ID.fullmatch(id_) is None
         request = attrs.evolve(request, secret=self.secret or ("" if is_callers_id else self._default_secret))

@@ -18,7 +18,7 @@ CANCEL_TIMEOUT_SECONDS: Final = 1.0
 If a cancellation is lost, the board evicts the upload when it needs the space.
 """
 
-Read = Callable[[int], Awaitable[bytes]]
+ReadBytes = Callable[[int], Awaitable[bytes]]
 """A function that returns the next bytes of a file, given their number."""
 
 
@@ -26,7 +26,7 @@ async def upload(
     ask: Callable[[Upload], Awaitable[Any]],
     user: str,
     id_: str,
-    read: Read,
+    read: ReadBytes,
     size: int,
     progress: Callable[[int], object] = lambda _: None,
 ) -> None:
@@ -40,7 +40,7 @@ async def upload(
         progress(min(size, number * PIECE_BYTES))
 
 
-def reader_of(file: IO[bytes]) -> Read:
+def reader_of(file: IO[bytes]) -> ReadBytes:
     """Adapt a local file for `upload`."""
 
     async def read(size: int) -> bytes:
@@ -51,7 +51,7 @@ def reader_of(file: IO[bytes]) -> Read:
 
 async def cancel_uploads(link: Link, user: str, ids: Iterable[str], token: str | None = None) -> None:
     """Free the space of uploads that will never be posted."""
-    await link.notify([CancelUpload(user, id_) for id_ in ids], CANCEL_TIMEOUT_SECONDS, token=token)
+    await link.send_best_effort([CancelUpload(user, id_) for id_ in ids], CANCEL_TIMEOUT_SECONDS, token=token)
 
 
 def line_of(page: str, id_: str, name: str) -> str:
@@ -81,7 +81,7 @@ def _is_line_for(file: File, line: str) -> bool:
     return re.fullmatch(rf"{re.escape(file.name)}( \S*/api/file/{re.escape(file.id)}/\S+)?", line) is not None
 
 
-def size_of(size: float) -> str:
+def format_size(size: float) -> str:
     """Format a size in bytes for display, such as ``1.23 MB``."""
     for unit in ("B", "kB", "MB"):
         if size < 999.5:
@@ -90,8 +90,8 @@ def size_of(size: float) -> str:
     return f"{size:.3g} GB"
 
 
-def described(text: str, files: Sequence[File]) -> str:
+def text_with_attachments(text: str, files: Sequence[File]) -> str:
     """Return the text of a post, followed by a line for each attachment with its name, any URL, and its size."""
     body, lines = split_file_lines(text, files)
-    file_lines = (f"{lines.get(file.id, file.name)} ({size_of(file.size)})" for file in files)
+    file_lines = (f"{lines.get(file.id, file.name)} ({format_size(file.size)})" for file in files)
     return "\n".join(filter(None, (body, *file_lines)))

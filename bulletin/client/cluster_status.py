@@ -24,10 +24,10 @@ from bulletin.core.wire.reference import (
 from bulletin.runtime.service import Role
 from bulletin.transport.bounds import Full
 
-PATIENCE: Final = 1.0
+REFERENCE_TIMEOUT_SECONDS: Final = 1.0
 """How long to wait for the reference's replies."""
 
-Answer = tuple[ClocksReply | None, MembersReply | None]
+StatusReplies = tuple[ClocksReply | None, MembersReply | None]
 
 _STATES: Final = {State.NEVER: "unset", State.IN_STEP: "synchronized", State.FREE: "free"}
 _STANDINGS: Final = {
@@ -38,7 +38,7 @@ _STANDINGS: Final = {
 }
 
 
-class Reference:
+class ReferenceConnection:
     """A connection to the reference.
 
     :param on_reply: called with the body of each reply.
@@ -62,11 +62,11 @@ class Reference:
         self._dealer = role.watch("reference", dealer)
 
     @property
-    def locked_out(self) -> bool:
+    def has_wrong_key(self) -> bool:
         """Whether the handshake failed because the reference has different keys."""
         return self._dealer.locked_out
 
-    def ask(self, *requests: ReferenceRequest) -> bool:
+    def send(self, *requests: ReferenceRequest) -> bool:
         """Send requests. Return False if the reference is disconnected and the queue is full."""
         try:
             for body in requests:
@@ -94,11 +94,11 @@ class Cluster:
 
     def __init__(self, role: Role, endpoint: str, clock: LamportClock, *, waits: bool = False) -> None:
         self._reactor = role.reactor
-        self._waiters: list[Deferred[Answer]] = []
+        self._waiters: list[Deferred[StatusReplies]] = []
         self._clocks: ClocksReply | None = None
         self._members: MembersReply | None = None
         self._timer: Any = None
-        self._reference = Reference(role, endpoint, clock, self._on_reply, 2 if waits else 0)
+        self._reference = ReferenceConnection(role, endpoint, clock, self._on_reply, 2 if waits else 0)
 
     async def state(self) -> dict[str, Any]:
         """Return the JSON response of ``/api/cluster``, which the HTTP reference describes."""
@@ -115,14 +115,14 @@ class Cluster:
             "clocks": [] if clocks is None else [_clock_json(row) for row in clocks.clocks],
         }
 
-    async def ask(self) -> Answer:
+    async def ask(self) -> StatusReplies:
         """Return the reference's replies about clocks and members. A reply that timed out is None."""
-        answer: Deferred[Answer] = Deferred()
+        answer: Deferred[StatusReplies] = Deferred()
         self._waiters.append(answer)
         if len(self._waiters) == 1:
             self._clocks = self._members = None
-            self._timer = self._reactor.callLater(PATIENCE, self._resolve_waiters)
-            if not self._reference.ask(ClocksRequest(), MembersRequest()):
+            self._timer = self._reactor.callLater(REFERENCE_TIMEOUT_SECONDS, self._resolve_waiters)
+            if not self._reference.send(ClocksRequest(), MembersRequest()):
                 self._timer.reset(0)
         return await answer
 

@@ -160,7 +160,7 @@ class Link:
         self.caller.close()
 
     @property
-    def wrong_key(self) -> bool:
+    def has_wrong_key(self) -> bool:
         """Whether the handshake with a broker failed because the keys differ or only one side has a key."""
         return any(dealer.locked_out for dealer in self._dealers)
 
@@ -197,7 +197,9 @@ class Link:
         assert isinstance(outcome, expected), "Caller has checked the type of the reply"
         return outcome
 
-    async def notify(self, requests: Sequence[Write], seconds: float, *, token: str | None = None) -> None:
+    async def send_best_effort(
+        self, requests: Sequence[Write], seconds: float, *, token: str | None = None
+    ) -> None:
         """Send requests and ignore their outcomes. Wait for the replies, but at most ``seconds``."""
         if self.closed:
             return
@@ -287,7 +289,7 @@ def unreachable_message(link: Link) -> str:
             "The board at {brokers} accepts connections but does not answer. Check that most of its servers are running, "
             "and that --broker is right."
         )
-    if link.wrong_key:
+    if link.has_wrong_key:
         return N_(
             "The --board-key for {brokers} is missing or wrong. Ask the board's administrator for it: the command keys shows it."
         )

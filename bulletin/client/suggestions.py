@@ -8,7 +8,7 @@ from typing import Final
 from bulletin.core.board.validation import look
 from bulletin.core.client.naming import tidy
 
-COMPARED_MAX: Final = 2000
+COMPARED_NAMES_MAX: Final = 2000
 """Maximum names to compare with a mistyped one. More would cause a noticeable delay."""
 
 SIMILARITY_MIN: Final = 0.6
@@ -67,7 +67,7 @@ def _folded(name: str) -> str:
 def near(word: str, known: Iterable[str]) -> str | None:
     """Return the known word that is most similar to this one, or None if none is close.
 
-    Only `COMPARED_MAX` words are compared, and those with the same first letter have priority.
+    Only `COMPARED_NAMES_MAX` words are compared, and those with the same first letter have priority.
     """
     folded = word.casefold()
     same_initial: dict[str, str] = {}
@@ -76,7 +76,7 @@ def near(word: str, known: Iterable[str]) -> str | None:
         key = candidate.casefold()
         if abs(len(key) - len(folded)) <= max(2, len(folded) // 2):
             (same_initial if key[:1] == folded[:1] else others).setdefault(key, candidate)
-    compared = dict(islice([*same_initial.items(), *others.items()], COMPARED_MAX))
+    compared = dict(islice([*same_initial.items(), *others.items()], COMPARED_NAMES_MAX))
     matches = difflib.get_close_matches(folded, compared, 1, SIMILARITY_MIN)
     return compared[matches[0]] if matches else None
 

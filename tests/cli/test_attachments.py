@@ -23,14 +23,14 @@ from bulletin.core.wire.requests import (
     Publish,
     Upload,
 )
-from tests.support.canned_accounts import AccountBoard, Accounts
-from tests.support.command_test_case import Commanded
+from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
+from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import ADDRESS, CoreBoard
 
 BROKER = "tcp://127.0.0.1:1"
 
 
-class AttachmentTests(Commanded):
+class AttachmentTests(CommandTestCase):
     """Runs the commands against the real server logic."""
 
     def setUp(self):
@@ -140,8 +140,8 @@ class AttachmentTests(Commanded):
             self.assertEqual((self.statuses.pop(), self.board.file_bytes), (1, kept))
 
 
-class FileStoringBoard(AccountBoard):
-    """An `AccountBoard` that also stores and serves attachments."""
+class FileStoringBoard(CannedAccountBoard):
+    """An `CannedAccountBoard` that also stores and serves attachments."""
 
     def __init__(self):
         super().__init__()
@@ -172,7 +172,7 @@ class FileStoringBoard(AccountBoard):
         return attrs.evolve(page, posts=tuple(posts))
 
 
-class TransferTests(Accounts):
+class TransferTests(AccountTestCase):
     """Runs the commands against a fake board, to inspect their requests and to send hostile replies."""
 
     def setUp(self):

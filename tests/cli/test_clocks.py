@@ -9,14 +9,14 @@ from twisted.trial.unittest import SynchronousTestCase
 from wcwidth import wcswidth
 
 from bulletin.cli import clocks
-from bulletin.cli.clocks import table_of
+from bulletin.cli.clocks import format_table
 from bulletin.cli.output import Console
 from bulletin.core.clocks import Standing, State
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.reference import ClockReply, ClockRow, ClocksReply, ClocksRequest
 from bulletin.language import Language
-from tests.support.command_test_case import Commanded
+from tests.support.command_test_case import CommandTestCase
 from tests.support.fake_board import WALL, Output
 
 ROWS = (
@@ -46,7 +46,7 @@ class Terminal(Output):
         return True
 
 
-class ClocksTests(Commanded):
+class ClocksTests(CommandTestCase):
     def setUp(self):
         super().setUp()
         self.reference = self.sockets.board = FakeReference()
@@ -147,27 +147,27 @@ class ClocksTests(Commanded):
 
 class TableTests(SynchronousTestCase):
     def test_columns_are_aligned_with_their_headings(self):
-        lines = list(table_of(REPLY, Language(), UTC))
+        lines = list(format_table(REPLY, Language(), UTC))
         self.assertEqual(lines[0], "The board's time is 2023-11-14 22:13:20, after 12 rounds.")
         self.assertEqual(lines[1].index("state"), lines[2].index("synchronized"))
         self.assertEqual(lines[1].index("latest round"), lines[4].index("no answer"))
 
     def test_numeric_columns_that_do_not_fit_are_dropped_entirely(self):
-        _, *full_lines = table_of(REPLY, Language(), UTC)
+        _, *full_lines = format_table(REPLY, Language(), UTC)
         for width in (80, 79, 60, 20):
-            _, *lines = table_of(REPLY, Language(), UTC, width)
+            _, *lines = format_table(REPLY, Language(), UTC, width)
             self.assertIn("latest round", lines[0])
             for line, full_line in zip(lines, full_lines, strict=True):
                 self.assertTrue(full_line.startswith(line))
                 self.assertEqual(line.split(), full_line.split()[: len(line.split())])
             if width > 40:
                 self.assertLessEqual(max(map(len, lines)), width)
-        self.assertEqual(list(table_of(REPLY, Language(), UTC, 500))[1:], full_lines)
+        self.assertEqual(list(format_table(REPLY, Language(), UTC, 500))[1:], full_lines)
 
     def test_double_width_characters_count_as_two_cells(self):
         """A line that is too long would wrap, and the redraw would not erase it."""
         rows = [attrs.evolve(REPLY.clocks[0], name="サーバー一号機"), *REPLY.clocks]
-        _, *lines = table_of(attrs.evolve(REPLY, clocks=rows), Language(), UTC, 60)
+        _, *lines = format_table(attrs.evolve(REPLY, clocks=rows), Language(), UTC, 60)
         self.assertLessEqual(max(map(wcswidth, lines)), 60)
         self.assertEqual(
             wcswidth(lines[1].partition("synchronized")[0]), wcswidth(lines[2].partition("synchronized")[0])
@@ -175,5 +175,5 @@ class TableTests(SynchronousTestCase):
 
     def test_out_of_range_time_is_shown_as_a_number(self):
         """Otherwise the command would wait forever although it has a reply."""
-        (first, *_) = table_of(attrs.evolve(REPLY, time=-1e11), Language(), UTC)
+        (first, *_) = format_table(attrs.evolve(REPLY, time=-1e11), Language(), UTC)
         self.assertEqual(first, "The board's time is -1e+11, after 12 rounds.")

@@ -21,11 +21,11 @@ from bulletin.core.wire.requests import (
     ReadLevel,
     Send,
 )
-from tests.support.canned_accounts import Accounts
-from tests.support.command_test_case import Commanded
+from tests.support.canned_accounts import AccountTestCase
+from tests.support.command_test_case import CommandTestCase
 
 
-class OneShotCommandTests(Commanded):
+class OneShotCommandTests(CommandTestCase):
     def test_invalid_usage_exits_2_with_one_error_line(self):
         for words, expected in (
             ("history --since 3 --before 9 geral", "not both"),
@@ -343,7 +343,7 @@ class FailingOutput:
         raise OSError(self._number, "broken")
 
 
-class TailTests(Commanded):
+class TailTests(CommandTestCase):
     def texts(self):
         return [line.rpartition(": ")[2] for line in self.screen.lines]
 
@@ -468,7 +468,7 @@ class TailTests(Commanded):
         self.assertIn('"message": "um"', self.screen.lines[0])
 
 
-class PostChangeTests(Accounts):
+class PostChangeTests(AccountTestCase):
     def setUp(self):
         super().setUp()
         self.board.channels = ["geral"]
@@ -502,7 +502,7 @@ class PostChangeTests(Accounts):
         )
 
 
-class SearchTests(Accounts):
+class SearchTests(AccountTestCase):
     def test_search_prints_matches_with_the_newest_last(self):
         self.board.write("geral", "bom dia", "boa noite", "bom dia a todos")
         lines = self.run_command("search", "bom", "dia")

@@ -19,14 +19,14 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.service import Role
 from bulletin.transport.endpoints import EndpointError
 from tests.runtime.test_process import NO_SOCKETS
-from tests.support.command_process import Commands, read_available
+from tests.support.command_process import CommandProcessTestCase, read_available
 from tests.transport.loopback import Loopback
 
 PIPE_BYTES = 65536
 """The capacity of a pipe's buffer."""
 
 
-class ClientProcessTests(Commands):
+class ClientProcessTests(CommandProcessTestCase):
     async def test_each_outcome_has_its_exit_status_and_output_stream(self):
         """No command daemonizes, or leaves a pid file, a log or a traceback."""
         self.board.channels = ["geral"]

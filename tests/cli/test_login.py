@@ -11,14 +11,14 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
-from tests.support.canned_accounts import AccountBoard, Accounts
-from tests.support.command_process import Commands, read_available
+from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
+from tests.support.command_process import CommandProcessTestCase, read_available
 from tests.support.fake_board import WALL
 
 THIS_LOGIN, LOST_LOGIN, OTHER_LOGIN = "aa11" * 8, "bb22" * 8, "bb33" * 8
 
 
-class PasswordTests(Accounts):
+class PasswordTests(AccountTestCase):
     def test_login_reads_a_piped_password_and_prints_only_the_token(self):
         self.set_stdin("segredo\n")
         self.assertEqual(self.run_command("login", "ana", "--password"), ["bib_ana"])
@@ -80,7 +80,7 @@ class PasswordTests(Accounts):
         self.run_command("publish", "geral", "oi", status=1)
 
 
-class DeviceTests(Accounts):
+class DeviceTests(AccountTestCase):
     def setUp(self):
         super().setUp()
         self.board.settings[TOKEN] = {
@@ -119,9 +119,9 @@ class DeviceTests(Accounts):
         self.run_command("devices", status=1)
 
 
-class TerminalPromptTests(Commands):
+class TerminalPromptTests(CommandProcessTestCase):
     async def test_new_password_is_hidden_confirmed_and_at_least_eight_characters(self):
-        self.board = AccountBoard()
+        self.board = CannedAccountBoard()
         master, terminal = pty.openpty()
         self.addCleanup(os.close, master)
         os.set_blocking(master, False)

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import START, Options, parted
-from tests.support.command_process import Commands
+from tests.support.command_process import CommandProcessTestCase
 
 UNSET_BROKER = "import os; os.environ.pop('BULLETIN_BROKER'); "
 
@@ -33,7 +33,7 @@ class DispatchTests(SynchronousTestCase):
             self.assertEqual(parted(shlex.split(typed)), expected, typed)
 
 
-class ScriptProcessTests(Commands):
+class ScriptProcessTests(CommandProcessTestCase):
     program = "import sys; from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"
     words = ()
 

@@ -8,7 +8,7 @@ from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.main import Options, meant
+from bulletin.cli.main import Options, broker_address
 from bulletin.language import Complaint
 
 
@@ -30,7 +30,7 @@ class SavedConfigTests(SynchronousTestCase):
             return options["broker"][0], options["user"]
 
         self.assertEqual(broker_and_user("users"), ("tcp://127.0.0.1:5555", None))
-        self.parse("users", "--broker", "a:1").remember(user="ana")
+        self.parse("users", "--broker", "a:1").save_board(user="ana")
         self.assertEqual(broker_and_user("users"), ("tcp://a:1", "ana"))
         self.assertEqual(
             broker_and_user("users", BULLETIN_BROKER="b:2", BULLETIN_USER=""), ("tcp://b:2", "ana")
@@ -47,7 +47,7 @@ class SavedConfigTests(SynchronousTestCase):
 
     def test_saved_key_is_used_only_with_the_saved_board(self):
         key = "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD"
-        self.parse("users", "--broker", "a:1", "--board-key", key).remember()
+        self.parse("users", "--broker", "a:1", "--board-key", key).save_board()
         for words, environment, has_key in (
             (["users"], {}, True),
             (["users", "--user", "ana"], {}, True),
@@ -59,12 +59,12 @@ class SavedConfigTests(SynchronousTestCase):
         ):
             options = self.parse(*words, **environment)
             self.assertEqual(options["board-key"] is not None, has_key, words)
-        self.parse("connect", "b:2").remember()
+        self.parse("connect", "b:2").save_board()
         self.assertEqual(json.loads(self.path.read_text()), {"broker": "tcp://b:2"})
 
     def test_unknown_fields_in_the_config_are_preserved(self):
         self.path.write_text('{"broker": "tcp://a:1", "colours": {"tcp://a:1": "blue"}}')
-        self.parse("connect", "b:2").remember()
+        self.parse("connect", "b:2").save_board()
         self.assertEqual(
             json.loads(self.path.read_text()), {"broker": "tcp://b:2", "colours": {"tcp://a:1": "blue"}}
         )
@@ -91,7 +91,7 @@ class SavedConfigTests(SynchronousTestCase):
         for damaged in ("", "[]", '{"user": 1}', "\0", "[" * 100_000):
             self.path.write_text(damaged)
             self.assertIn(str(self.path), str(self.assertRaises(usage.UsageError, self.parse, "users")))
-            self.assertRaises(Complaint, options.remember)
+            self.assertRaises(Complaint, options.save_board)
             self.assertEqual(self.path.read_text(), damaged)
 
 
@@ -106,7 +106,7 @@ class AddressTests(SynchronousTestCase):
             ("tcp://a:1,tcp://b:2", "tcp://a:1,tcp://b:2"),
             ("ipc://A", "ipc://A"),
         ):
-            self.assertEqual(meant(pasted), address)
+            self.assertEqual(broker_address(pasted), address)
 
 
 class HelpTests(SynchronousTestCase):

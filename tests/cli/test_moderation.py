@@ -14,11 +14,11 @@ from bulletin.core.board.settings import (
     TOPIC,
 )
 from bulletin.core.wire import requests
-from tests.support.canned_accounts import Accounts
+from tests.support.canned_accounts import AccountTestCase
 from tests.support.fake_board import WALL
 
 
-class ModerationTests(Accounts):
+class ModerationTests(AccountTestCase):
     def setUp(self):
         super().setUp()
         self.board.channels = ["geral"]

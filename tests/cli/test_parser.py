@@ -10,8 +10,8 @@ from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.commands import COMMANDS, Options
-from bulletin.cli.foreground import with_id
-from bulletin.cli.output import in_doubt
+from bulletin.cli.foreground import command_with_id
+from bulletin.cli.output import unknown_outcome_advice
 from bulletin.cli.parser import stay_in_foreground
 from bulletin.language import Language
 from bulletin.runtime import text_input
@@ -136,7 +136,7 @@ class ParserTests(SynchronousTestCase):
         self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(b"if a:\n\tb = 'c'\n\n")))
         options = self.parse(*typed)
         self.patch(sys, "argv", ["twistd", "bulletin-client", *typed])
-        advice = in_doubt(Language("en"), with_id(options, "x:1"))
+        advice = unknown_outcome_advice(Language("en"), command_with_id(options, "x:1"))
         retry = self.parse(*shlex.split(advice.partition("twistd ")[2])[1:])
         self.assertEqual(retry.given, {**options.given, "id": "x:1"})
 

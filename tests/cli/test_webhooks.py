@@ -6,11 +6,11 @@ import sys
 from urllib.parse import unquote
 
 from bulletin.core.board.settings import PAGE, TOKEN
-from tests.support.command_test_case import Commanded
+from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import ADDRESS, CoreBoard
 
 
-class WebhookTests(Commanded):
+class WebhookTests(CommandTestCase):
     def setUp(self):
         super().setUp()
         self.board = self.sockets.board = CoreBoard().with_page()

@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client.cluster_status import PATIENCE, Cluster
+from bulletin.client.cluster_status import REFERENCE_TIMEOUT_SECONDS, Cluster
 from bulletin.core.clocks import Instant, LamportClock, Standing, State
 from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference.coordinator import Coordinator
@@ -133,7 +133,7 @@ class ClusterTests(SynchronousTestCase):
         self.listen()
         self.is_responsive = False
         result = self.ask()
-        self.clock.advance(PATIENCE - 0.1)
+        self.clock.advance(REFERENCE_TIMEOUT_SECONDS - 0.1)
         self.assertNoResult(result)
         self.clock.advance(0.2)
         self.assertIs(self.successResultOf(result)["reference"], False)

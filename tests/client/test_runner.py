@@ -8,13 +8,13 @@ from twisted.internet.task import LoopingCall
 
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.requests import History
-from tests.support.command_process import Commands
+from tests.support.command_process import CommandProcessTestCase
 
 DOCUMENT = Path(__file__).parents[2] / "docs" / "running.md"
 (BOT,) = re.findall(r"^```python\n(.*?)^```", DOCUMENT.read_text(), re.MULTILINE | re.DOTALL)
 
 
-class RunTests(Commands):
+class RunTests(CommandProcessTestCase):
     program = BOT
     words = ()
 

@@ -18,11 +18,11 @@ from bulletin.core.wire.replies import (
     PublishedPage,
     SettingsShown,
 )
-from tests.support.command_test_case import Commanded
+from tests.support.command_test_case import CommandTestCase
 from tests.support.fake_board import WALL, FakeBoard
 
 
-class AccountBoard(FakeBoard):
+class CannedAccountBoard(FakeBoard):
     """A `FakeBoard` with canned replies to password logins, settings, edits, reactions and searches.
 
     Unlike `BoardWithAccounts`, it doesn't apply changes of settings or posts: tests inspect the requests.
@@ -82,10 +82,10 @@ class AccountBoard(FakeBoard):
         return super().apply(request, id_)
 
 
-class Accounts(Commanded):
+class AccountTestCase(CommandTestCase):
     def setUp(self):
         super().setUp()
-        self.board = self.sockets.board = AccountBoard()
+        self.board = self.sockets.board = CannedAccountBoard()
         self.set_stdin("")
 
     def set_stdin(self, text):

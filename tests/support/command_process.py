@@ -18,7 +18,7 @@ TWISTD = "import sys; from twisted.scripts.twistd import run; sys.argv[0] = 'twi
 ANY_PORT = "tcp://127.0.0.1:0"
 
 
-class Run(ProcessProtocol):
+class ChildProcess(ProcessProtocol):
     """Collects the output and the exit status of a child process."""
 
     def __init__(self):
@@ -44,7 +44,7 @@ class Run(ProcessProtocol):
         return self.err.decode().splitlines()
 
 
-class Commands(Loopback):
+class CommandProcessTestCase(Loopback):
     """Runs commands as child processes, in a temporary directory that must stay empty."""
 
     timeout = 60
@@ -84,7 +84,7 @@ class Commands(Loopback):
         before="",
         more=False,
     ):
-        run = Run()
+        run = ChildProcess()
         environment = {name: value for name, value in os.environ.items() if not name.startswith("BULLETIN_")}
         environment |= {
             "BULLETIN_BROKER": self.router.endpoint,

@@ -10,7 +10,7 @@ from bulletin.core.clocks import Instant
 from tests.support.fake_board import WALL, FakeBoard, MemorySockets, Screen
 
 
-class Commanded(SynchronousTestCase):
+class CommandTestCase(SynchronousTestCase):
     """Runs client commands against a `FakeBoard`, on a fake clock."""
 
     def setUp(self):
