@@ -1,20 +1,38 @@
-"""Attachments in the commands, against the board's real rules."""
+"""Tests the commands that upload and download attachments."""
 
 from base64 import b64encode
 from pathlib import Path
 
+import attrs
+
 from bulletin.client.attachments import CANCEL_TIMEOUT_SECONDS
-from bulletin.core.board.settings import ADMINISTRATOR
+from bulletin.core.board.outcome import File
+from bulletin.core.board.settings import (
+    ADMINISTRATOR,
+    PAGE,
+)
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.core.wire.requests import History, Publish, Upload
-from tests.cli.test_commands import Commanded
+from bulletin.core.wire import requests
+from bulletin.core.wire.replies import (
+    FileRead,
+    PieceStored,
+)
+from bulletin.core.wire.requests import (
+    History,
+    Publish,
+    Upload,
+)
+from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
+from tests.support.command_test_case import CommandTestCase
 from tests.support.core_backed_board import ADDRESS, CoreBoard
 
 BROKER = "tcp://127.0.0.1:1"
 
 
-class AttachmentTests(Commanded):
+class AttachmentTests(CommandTestCase):
+    """Runs the commands against the real server logic."""
+
     def setUp(self):
         super().setUp()
         self.board = self.sockets.board = CoreBoard().with_page()
@@ -26,7 +44,7 @@ class AttachmentTests(Commanded):
         self.file.write_bytes(b"x" * (2 * PIECE_BYTES + 1))
         self.post = ("publish", "--id", "job 7", "--file", str(self.file), "geral", "oi")
 
-    def test_a_file_is_shown_after_any_edit(self):
+    def test_attachment_is_still_shown_after_an_edit_by_any_client(self):
         self.run_command(*self.post)
         self.run_command("edit", "geral", "1", "new text")
         (text,) = self.board.texts()
@@ -38,14 +56,14 @@ class AttachmentTests(Commanded):
         )
         self.assertIn("plan.pdf (197 kB)", self.run_command("history", "geral")[1])
 
-    def test_an_edit_fails_rather_than_drop_the_lines_of_files(self):
+    def test_edit_fails_rather_than_drop_the_attachment_lines(self):
         self.run_command(*self.post)
         before = self.board.texts()
         self.board.refuses = lambda request: isinstance(request, History) and Refusal(Code.DISK_FULL)
         self.run_command("edit", "geral", "1", "new text", status=1)
         self.assertEqual(self.board.texts(), before)
 
-    def test_an_administrator_posts_a_file_in_a_private_channel_without_being_a_member(self):
+    def test_administrator_can_attach_files_in_a_private_channel_without_membership(self):
         owner = {"user": "bia", "token": self.board.account("bia"), "channel": "obras"}
         self.board.do("channel", **owner)
         self.board.do("set", setting="privado", value=True, **owner)
@@ -55,7 +73,7 @@ class AttachmentTests(Commanded):
         self.run_command(*post)
         self.assertEqual(len(self.board.posts(**owner)), 1)
 
-    def test_the_sender_downloads_an_old_private_file(self):
+    def test_sender_can_download_the_attachment_of_an_old_private_message(self):
         self.board.account("bia")
         self.run_command("send", "--file", str(self.file), "bia")
         for _ in range(60):  # more than a page
@@ -63,7 +81,7 @@ class AttachmentTests(Commanded):
         (path,) = self.run_command("download", "bia", "1", "--to", str(self.folder / "to"))
         self.assertEqual(Path(path).read_bytes(), self.file.read_bytes())
 
-    def test_unsafe_names_are_changed_with_a_notice(self):
+    def test_unsafe_file_names_are_sanitized_with_a_notice(self):
         names = {
             "férias 1.jpg": "férias 1.jpg",
             ".bash_profile": "_.bash_profile",
@@ -86,19 +104,19 @@ class AttachmentTests(Commanded):
             self.assertEqual(len(self.screen.complaints), int(name != saved))
             self.assertNotIn("\u202e", "".join(self.screen.complaints))
 
-    def test_a_folder_that_cannot_be_written_is_named(self):
+    def test_unwritable_download_folder_is_named_in_the_error(self):
         self.run_command(*self.post)
         self.run_command("download", "geral", "1", "--to", str(self.file / "to"), status=1)
         self.assertIn(str(self.file), self.screen.complaints[0])
 
     def stall_at_second_piece(self):
         busy = Refusal(Code.OVERLOADED)
-        self.board.refuses = lambda asked: isinstance(asked, Upload) and asked.number > 1 and busy
+        self.board.refuses = lambda request: isinstance(request, Upload) and request.number > 1 and busy
         self.begin(*self.post)
         self.assertEqual(self.board.file_bytes, self.file.stat().st_size)
         self.board.refuses = lambda _: None
 
-    def test_an_interruption_frees_the_space_and_the_same_command_posts_once(self):
+    def test_interrupted_upload_frees_its_space_and_can_be_retried(self):
         self.stall_at_second_piece()
         self.client.cancel()
         self.sockets.turn()
@@ -107,16 +125,108 @@ class AttachmentTests(Commanded):
             self.run_command(*self.post)
         self.assertEqual((len(self.board.texts()), self.board.file_bytes), (1, self.file.stat().st_size))
 
-    def test_an_interruption_does_not_wait_long_for_a_silent_board(self):
+    def test_cancelling_an_upload_times_out_if_the_board_is_silent(self):
         self.stall_at_second_piece()
         self.sockets.silent.add(BROKER)
         self.client.cancel()
         self.pass_time(CANCEL_TIMEOUT_SECONDS + 0.1)
         self.assertEqual(self.statuses, [130])
 
-    def test_only_a_final_refusal_frees_the_space(self):
+    def test_only_a_permanent_refusal_frees_the_uploads(self):
         for code, kept in ((Code.NO_LEADER, self.file.stat().st_size), (Code.FORBIDDEN, 0)):
-            self.board.refuses = lambda asked, code=code: isinstance(asked, Publish) and Refusal(code)
+            self.board.refuses = lambda request, code=code: isinstance(request, Publish) and Refusal(code)
             self.begin(*self.post)
             self.pass_time(6)
             self.assertEqual((self.statuses.pop(), self.board.file_bytes), (1, kept))
+
+
+class FileStoringBoard(CannedAccountBoard):
+    """An `CannedAccountBoard` that also stores and serves attachments."""
+
+    def __init__(self):
+        super().__init__()
+        self.pieces = {}
+        self.settings = {PAGE: ADDRESS}
+
+    def apply(self, request, id_):
+        match request:
+            case requests.Upload(_, file, _, number, data):
+                self.pieces.setdefault(file, {})[number] = data
+                return PieceStored(len(self.pieces[file]))
+            case requests.Download(_, _, file, since):
+                pieces = self.pieces[file]
+                return FileRead("x", "text/plain", 0, (pieces[since + 1],), since + 1 < len(pieces))
+            case requests.ShowSettings(_, _, channel) if channel and channel not in self.channels:
+                return Refusal(Code.NO_SUCH_CHANNEL, "canal")
+        return super().apply(request, id_)
+
+    def page(self, query):
+        """Return a page of posts with their attachments, as a real board does."""
+        page = super().page(query)
+        requests_by_id = {each.heading.id: each.request for each in self.seen}
+        posts = []
+        for post in page.posts:
+            files = getattr(requests_by_id.get(post.id), "files", ())
+            files = tuple(File(file.id, file.name, file.type, 3_000_000) for file in files)
+            posts.append(attrs.evolve(post, files=files))
+        return attrs.evolve(page, posts=tuple(posts))
+
+
+class TransferTests(AccountTestCase):
+    """Runs the commands against a fake board, to inspect their requests and to send hostile replies."""
+
+    def setUp(self):
+        super().setUp()
+        self.board = self.sockets.board = FileStoringBoard()
+        self.board.channels = ["geral"]
+        self.folder = Path(self.mktemp()).absolute()
+        self.folder.mkdir()
+        self.file = self.folder / "plano é.pdf"
+        self.file.write_bytes(b"x" * (PIECE_BYTES + 1))
+
+    def test_uploaded_files_download_intact_without_overwriting(self):
+        (self.folder / "vazio").touch()
+        files = ["--file", str(self.file), "--file", str(self.folder / "vazio")]
+        self.run_command("publish", *files, "--reply", "3", "geral")
+        request = self.last_request(requests.Publish)
+        self.assertEqual(
+            (request.reply, [file.name for file in request.files]), (3, ["plano é.pdf", "vazio"])
+        )
+        self.assertEqual(request.files[0].type, "application/pdf")
+        first, _ = request.message.split("\n")
+        self.assertEqual(first, f"plano é.pdf {ADDRESS}/api/file/{request.files[0].id}/plano%20%C3%A9.pdf")
+        for names in (("plano é.pdf", "vazio"), ("plano é (2).pdf", "vazio (2)")):
+            lines = self.run_command("download", "geral", "1", "--to", str(self.folder / "to"))
+            self.assertEqual([Path(line).name for line in lines], list(names))
+            self.assertEqual(Path(lines[0]).read_bytes(), self.file.read_bytes())
+            self.assertEqual(Path(lines[1]).read_bytes(), b"")
+
+    def test_retry_with_the_same_id_sends_an_identical_post(self):
+        """The ids of the attachments must be the same too."""
+        for _ in range(2):
+            self.run_command("publish", "--id", "job 7", "--file", str(self.file), "geral", "oi")
+        first, second = (
+            each.request for each in self.board.seen if isinstance(each.request, requests.Publish)
+        )
+        self.assertEqual(first, second)
+
+    def test_download_of_a_post_without_attachments_fails(self):
+        self.board.write("geral", "oi")
+        self.run_command("download", "geral", "1", status=1)
+
+    def test_unknown_channel_is_detected_before_the_upload(self):
+        self.run_command("publish", "--file", str(self.file), "nada", "oi", status=1)
+        self.assertEqual(self.board.pieces, {})
+
+    def test_download_never_writes_outside_the_target_folder(self):
+        """A real board rejects such file names, but the client can't trust the board."""
+        self.board.write("geral", "oi")
+        self.board.pieces["f" * 32] = {1: ""}
+        page = self.board.page
+        for name in ("../x", "/etc/x", "x" * 300 + ".pdf", ".."):
+            file = File("f" * 32, name, "", 0)
+            self.board.page = lambda query, file=file: attrs.evolve(
+                page(query), posts=(attrs.evolve(page(query).posts[0], files=(file,)),)
+            )
+            (line,) = self.run_command("download", "geral", "1", "--to", str(self.folder / "to"))
+            self.assertEqual(Path(line).parent, self.folder / "to")
