@@ -1,12 +1,13 @@
-"""English, which stands in the code, and Portuguese, by gettext.
+"""Translation of messages with gettext. The source language is English, and there is a Portuguese catalogue.
 
 ::
 
     language.say(N_("You left {channel}."), channel=name)
     language.count("{number} post", "{number} posts", number)
 
-``python -m tools.translations`` brings ``locale/pt_BR/LC_MESSAGES/bulletin.po`` and its compiled form up to date.  Sentences without a
-translation fail the tests.  The board's refusals are in ``core/errors``, in both languages.  Logs are in English only.
+``python -m tools.translations`` updates and compiles ``locale/pt_BR/LC_MESSAGES/bulletin.po``. The tests fail
+if a message has no translation. The board's refusals are translated in ``core/errors`` instead. Logs are in
+English only.
 """
 
 import gettext
@@ -27,7 +28,7 @@ LOCALE: Final = Path(__file__).parent / "locale"
 
 _CATALOGUES: Final = {PORTUGUESE: "pt_BR"}
 
-_VARIABLES: Final = ("LC_ALL", "LC_MESSAGES", "LANG")
+_LOCALE_VARIABLES: Final = ("LC_ALL", "LC_MESSAGES", "LANG")
 
 
 @cache
@@ -39,39 +40,42 @@ def _catalogue(code: str) -> gettext.NullTranslations:
 
 @attrs.frozen
 class Language:
-    """A language: ``en`` or ``pt``."""
+    """Translates messages into one language: ``en`` or ``pt``."""
 
     code: str = attrs.field(default=ENGLISH, validator=attrs.validators.in_((ENGLISH, PORTUGUESE)))
 
     @classmethod
     def of(cls, environment: Mapping[str, str]) -> "Language":
-        """The language of the environment, by the first variable that has a value."""
-        for variable in _VARIABLES:
+        """Return the language of the first locale variable that is set: ``LC_ALL``, ``LC_MESSAGES``, ``LANG``."""
+        for variable in _LOCALE_VARIABLES:
             if environment.get(variable):
                 return cls(PORTUGUESE if environment[variable].lower().startswith("pt") else ENGLISH)
         return cls(ENGLISH)
 
-    def say(self, sentence: str, **values: object) -> str:
-        """Translate a sentence that `N_` marks, and fill in its values.  Without values, braces stay as they are."""
-        return _filled(_catalogue(self.code).gettext(sentence), values)
+    def say(self, template: str, **values: object) -> str:
+        """Translate a template marked with `N_` and fill in its values. Without values, braces are left alone."""
+        return _format(_catalogue(self.code).gettext(template), values)
 
     def count(self, one: str, many: str, number: int, **values: object) -> str:
-        """Translate a sentence about a number of things.  Both forms must be literals, for the extractor."""
-        return _filled(_catalogue(self.code).ngettext(one, many, number), {"number": number, **values})
+        """Translate a message with singular and plural forms. Both must be literals, so that Babel finds them."""
+        return _format(_catalogue(self.code).ngettext(one, many, number), {"number": number, **values})
 
-    def tell(self, complaint: "Complaint") -> str:
-        """Translate a complaint."""
-        return self.say(complaint.sentence, **complaint.values)
+    def tell(self, error: "Complaint") -> str:
+        """Return the translated message of an error."""
+        return self.say(error.sentence, **error.values)
 
 
 class Complaint(ValueError):
-    """Something that a person gave is wrong.  ``str`` has the sentence in English, and `Language.tell` in any language."""
+    """An error in a user's input, with a translatable message.
 
-    def __init__(self, sentence: str, **values: object) -> None:
-        super().__init__(_filled(sentence, values))
-        self.sentence = sentence
+    ``str()`` returns the message in English; `Language.tell` translates it.
+    """
+
+    def __init__(self, template: str, **values: object) -> None:
+        super().__init__(_format(template, values))
+        self.sentence = template
         self.values = values
 
 
-def _filled(sentence: str, values: Mapping[str, object]) -> str:
-    return sentence.format(**values) if values else sentence
+def _format(template: str, values: Mapping[str, object]) -> str:
+    return template.format(**values) if values else template

@@ -1,4 +1,4 @@
-"""Sentences in two languages, by the words of the environment."""
+"""Tests for choosing a language from the environment and translating messages."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -7,8 +7,8 @@ from bulletin.language import Complaint, Language
 GREETING = "Welcome back, {user}."
 
 
-class Choosing(SynchronousTestCase):
-    def test_by_the_environment(self):
+class LanguageSelectionTests(SynchronousTestCase):
+    def test_language_comes_from_the_first_locale_variable_that_is_set(self):
         for environment, expected in (
             ({}, "en"),
             ({"LANG": "pt_BR.UTF-8"}, "pt"),
@@ -18,34 +18,33 @@ class Choosing(SynchronousTestCase):
         ):
             self.assertEqual(Language.of(environment).code, expected)
 
-    def test_there_are_two(self):
+    def test_unsupported_language_is_rejected(self):
         self.assertRaises(ValueError, Language, "fr")
 
 
-class Saying(SynchronousTestCase):
-    def test_each_language(self):
+class TranslationTests(SynchronousTestCase):
+    def test_message_is_translated_into_each_language(self):
         self.assertEqual(Language("en").say(GREETING, user="ana"), "Welcome back, ana.")
         self.assertEqual(Language("pt").say(GREETING, user="ana"), "Que bom ver você de novo, ana!")
 
-    def test_what_is_in_no_catalogue_stays_english(self):
+    def test_message_without_a_translation_stays_english(self):
         self.assertEqual(Language("pt").say("no {thing} at all", thing="cat"), "no cat at all")
 
-    def test_braces_of_others(self):
-        """What comes in as a value, or without any, is never read as a place."""
+    def test_braces_in_values_and_in_plain_messages_are_not_placeholders(self):
         self.assertEqual(Language("en").say(GREETING, user="{x}"), "Welcome back, {x}.")
         self.assertEqual(Language("en").say("a {b}"), "a {b}")
 
-    def test_count(self):
+    def test_count_selects_singular_or_plural(self):
         for code in ("en", "pt"):
             language = Language(code)
-            said = [
+            messages = [
                 language.count("{number} cat of {who}", "{number} cats of {who}", number, who="bo")
                 for number in (1, 2)
             ]
-            self.assertEqual(said, ["1 cat of bo", "2 cats of bo"])
+            self.assertEqual(messages, ["1 cat of bo", "2 cats of bo"])
 
-    def test_complaints(self):
-        complaint = Complaint(GREETING, user="ana")
-        self.assertEqual(str(complaint), "Welcome back, ana.")
-        self.assertEqual(Language("pt").tell(complaint), "Que bom ver você de novo, ana!")
+    def test_user_error_is_english_by_default_and_can_be_translated(self):
+        error = Complaint(GREETING, user="ana")
+        self.assertEqual(str(error), "Welcome back, ana.")
+        self.assertEqual(Language("pt").tell(error), "Que bom ver você de novo, ana!")
         self.assertEqual(str(Complaint("a {b}")), "a {b}")

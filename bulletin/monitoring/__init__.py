@@ -1,8 +1,10 @@
-"""HTTP between a role and its operator's tools.  Connections, requests and their bodies are limited, and no request is logged.
+"""Health and metrics endpoints of the roles, and an HTTP client for them.
+
+The number of connections and the size of requests are limited, and requests are not logged.
 
 ::
 
-    GET /healthz   200            the process runs
-    GET /readyz    200 or 503     `health.Health`, with a sentence
-    GET /metrics   200            `metrics.Sample` values in Prometheus's text format
+    GET /healthz   200            the process is running
+    GET /readyz    200 or 503     `health.Health`, with the reason as the body
+    GET /metrics   200            `metrics.Sample` values in the Prometheus text format
 """

@@ -1,7 +1,7 @@
-"""The Unix socket in a server's directory, by which administrators reach the server.
+"""The path of the control socket: the Unix socket in a server's data directory that admin commands use.
 
-The path of a Unix socket is limited to 107 bytes, which a directory may exceed.  So both sides name the socket by a descriptor of the
-directory.
+A Unix socket's path is limited to 107 bytes, and a data directory's path may be longer. Both sides therefore
+reach the socket through a file descriptor of the directory.
 """
 
 import os
@@ -11,8 +11,8 @@ from typing import Final, Self
 SOCKET: Final = "control"
 
 
-class ShortPath:
-    """The path of the socket in a directory.  Close it, or use it with ``with``.
+class ControlSocketPath:
+    """A short path to the control socket in a directory. Close it, or use it as a context manager.
 
     :raises OSError: the directory cannot be opened.
     """
@@ -30,9 +30,9 @@ class ShortPath:
         self.close()
 
     def remove(self) -> None:
-        """Remove the socket, if it is there."""
+        """Remove the socket file if it exists."""
         Path(str(self)).unlink(missing_ok=True)
 
     def close(self) -> None:
-        """Make the path invalid."""
+        """Close the directory's file descriptor, which invalidates the path."""
         os.close(self._descriptor)

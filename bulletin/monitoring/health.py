@@ -1,18 +1,19 @@
-"""Whether a role can do its work."""
+"""The readiness status that a role reports at ``/readyz``."""
 
 from typing import Final
 
 import attrs
 
-LEADS: Final = "x-leader: yes"
-"""A header of the answer to ``/readyz``: this server leads."""
+LEADER_HEADER: Final = "x-leader: yes"
+"""The header that the leader adds to its ``/readyz`` response."""
 
 
 @attrs.frozen
 class Health:
-    """The answer to ``/readyz``.
+    """A role's readiness, as reported at ``/readyz``.
 
-    :param reason: one sentence: why the role is not ready, or what it is doing.
+    :param reason: a one-line message that says why the role is not ready, or what it is doing.
+    :param leads: whether the role is a server and the current leader.
     """
 
     ready: bool

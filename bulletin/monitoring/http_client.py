@@ -1,4 +1,7 @@
-"""A small HTTP client for roles and their sockets.  Twisted's own writes four lines to the log for each request."""
+"""A minimal HTTP client for health endpoints and control sockets.
+
+Twisted's own client is not used because it logs four lines per request.
+"""
 
 from pathlib import Path
 from typing import Any, Final
@@ -8,16 +11,16 @@ from twisted.internet.defer import Deferred
 from twisted.internet.error import ConnectionDone
 from twisted.internet.protocol import ClientCreator, Protocol, connectionDone
 
-from bulletin.monitoring.control_socket import ShortPath
+from bulletin.monitoring.control_socket import ControlSocketPath
 
-PAGE_BYTES_MAX: Final = 4096
+RESPONSE_BYTES_MAX: Final = 4096
 
 
 @attrs.frozen
-class Answer:
-    """A response.
+class Response:
+    """An HTTP response.
 
-    :param headers: lines in small letters.
+    :param headers: the header lines, in lower case.
     """
 
     status: int
@@ -25,8 +28,8 @@ class Answer:
     body: str
 
 
-class _Question(Protocol):
-    """Sends a request, and reads until the other side closes the connection."""
+class _RequestProtocol(Protocol):
+    """Sends one request and reads the response until the server closes the connection."""
 
     transport: Any
 
@@ -34,7 +37,7 @@ class _Question(Protocol):
         self._request = request
         self._bytes_max = bytes_max
         self._received = bytearray()
-        self.answer: Deferred[Answer] = Deferred(lambda _: self.transport.abortConnection())
+        self.response: Deferred[Response] = Deferred(lambda _: self.transport.abortConnection())
 
     def connectionMade(self) -> None:  # noqa: N802 - Twisted's name
         self.transport.write(self._request)
@@ -45,48 +48,50 @@ class _Question(Protocol):
             self.transport.abortConnection()
 
     def connectionLost(self, reason: Any = connectionDone) -> None:  # noqa: N802 - Twisted's name
-        if self.answer.called:
+        if self.response.called:
             return
-        head, blank, body = bytes(self._received).partition(b"\r\n\r\n")
+        head, separator, body = bytes(self._received).partition(b"\r\n\r\n")
         status, *headers = head.decode("latin-1").lower().split("\r\n")
         if (
             reason.check(ConnectionDone)
-            and blank
+            and separator
             and status.startswith("http/1.")
             and status[9:12].isdecimal()
         ):
-            self.answer.callback(Answer(int(status[9:12]), tuple(headers), body.decode(errors="replace")))
+            self.response.callback(Response(int(status[9:12]), tuple(headers), body.decode(errors="replace")))
         else:
-            self.answer.errback(reason)
+            self.response.errback(reason)
 
 
 def ask(
     reactor: Any,
-    where: tuple[str, int] | Path,
+    address: tuple[str, int] | Path,
     request: str,
     seconds: float,
     *,
     body: bytes = b"",
-    bytes_max: int = PAGE_BYTES_MAX,
-) -> Deferred[Answer]:
-    """Send a request to a role, and return its answer.
+    bytes_max: int = RESPONSE_BYTES_MAX,
+) -> Deferred[Response]:
+    """Send an HTTP request to a role and return the response.
 
-    :param where: host and port, or the directory of a server on this machine.
-    :param request: such as ``GET /readyz``.
-    :param bytes_max: limit of the answer.
-    :returns: fails with ``ConnectError`` or ``ConnectionClosed``, or after so many seconds with ``twisted.internet.defer.TimeoutError``.
+    :param address: a host and port, or the data directory of a local server to use its control socket.
+    :param request: the method and path, such as ``GET /readyz``.
+    :param seconds: the timeout.
+    :param bytes_max: the maximum size of the response.
+    :returns: a Deferred that may fail with ``ConnectError``, ``ConnectionClosed`` or
+        ``twisted.internet.defer.TimeoutError``.
     """
 
-    async def answer() -> Answer:
-        host, port = ("localhost", 0) if isinstance(where, Path) else where
+    async def send() -> Response:
+        host, port = ("localhost", 0) if isinstance(address, Path) else address
         head = f"{request} HTTP/1.0\r\nHost: {host}\r\nContent-Length: {len(body)}\r\n\r\n".encode()
-        make: Any = ClientCreator
-        creator = make(reactor, _Question, head + body, bytes_max)
-        if isinstance(where, Path):
-            with ShortPath(where) as path:
-                question = await creator.connectUNIX(str(path))
+        untyped_creator: Any = ClientCreator
+        creator = untyped_creator(reactor, _RequestProtocol, head + body, bytes_max)
+        if isinstance(address, Path):
+            with ControlSocketPath(address) as path:
+                protocol = await creator.connectUNIX(str(path))
         else:
-            question = await creator.connectTCP(host.strip("[]"), port)
-        return await question.answer  # type: ignore[no-any-return]
+            protocol = await creator.connectTCP(host.strip("[]"), port)
+        return await protocol.response  # type: ignore[no-any-return]
 
-    return Deferred.fromCoroutine(answer()).addTimeout(seconds, reactor)
+    return Deferred.fromCoroutine(send()).addTimeout(seconds, reactor)

@@ -1,4 +1,4 @@
-"""``/metrics``: a role's counters and gauges.  They are read from the role's own numbers when somebody asks."""
+"""Counters and gauges for ``/metrics``. Roles compute them from their own state at each scrape."""
 
 import math
 import os
@@ -13,19 +13,19 @@ import attrs
 
 PREFIX: Final = "bulletin_"
 
-RECENT_SECONDS: Final = 60.0
-"""Prometheus scrapes at least this often, unless it is told otherwise."""
+PEAK_WINDOW_SECONDS: Final = 60.0
+"""The window of `RecentMaximum`. By default, Prometheus scrapes at least this often."""
 
 
 @attrs.frozen
 class Sample:
-    """A value.
+    """One value of a metric.
 
-    :param name: without the prefix, such as ``socket_messages_total``.
-    :param help: one phrase; the first sample of a name gives it.
-    :param value: NaN if it is not known.
-    :param kind: Prometheus's word for how it behaves.
-    :param labels: what tells it from other samples of its name.  Never anything that a client chose: there is no limit to that.
+    :param name: the metric's name without the prefix, such as ``socket_messages_total``.
+    :param help: the help text. If several samples share a name, the first one's is used.
+    :param value: NaN if unknown.
+    :param kind: the Prometheus metric type, ``counter`` or ``gauge``.
+    :param labels: never use values chosen by clients, which would make the cardinality unbounded.
     """
 
     name: str
@@ -36,79 +36,81 @@ class Sample:
 
 
 def counter(name: str, help_: str, value: float, /, **labels: str) -> Sample:
-    """A value that only grows."""
+    """Return a counter sample."""
     return Sample(name, help_, value, "counter", labels)
 
 
 def gauge(name: str, help_: str, value: float | None, /, **labels: str) -> Sample:
-    """A value that goes up and down; None: not known."""
+    """Return a gauge sample. A value of None is exported as NaN."""
     return Sample(name, help_, math.nan if value is None else value, "gauge", labels)
 
 
-def counters(prefix: str, counted: object, helps: Mapping[str, str], /, **labels: str) -> Iterator[Sample]:
-    """Counters from the attributes of an object.
+def counters(prefix: str, source: object, helps: Mapping[str, str], /, **labels: str) -> Iterator[Sample]:
+    """Yield a counter sample for each of the given attributes of ``source``.
 
-    :param helps: the attributes' names, each with its help text.
+    :param helps: maps each attribute's name to its help text.
     """
     for name, help_ in helps.items():
-        yield counter(f"{prefix}_{name}_total", help_, getattr(counted, name), **labels)
+        yield counter(f"{prefix}_{name}_total", help_, getattr(source, name), **labels)
 
 
 class RecentMaximum:
-    """The largest of the values of the last one to two minutes, so that each scrape sees a peak."""
+    """Tracks the maximum of the last one to two minutes, so that no scrape misses a peak."""
 
     def __init__(self) -> None:
-        self._since = float("-inf")
-        self._now = self._before = 0.0
+        self._window_start = float("-inf")
+        self._current = self._previous = 0.0
 
     def add(self, value: float, seconds: float) -> None:
-        """Count a value, which is not negative.
+        """Record a non-negative value.
 
         :param seconds: monotonic time.
         """
-        self.at(seconds)  # forgets what is too old
-        self._now = max(self._now, value)
+        self.at(seconds)  # rotates the window if it has expired
+        self._current = max(self._current, value)
 
     def at(self, seconds: float) -> float:
-        """The largest value; 0 without any."""
-        passed = seconds - self._since
-        if passed >= RECENT_SECONDS:
-            self._before = self._now if passed < 2 * RECENT_SECONDS else 0.0
-            self._since, self._now = seconds, 0.0
-        return max(self._now, self._before)
+        """Return the recent maximum at a monotonic time, or 0 if there are no recent values."""
+        elapsed = seconds - self._window_start
+        if elapsed >= PEAK_WINDOW_SECONDS:
+            self._previous = self._current if elapsed < 2 * PEAK_WINDOW_SECONDS else 0.0
+            self._window_start, self._current = seconds, 0.0
+        return max(self._current, self._previous)
 
 
-def exposition(samples: Iterable[Sample]) -> bytes:
-    """Samples, and those of this process, in Prometheus's text format."""
+def render_metrics(samples: Iterable[Sample]) -> bytes:
+    """Render the samples, followed by the process metrics, in the Prometheus text format."""
     families: dict[str, list[str]] = {}
     named = [(PREFIX + sample.name, sample) for sample in samples]
-    for name, sample in (*named, *((sample.name, sample) for sample in _process())):
+    for name, sample in (*named, *((sample.name, sample) for sample in _process_samples())):
         lines = families.setdefault(name, [f"# HELP {name} {sample.help}", f"# TYPE {name} {sample.kind}"])
-        labels = ",".join(f'{label}="{_escaped(value)}"' for label, value in sample.labels.items())
+        labels = ",".join(f'{label}="{_escape_label(value)}"' for label, value in sample.labels.items())
         value = "NaN" if math.isnan(sample.value) else repr(float(sample.value))
         lines.append(f"{name}{{{labels}}} {value}" if labels else f"{name} {value}")
     return "".join(line + "\n" for lines in families.values() for line in lines).encode()
 
 
-def _escaped(label: str) -> str:
+def _escape_label(label: str) -> str:
     return label.replace("\\", "\\\\").replace("\n", "\\n").replace('"', '\\"')
 
 
-def _process() -> Iterator[Sample]:
-    """Memory, CPU time and descriptors, under the names of Prometheus's own libraries; nothing without ``/proc``."""
+def _process_samples() -> Iterator[Sample]:
+    """Yield the standard Prometheus process metrics, or nothing if ``/proc`` is unavailable."""
     try:
         status = Path("/proc/self/stat").read_text().rpartition(")")[2].split()
         descriptors = len(os.listdir("/proc/self/fd"))  # noqa: PTH208 - names are enough
-        booted = float(re.findall(r"^btime (\d+)$", Path("/proc/stat").read_text(), re.MULTILINE)[0])
+        boot_time = float(re.findall(r"^btime (\d+)$", Path("/proc/stat").read_text(), re.MULTILINE)[0])
     except (OSError, IndexError):
         return
     started, virtual, pages = map(int, status[19:22])
     resident = pages * resource.getpagesize()
-    began = booted + started / os.sysconf("SC_CLK_TCK")
+    start_time = boot_time + started / os.sysconf("SC_CLK_TCK")
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
     yield gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", virtual)
     yield gauge("process_resident_memory_bytes", "Resident memory size in bytes.", resident)
-    yield gauge("process_start_time_seconds", "Start time of the process since unix epoch in seconds.", began)
+    yield gauge(
+        "process_start_time_seconds", "Start time of the process since unix epoch in seconds.", start_time
+    )
     yield counter(
         "process_cpu_seconds_total", "Total user and system CPU time spent in seconds.", process_time()
     )

@@ -1,4 +1,4 @@
-"""Web servers with limits, and the three pages for an operator's tools."""
+"""Serves ``/healthz``, ``/readyz`` and ``/metrics``, and builds HTTP sites with resource limits."""
 
 from collections.abc import Callable, Iterable
 from tempfile import SpooledTemporaryFile
@@ -11,41 +11,40 @@ from twisted.web.resource import Resource
 from twisted.web.server import Request, Site
 
 from bulletin.core.limits import REQUEST_BYTES_MAX
-from bulletin.monitoring.health import LEADS, Health
-from bulletin.monitoring.metrics import Sample, exposition
+from bulletin.monitoring.health import LEADER_HEADER, Health
+from bulletin.monitoring.metrics import Sample, render_metrics
 
 CONNECTIONS_MAX: Final = 64
 
-IDLE_SECONDS: Final = 60
-"""A connection without a request, or with an unfinished one, is closed after this."""
+IDLE_TIMEOUT_SECONDS: Final = 60
+"""A connection that is idle, or stalls in the middle of a request, is closed after this time."""
 
 
 class BoundedRequest(Request):
-    """A request with a body of limited size."""
+    """A request whose body is truncated if it exceeds `REQUEST_BYTES_MAX`."""
 
-    bytes_max = REQUEST_BYTES_MAX
-    too_large = False
+    _truncated = False
 
     def requestReceived(self, command: bytes, path: bytes, version: bytes) -> None:  # noqa: N802 - Twisted's name
-        """Hide the body's type. Twisted would parse a form, and a large one blocks the process for a second."""
+        """Drop ``Content-Type`` so that Twisted does not parse forms: a large one blocks for a second."""
         self.requestHeaders.removeHeader(b"content-type")
-        super().requestReceived(command, path, version)  # type: ignore[no-untyped-call]  # Twisted's
+        super().requestReceived(command, path, version)  # Twisted is untyped here
 
     def gotLength(self, _length: int | None) -> None:  # noqa: N802 - Twisted's name
-        """Keep the body in memory, but for uploaded files."""
+        """Buffer the body in memory. Twisted would write a large one to a temporary file."""
         self.content = SpooledTemporaryFile(REQUEST_BYTES_MAX)  # noqa: SIM115 - closed with the request
 
     def handleContentChunk(self, data: bytes) -> None:  # noqa: N802 - Twisted's name
-        """Drop what is above the limit."""
+        """Append a chunk to the body, unless the body has exceeded the size limit."""
         assert self.content is not None
-        self.too_large = self.too_large or self.content.tell() + len(data) > self.bytes_max
-        if not self.too_large:
+        self._truncated = self._truncated or self.content.tell() + len(data) > REQUEST_BYTES_MAX
+        if not self._truncated:
             self.content.write(data)
 
 
-class _Pages(Resource):
+class _MonitoringResource(Resource):
     def __init__(self, health: Callable[[], Health], samples: Callable[[], Iterable[Sample]]) -> None:
-        super().__init__()  # type: ignore[no-untyped-call]  # Twisted's
+        super().__init__()  # Twisted is untyped here
         self.isLeaf = True
         self._health = health
         self._samples = samples
@@ -63,9 +62,9 @@ class _Pages(Resource):
             health = self._health()
             status, text = 200 if health.ready else 503, health.reason
             if health.leads:
-                request.setHeader(*LEADS.encode().split(b": "))
+                request.setHeader(*LEADER_HEADER.encode().split(b": "))
         elif request.path == b"/metrics":
-            return exposition(self._samples())
+            return render_metrics(self._samples())
         request.setResponseCode(status)
         return text.encode("utf-8", "replace") + b"\n"
 
@@ -74,11 +73,11 @@ class _QuietSite(Site):
     noisy = False
 
     def log(self, request: Any) -> None:
-        """Write no line for each request."""
+        """Suppress the access log."""
 
 
-class _Bounded(WrappingFactory):
-    """Closes connections above a limit."""
+class _ConnectionLimiter(WrappingFactory):
+    """Rejects new connections while ``connections_max`` are open."""
 
     noisy = False
     connections_max: int
@@ -87,31 +86,31 @@ class _Bounded(WrappingFactory):
         return None if len(self.protocols) >= self.connections_max else super().buildProtocol(addr)
 
 
-def make_site(
+def make_monitoring_site(
     health: Callable[[], Health], samples: Callable[[], Iterable[Sample]], reactor: IReactorTime
 ) -> WrappingFactory:
-    """The factory of a role's three pages.
+    """Return a protocol factory that serves a role's ``/healthz``, ``/readyz`` and ``/metrics``.
 
-    :param samples: called at each scrape; it should be cheap.
+    :param samples: called at each scrape, so it should be cheap.
     """
-    return bounded(_Pages(health, samples), reactor)
+    return make_bounded_site(_MonitoringResource(health, samples), reactor)
 
 
-def bounded(
-    pages: Resource,
+def make_bounded_site(
+    resource: Resource,
     reactor: IReactorTime,
     *,
     connections_max: int = CONNECTIONS_MAX,
     channel: type[HTTPChannel] = HTTPChannel,
     request: type[BoundedRequest] = BoundedRequest,
 ) -> WrappingFactory:
-    """The factory of a site with limits.
+    """Return a protocol factory that serves a resource with limits on connections, idle time and body size.
 
-    :param channel: reads the requests of a connection.
+    :param channel: the protocol class that parses the requests of a connection.
     """
-    make: Any = _QuietSite
-    site = make(pages, requestFactory=request, timeout=IDLE_SECONDS, reactor=reactor)
+    untyped_site: Any = _QuietSite
+    site = untyped_site(resource, requestFactory=request, timeout=IDLE_TIMEOUT_SECONDS, reactor=reactor)
     site.protocol = channel
-    factory = _Bounded(site)  # type: ignore[no-untyped-call]  # Twisted's
+    factory = _ConnectionLimiter(site)  # Twisted is untyped here
     factory.connections_max = connections_max
     return factory

@@ -1,4 +1,4 @@
-"""``bulletin-bot``: creates traffic on a board, for tests."""
+"""``bulletin-bot``: a load generator that posts to a board and reads from it."""
 
 import json
 import math
@@ -34,18 +34,18 @@ from bulletin.runtime.options import (
     integer,
     real,
 )
-from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError
 from bulletin.transport.endpoints import proxies_beside
 
-IN_FLIGHT_MAX: Final = 16  # while so many posts have no known result, the bot writes nothing new
-CATCH_UP_SECONDS: Final = (
-    0.25  # after a pause, it writes what was due in the last part of it, and skips the rest
-)
-CHANNELS_MIN: Final = 3  # on a board with fewer channels, it creates some
-CHANNELS_OWN: Final = 4  # it uses so many at most
-PRIVATE_SHARE: Final = 0.05  # private messages for each post
-PATIENCE: Final = 10.0  # it is not ready while a post has waited for longer
+IN_FLIGHT_MAX: Final = 16  # the bot stops posting while this many posts are unacknowledged
+CATCH_UP_SECONDS: Final = 0.25  # after a pause, posts that are more overdue than this are skipped
+
+
+CHANNELS_MIN: Final = 3  # the bot creates channels if the board has fewer
+CHANNELS_MAX: Final = 4  # the bot uses at most this many channels
+PRIVATE_MESSAGE_RATIO: Final = 0.05  # private messages per post
+READINESS_TIMEOUT_SECONDS: Final = 10.0  # the bot is not ready while a post has been in flight for longer
 
 CHANNELS: Final = ("geral", "avisos", "duvidas", "trabalhos", "caronas")
 BIRDS: Final = ("arara", "canario", "coruja", "gaviao", "papagaio", "pardal", "sabia", "tucano")
@@ -105,17 +105,17 @@ class Options(RoleOptions):
         if self["seed"] is None:
             self["seed"] = SystemRandom().randrange(10**9)
         if self["name"] is None:
-            rng = Random(self["seed"])  # noqa: S311 - a game
+            rng = Random(self["seed"])  # noqa: S311 - not used for security
             self["name"] = f"bot-{rng.choice(BIRDS)}-{rng.randrange(1000):03}"
         if self["name"] in RESERVED_NAMES:
             raise Mistake(f"--name: {self['name']!r} is reserved; choose another name")
 
 
 class Bot(Role):
-    """A bot on a board.
+    """Posts at a configured rate, reads its channels and inbox, and logs statistics every second.
 
-    :param options: those of ``bulletin-bot``.
-    :param arguments: see `Role`.
+    :param options: the parsed options of ``bulletin-bot``.
+    :param arguments: passed on to `Role`.
     """
 
     label: ClassVar[str] = "bot"
@@ -124,16 +124,16 @@ class Bot(Role):
         super().__init__(keys=options["board-key"], http=options["http"], **arguments)
         self.board = Board(Link(self, reach_of(options, math.inf)), options["name"])
         self._options = options
-        self._rng = Random(options["seed"])  # noqa: S311 - a game
+        self._rng = Random(options["seed"])  # noqa: S311 - not used for security
         self._journal: IO[bytes] | None = None
         self._tasks: set[Deferred[None]] = set()
-        self._open: dict[str, tuple[dict[str, str], float]] = {}
-        """By id, the posts without a known result: where they go, and when they were written."""
-        self._peer: str | None = None
-        """The user whose post it read last."""
+        self._in_flight: dict[str, tuple[dict[str, str], float]] = {}
+        """The stream and send time of each unacknowledged post, by request id."""
+        self._last_author: str | None = None
+        """The author of the most recently read post, who receives the bot's private messages."""
         self._counts = Counter(posts=0, read=0, sent=0, received=0, refused=0)
         self._reported = self._counts.copy()
-        self._waited = self._longest = 0.0
+        self._latency_total = self._latency_max = 0.0
         self._writing = options["rate"] > 0
         self._joined = False
 
@@ -149,49 +149,51 @@ class Bot(Role):
             except OSError as error:
                 raise StartError(f"cannot write the journal: {error}") from None
         self.board.link.open(heard=self.board.heard)
-        self._start(self._run())
+        self._start_task(self._run())
         self.every(1.0, self._report)
 
     def drain(self) -> Deferred[None]:
-        """Wait for the results of what was written."""
-        return Deferred.fromCoroutine(self._settle())
+        """Wait until all posts in flight are acknowledged or refused."""
+        return Deferred.fromCoroutine(self._wait_for_in_flight())
 
-    async def _settle(self) -> None:
-        while self._open:
+    async def _wait_for_in_flight(self) -> None:
+        while self._in_flight:
             await self.board.link.pause(0.02)
 
     def close(self) -> None:
         for task in list(self._tasks):
             task.cancel()
-        for id_, (place, _) in self._open.items():
-            self._note("unsettled", place, id=id_)
+        for id_, (stream, _) in self._in_flight.items():
+            self._write_journal("unsettled", stream, id=id_)
         self._report()
         if self._journal is not None:
             self._journal.close()
-        _log.info("The bot {name} has stopped; unsettled={open}", name=self.board.user, open=len(self._open))
+        _log.info(
+            "The bot {name} has stopped; unsettled={open}", name=self.board.user, open=len(self._in_flight)
+        )
 
     def health(self) -> Health:
-        """Ready while the board answers."""
+        """Report ready once the bot has joined, unless a post has been in flight for too long."""
         if not self.running:
             return Health(False, "The bot is stopping.")
-        if not self._joined or self._longest_open() > PATIENCE:
+        if not self._joined or self._oldest_in_flight_seconds() > READINESS_TIMEOUT_SECONDS:
             return Health(False, NO_BOARD)
         return Health(True, "The bot is at work.")
 
     def samples(self) -> Iterable[Sample]:
-        figures = self._figures()
-        for kind, name, help_, figure in METRICS:
-            yield kind(f"bot_{name}", help_, float(figures[figure]))
+        statistics = self._statistics()
+        for kind, name, help_, key in METRICS:
+            yield kind(f"bot_{name}", help_, float(statistics[key]))
 
     # Tasks
 
-    def _start(self, work: Coroutine[Any, Any, None]) -> None:
-        """Run a coroutine until it ends, or the bot does."""
+    def _start_task(self, work: Coroutine[Any, Any, None]) -> None:
+        """Run a coroutine in the background. It is cancelled when the bot stops."""
         task = Deferred.fromCoroutine(work)
         self._tasks.add(task)
-        task.addBoth(self._ended, task)
+        task.addBoth(self._task_ended, task)
 
-    def _ended(self, result: object, task: Deferred[None]) -> None:
+    def _task_ended(self, result: object, task: Deferred[None]) -> None:
         self._tasks.discard(task)
         if not isinstance(result, Failure) or result.check(CancelledError):
             return
@@ -210,18 +212,18 @@ class Bot(Role):
                 self.board.user = f"{self._options['name']}-{number}"
         inbox = await self.board.inbox(limit=1)
         channels = await self._find_channels()
-        mine = self._rng.sample(list(channels), min(CHANNELS_OWN, len(channels)))
-        names = harmless(", ".join(mine))
+        chosen = self._rng.sample(list(channels), min(CHANNELS_MAX, len(channels)))
+        names = harmless(", ".join(chosen))
         _log.info("The bot {name} is in {channels}", name=self.board.user, channels=names)
         self._joined = True
-        self._start(self._read(inbox.posts[-1].seq if inbox.posts else inbox.gone))
-        for name in mine:
-            self._start(self._read(channels[name], name))
+        self._start_task(self._read(inbox.posts[-1].seq if inbox.posts else inbox.gone))
+        for name in chosen:
+            self._start_task(self._read(channels[name], name))
         if self._writing:
-            await self._write(mine)
+            await self._write(chosen)
 
     async def _find_channels(self) -> dict[str, int]:
-        """Channels that it may read, each with the number of its last post."""
+        """Return the last sequence number of each readable channel, creating channels if there are too few."""
         listed = await self.board.channels(most=1000)
         channels = {name: seq for name, seq in listed.items() if seq is not None}
         for name in CHANNELS:
@@ -229,60 +231,62 @@ class Bot(Role):
                 try:
                     await self.board.create(name)
                     channels[name] = 0
-                except Refused:  # such as a name that a user has
+                except Refused:  # for example, a user already has this name
                     if name == CHANNELS[-1] and not channels:
                         raise
         return channels
 
     async def _read(self, since: int, *channel: str) -> None:
-        """Read a channel, or without one the bot's inbox."""
-        place = {"channel": channel[0]} if channel else {"inbox": self.board.user}
-        self._note("began", place, seq=since)
+        """Follow a channel, or the bot's inbox if no channel is given."""
+        stream = {"channel": channel[0]} if channel else {"inbox": self.board.user}
+        self._write_journal("began", stream, seq=since)
         async for post in self.board.follow(*channel, since=since):
             self._counts["read" if channel else "received"] += 1
-            self._note("read", place, seq=post.seq, id=post.id, user=post.user)
+            self._write_journal("read", stream, seq=post.seq, id=post.id, user=post.user)
             if post.user != self.board.user:
-                self._peer = post.user
+                self._last_author = post.user
 
     async def _write(self, channels: Sequence[str]) -> None:
-        """Write at the wanted rate, until the time is up."""
+        """Post at the configured rate until ``--seconds`` have passed."""
         rng, rate, now = self._rng, self._options["rate"], self.now().monotonic
         posts = messages = 0
         due, seconds = now, self._options["seconds"]
-        ends = math.inf if seconds is None else now + seconds
-        while self.running and now < ends:
+        deadline = math.inf if seconds is None else now + seconds
+        while self.running and now < deadline:
             due = max(due, now - CATCH_UP_SECONDS)
-            while due <= now and len(self._open) < IN_FLIGHT_MAX:
+            while due <= now and len(self._in_flight) < IN_FLIGHT_MAX:
                 due += 1 / rate
                 posts += 1
                 text = f"{rng.choice(POSTS)} (#{posts})"
-                self._start(self._send("channel", rng.choice(channels), text))
-                if rng.random() < PRIVATE_SHARE and self._peer is not None:
+                self._start_task(self._send("channel", rng.choice(channels), text))
+                if rng.random() < PRIVATE_MESSAGE_RATIO and self._last_author is not None:
                     messages += 1
-                    self._start(self._send("inbox", self._peer, f"Oi, {self._peer}! (#{messages})"))
+                    self._start_task(
+                        self._send("inbox", self._last_author, f"Oi, {self._last_author}! (#{messages})")
+                    )
             await self.board.link.pause(0.02)
             now = self.now().monotonic
         self._writing = False
 
     async def _send(self, kind: str, name: str, text: str) -> None:
-        id_, begun, place = self.board.link.caller.next_id(), self.now().monotonic, {kind: name}
-        self._open[id_] = place, begun
+        id_, sent_at, stream = self.board.link.caller.next_id(), self.now().monotonic, {kind: name}
+        self._in_flight[id_] = stream, sent_at
         send = self.board.publish if kind == "channel" else self.board.send
         try:
             posted = await send(name, text, id=id_)
         except Refused as refused:
             self._counts["refused"] += 1
-            self._note("refused", place, id=id_, erro=refused.refusal.word)
+            self._write_journal("refused", stream, id=id_, erro=refused.refusal.word)
             self.quiet.warn("refused", "The board refused a post: {why}", why=refused)
         else:
             self._counts["posts" if kind == "channel" else "sent"] += 1
-            self._note("wrote", place, seq=posted.seq, id=id_)
-            waited = self.now().monotonic - begun
-            self._waited += waited
-            self._longest = max(self._longest, waited)
-        del self._open[id_]
+            self._write_journal("wrote", stream, seq=posted.seq, id=id_)
+            latency = self.now().monotonic - sent_at
+            self._latency_total += latency
+            self._latency_max = max(self._latency_max, latency)
+        del self._in_flight[id_]
 
-    # The report
+    # Statistics and journal
 
     def _report(self) -> None:
         new = self._counts - self._reported
@@ -290,32 +294,32 @@ class Bot(Role):
         _log.info(
             "posts={posts} posts_now={posts_now} read={read} read_now={read_now} sent={sent} received={received} "
             "refused={refused} in_flight={in_flight} retries={retries} healed={healed} longest_s={longest:.3f} clock={clock}",
-            **self._figures(),
+            **self._statistics(),
             posts_now=new["posts"],
             read_now=new["read"],
         )
-        self._longest = 0.0
+        self._latency_max = 0.0
 
-    def _figures(self) -> dict[str, float]:
+    def _statistics(self) -> dict[str, float]:
         link = self.board.link
         return {
             **self._counts,
             "retries": link.caller.resent,
-            "in_flight": len(self._open),
+            "in_flight": len(self._in_flight),
             "healed": link.reader.healed,
             "clock": link.clock.value,
-            "waited": self._waited,
-            "longest": max(self._longest, self._longest_open()),
+            "waited": self._latency_total,
+            "longest": max(self._latency_max, self._oldest_in_flight_seconds()),
             "writing": self._writing,
         }
 
-    def _longest_open(self) -> float:
+    def _oldest_in_flight_seconds(self) -> float:
         now = self.now().monotonic
-        return max((now - begun for _, begun in self._open.values()), default=0.0)
+        return max((now - sent_at for _, sent_at in self._in_flight.values()), default=0.0)
 
-    def _note(self, what: str, place: dict[str, str], **fields: Any) -> None:
+    def _write_journal(self, what: str, stream: dict[str, str], **fields: Any) -> None:
         if self._journal is not None:
-            line = json.dumps({"what": what, **place, **fields}, ensure_ascii=False)
+            line = json.dumps({"what": what, **stream, **fields}, ensure_ascii=False)
             try:
                 self._journal.write(line.encode() + b"\n")
             except OSError as error:
@@ -324,5 +328,5 @@ class Bot(Role):
 
 
 def makeService(options: Options) -> Process:
-    """The service of one bot."""
-    return in_process(Bot(options), options)
+    """Create the twistd service for ``bulletin-bot``."""
+    return make_process_service(Bot(options), options)

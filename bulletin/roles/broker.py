@@ -1,4 +1,4 @@
-"""``bulletin-broker``: the sockets and the timer of a :class:`bulletin.core.broker.Dispatcher`."""
+"""``bulletin-broker``: connects a :class:`bulletin.core.broker.Dispatcher` to sockets and a timer."""
 
 import os
 from collections.abc import Iterable, Mapping
@@ -14,7 +14,7 @@ from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
 from bulletin.runtime.options import HTTP, Option, integer, listening
-from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role
 from bulletin.transport.bounds import BROKER_TO_SERVERS, FACING_CLIENTS
 
@@ -25,9 +25,9 @@ if TYPE_CHECKING:
 TICK_SECONDS: Final = 0.1
 
 _REFUSALS: Final = dict.fromkeys((BY_A_SERVER, *(code.value.code for code in Code)), 0)
-"""Each code is shown from 0 on: Prometheus sees no increase in a counter that begins with its first burst."""
+"""Every code is exported from the start, at 0: Prometheus misses the first increase of a new series."""
 
-_COUNTED: Final = {
+_COUNTER_HELP: Final = {
     "taken": "Requests accepted.",
     "succeeded": "Requests that succeeded.",
     "handed_out": "Requests given to servers, repeated ones included.",
@@ -40,7 +40,7 @@ _COUNTED: Final = {
     "latency_seconds": "Total time from accepted requests to their answers.",
 }
 
-_COMPLAINTS: Final = {
+_WARNINGS: Final = {
     "junk": "Invalid messages at the port for servers: {count} so far. Check which programs connect to it.",
     Code.MALFORMED.value.code: "Requests without a body frame, or with several: {count} so far. Find the program that sends them.",
     Code.TOO_LARGE.value.code: "Requests of more than 1 MiB, which were refused: {count} so far. Find the client that sends them.",
@@ -50,13 +50,13 @@ _COMPLAINTS: Final = {
     Code.DISK_FULL.value.code: "Requests refused because the disks of most servers are full: {count} so far. Free some space on them.",
     Code.TIMED_OUT.value.code: "Requests that no server answered in time: {count} so far. Check the servers, their disks and the network.",
 }
-"""Warnings for the log, by the code of a refusal."""
+"""Log warnings by refusal code; ``junk`` stands for malformed messages on the server port."""
 
 
 class Options(ServingOptions):
     """The options of ``bulletin-broker``."""
 
-    for_clients = "clients"
+    client_endpoints_option = "clients"
     table: ClassVar = (
         listening("clients", "clients", 5555),
         listening("servers", "servers", 5556),
@@ -69,7 +69,7 @@ class Options(ServingOptions):
 
 
 class Broker(Role):
-    """Passes clients' requests to the servers that are ready."""
+    """Routes client requests to the servers that are ready."""
 
     label = "broker"
 
@@ -77,10 +77,10 @@ class Broker(Role):
         super().__init__(http=options["http"], keys=options["keys"], **arguments)
         self._options = options
         self._drained: Deferred[None] | None = None
-        self._turn_at: Instant | None = None
-        """The arrival time of all messages of one turn."""
+        self._turn_time: Instant | None = None
+        """The arrival time shared by all messages of the current reactor turn."""
         self._undelivered = 0
-        self._complained: dict[str, int] = {}
+        self._last_warned_counts: dict[str, int] = {}
 
     def open(self) -> None:
         options = self._options
@@ -97,7 +97,7 @@ class Broker(Role):
         self.every(TICK_SECONDS, self._tick)
 
     def drain(self) -> Deferred[None] | None:
-        """Refuse new requests, and wait for the servers' replies to the others."""
+        """Refuse new requests and wait until the pending ones are answered."""
         self._dispatcher.drain(self.now())
         if self._dispatcher.pending:
             self._drained = Deferred()
@@ -116,19 +116,19 @@ class Broker(Role):
     def samples(self) -> Iterable[Sample]:
         dispatcher = self._dispatcher
         servers = dispatcher.servers.values()
-        given = sum(len(server.requests) for server in servers)
+        in_flight = sum(len(server.requests) for server in servers)
         ready = sum(server.accepts for server in servers)
         yield gauge("broker_pending", "Unanswered requests.", len(dispatcher.pending))
         yield gauge("broker_pending_bytes", "Bytes of unanswered requests.", dispatcher.size)
-        yield gauge("broker_waiting", "Requests that wait for a server.", len(dispatcher.pending) - given)
+        yield gauge("broker_waiting", "Requests that wait for a server.", len(dispatcher.pending) - in_flight)
         yield gauge("broker_clients", "Clients with an unanswered request.", len(dispatcher.clients))
         yield gauge("broker_lamport_clock", "The Lamport clock.", dispatcher.clock.value)
         for standing, count in (("ready", ready), ("draining", len(servers) - ready), ("silent", 0)):
             yield gauge("broker_servers", "Servers by state.", count, standing=standing)
-        for place, server in enumerate(servers):  # not by their names, which are not limited in number
+        for index, server in enumerate(servers):  # labelled by index, since the set of names is unbounded
             working_on = "Requests that a server is working on."
-            yield gauge("broker_in_flight", working_on, len(server.requests), server=str(place))
-        yield from counters("broker", dispatcher.counters, _COUNTED)
+            yield gauge("broker_in_flight", working_on, len(server.requests), server=str(index))
+        yield from counters("broker", dispatcher.counters, _COUNTER_HELP)
         for code, count in sorted((_REFUSALS | dispatcher.counters.refused).items()):
             refused = "Refused requests by code; servidor: a server refused them."
             yield counter("broker_refused_total", refused, count, code=code)
@@ -137,14 +137,14 @@ class Broker(Role):
         yield counter("broker_crowded_total", "Always 0. Earlier versions limited the number of servers.", 0)
 
     def _from_client(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
-        self._turn_at = self._turn_at or self.now()
-        self._dispatcher.client(envelope, body, self._turn_at)
+        self._turn_time = self._turn_time or self.now()
+        self._dispatcher.client(envelope, body, self._turn_time)
 
     def _from_server(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
-        self._turn_at = self._turn_at or self.now()
-        # A frame between roles stands alone behind the identity: anything else is not one of ours.
+        self._turn_time = self._turn_time or self.now()
+        # A valid message from a server is an identity followed by exactly one frame.
         frame = body[0] if len(envelope) == 1 and len(body) == 1 else b""
-        self._dispatcher.server(envelope[0], frame, self._turn_at)
+        self._dispatcher.server(envelope[0], frame, self._turn_time)
 
     def _to_server(self, identity: bytes, frame: bytes) -> bool:
         return self._servers.send_to((identity,), frame)
@@ -154,22 +154,22 @@ class Broker(Role):
             self._undelivered += 1
 
     def _turn_ended(self) -> None:
-        self._turn_at = None
+        self._turn_time = None
         self._dispatcher.turn_ended()
 
     def _tick(self) -> None:
         self._dispatcher.tick(self.now())
         self._turn_ended()
-        seen = self._dispatcher.counters
-        for kind, count in (*seen.refused.items(), ("junk", seen.malformed)):
-            if kind in _COMPLAINTS and count != self._complained.get(kind, 0):
-                self._complained[kind] = count
-                self.quiet.warn(kind, _COMPLAINTS[kind], count=count)
+        counts = self._dispatcher.counters
+        for kind, count in (*counts.refused.items(), ("junk", counts.malformed)):
+            if kind in _WARNINGS and count != self._last_warned_counts.get(kind, 0):
+                self._last_warned_counts[kind] = count
+                self.quiet.warn(kind, _WARNINGS[kind], count=count)
         if self._drained is not None and not self._dispatcher.pending:
             drained, self._drained = self._drained, None
             drained.callback(None)
 
 
 def makeService(options: Options) -> Process:
-    """The service of one broker."""
-    return in_process(Broker(options), options)
+    """Create the twistd service for ``bulletin-broker``."""
+    return make_process_service(Broker(options), options)

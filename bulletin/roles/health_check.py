@@ -1,6 +1,6 @@
-"""``bulletin-health HOST:PORT``: the health check of containers.
+"""``bulletin-health HOST:PORT``: the health check command for containers.
 
-It runs every few seconds in each container, so it imports little: with ``http.client`` it would take twice the time.
+It runs every few seconds in each container, so it imports little: ``http.client`` would double its run time.
 """
 
 import socket
@@ -14,13 +14,13 @@ USAGE: Final = "Usage: bulletin-health HOST:PORT\nChecks whether the role with t
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run the command, and return the exit status."""
-    given = " ".join(sys.argv[1:] if arguments is None else arguments)
-    if given in {"--help", "-h"}:
+    """Run the command and return its exit status."""
+    address = " ".join(sys.argv[1:] if arguments is None else arguments)
+    if address in {"--help", "-h"}:
         sys.stdout.write(USAGE + "\n")
         return 0
     try:
-        host, port = parse_host_port(given, listen=False)
+        host, port = parse_host_port(address, listen=False)
     except EndpointError as error:
         sys.stderr.write(f"bulletin-health: {error}.\n")
         return 2
@@ -29,8 +29,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
             connection.sendall(b"GET /readyz HTTP/1.0\r\n\r\n")
             head, _, body = connection.makefile("rb").read(4096).partition(b"\r\n\r\n")
     except OSError as error:
-        sys.stdout.write(f"{given} does not answer: {error}\n")
+        sys.stdout.write(f"{address} does not answer: {error}\n")
         return 1
-    sentence = "".join(c if c.isprintable() else " " for c in body.decode(errors="replace")).strip()
-    sys.stdout.write((sentence or f"{given} is not the --http address of a role") + "\n")
+    reason = "".join(c if c.isprintable() else " " for c in body.decode(errors="replace")).strip()
+    sys.stdout.write((reason or f"{address} is not the --http address of a role") + "\n")
     return 0 if head[9:12] == b"200" else 1

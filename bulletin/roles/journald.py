@@ -1,4 +1,4 @@
-"""A log for systemd's journal, with priorities: ``twistd --logger=bulletin.roles.journald.observer``."""
+"""Logging to the systemd journal with priorities: ``twistd --logger=bulletin.roles.journald.observer``."""
 
 import sys
 from typing import Final
@@ -6,16 +6,16 @@ from typing import Final
 from twisted.logger import FileLogObserver, ILogObserver, LogEvent, LogLevel, eventAsText
 
 PRIORITIES: Final = {LogLevel.debug: 7, LogLevel.warn: 4, LogLevel.error: 3, LogLevel.critical: 2}
-"""See sd-daemon(3); all others are 6."""
+"""Syslog priorities by log level, as in sd-daemon(3). Other levels have priority 6 (info)."""
 
 
 def observer() -> ILogObserver:
-    """The log observer for twistd."""
-    return FileLogObserver(sys.stdout, _lines)
+    """Return the log observer for twistd's ``--logger``."""
+    return FileLogObserver(sys.stdout, _format_event)
 
 
-def _lines(event: LogEvent) -> str:
-    """The lines of an event, with its traceback, each with the event's priority."""
+def _format_event(event: LogEvent) -> str:
+    """Format an event and its traceback, prefixing every line with the event's priority."""
     level = PRIORITIES.get(event.get("log_level"), 6)
     text = eventAsText(event, includeTimestamp=False, includeSystem=False)
     return "".join(f"<{level}>{line}\n" for line in text.splitlines() if line.strip())

@@ -1,4 +1,4 @@
-"""``bulletin-proxy``: sends new posts from the servers to all subscribed clients.  It stores nothing."""
+"""``bulletin-proxy``: forwards new posts from the servers to subscribed clients. It stores nothing."""
 
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, Final
@@ -7,19 +7,19 @@ from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counters, gauge
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
 from bulletin.runtime.options import HTTP, listening
-from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role
 
 if TYPE_CHECKING:
     from bulletin.transport.sockets import BackXPub, FrontXSub
 
-_COUNTED: Final = {"cut": "Clients disconnected because they subscribed to too much."}
+_COUNTER_HELP: Final = {"cut": "Clients disconnected because they subscribed to too much."}
 
 
 class Options(ServingOptions):
     """The options of ``bulletin-proxy``."""
 
-    for_clients = "subscribers"
+    client_endpoints_option = "subscribers"
     table = (
         listening("publishers", "servers", 5557),
         listening("subscribers", "clients", 5558),
@@ -30,7 +30,7 @@ class Options(ServingOptions):
 
 
 class Proxy(Role):
-    """Forwards messages from one socket to the other."""
+    """Forwards publications from the servers' socket to the subscribers' socket."""
 
     label: ClassVar[str] = "proxy"
 
@@ -51,7 +51,7 @@ class Proxy(Role):
         self.front: FrontXSub = self.watch("publishers", front)
 
     def _subscribed(self, wanted: bool) -> None:
-        """Tell the servers whether there is any subscriber: without one they publish nothing."""
+        """Tell the servers whether any client is subscribed. They publish nothing while none is."""
         self.front.want(wanted)
 
     def health(self) -> Health:
@@ -63,9 +63,9 @@ class Proxy(Role):
         yield gauge("proxy_subscribers", "Clients with a subscription.", back.subscribers)
         yield gauge("proxy_subscriptions", "Subscriptions of all clients.", back.topics)
         yield gauge("proxy_slow_subscribers", slow, back.slow_subscribers())
-        yield from counters("proxy", back.counters, _COUNTED)
+        yield from counters("proxy", back.counters, _COUNTER_HELP)
 
 
 def makeService(options: Options) -> Process:
-    """The service of one proxy."""
-    return in_process(Proxy(options), options)
+    """Create the twistd service for ``bulletin-proxy``."""
+    return make_process_service(Proxy(options), options)

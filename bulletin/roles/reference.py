@@ -1,4 +1,4 @@
-"""``bulletin-reference``: the socket, the disk and the timer of a :class:`bulletin.core.reference.coordinator.Coordinator`."""
+"""``bulletin-reference``: connects the core's ``Coordinator`` to a socket, a state file and a timer."""
 
 from collections.abc import Iterable, Mapping
 from random import SystemRandom
@@ -15,7 +15,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.escape import harmless
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.options import DIRECTORY, HTTP, Option, RoleOptions, listening
-from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError
 from bulletin.storage.reference_state import RankStore
 from bulletin.transport.bounds import BETWEEN_ROLES
@@ -26,15 +26,15 @@ if TYPE_CHECKING:
 
 TICK_SECONDS: Final = 1.0
 
-SENTENCES_A_MINUTE: Final = 60
-"""Limit of log lines: a program that registers under ever new names must not fill the log."""
+LOG_LINES_PER_MINUTE: Final = 60
+"""Limits logging, so that a program that keeps registering new names cannot flood the log."""
 
-_COUNTED: Final = {
+_COUNTER_HELP: Final = {
     "answered": "Replies given.",
     "malformed": "Requests that could not be read.",
     "refused": "Valid requests that were refused.",
 }
-_CLOCKS_COUNTED: Final = {
+_CLOCK_COUNTER_HELP: Final = {
     "rounds": "Rounds in which the clocks were compared.",
     "early": "Rounds that a server asked for.",
     "refused": "Answers that came too late, or to no question.",
@@ -55,7 +55,7 @@ class Options(RoleOptions):
 
 
 class Reference(Role):
-    """Keeps the list of servers, creates the cluster, and synchronizes clocks."""
+    """Keeps the list of servers, bootstraps the cluster and synchronizes the servers' clocks."""
 
     label = "reference"
 
@@ -63,7 +63,9 @@ class Reference(Role):
         super().__init__(http=options["http"], keys=options["keys"], **arguments)
         self._listen = options["listen"]
         self._store = RankStore(options["data"])
-        self._told = RateLimitedLog(_log, lambda: self.now().monotonic, burst=SENTENCES_A_MINUTE, period=60.0)
+        self._event_log = RateLimitedLog(
+            _log, lambda: self.now().monotonic, burst=LOG_LINES_PER_MINUTE, period=60.0
+        )
         self._router: Router | None = None
 
     def open(self) -> None:
@@ -77,7 +79,7 @@ class Reference(Role):
                 self.transport,
                 listen=self._listen,
                 received=self._received,
-                turn_ended=self._carry_out,
+                turn_ended=self._flush,
                 bounds=BETWEEN_ROLES,
             )
         except BaseException:
@@ -107,11 +109,11 @@ class Reference(Role):
         yield gauge("reference_names", "Servers that have ever registered.", status.names)
         yield gauge("reference_alive", "Servers heard within three seconds.", status.alive)
         yield gauge("reference_cluster_known", known, float(status.cluster is not None))
-        yield from counters("reference", status, _COUNTED)
+        yield from counters("reference", status, _COUNTER_HELP)
         yield counter(
             "reference_dropped_total", "Always 0. Earlier versions dropped replies on a slow disk.", 0
         )
-        yield from counters("reference_clock", clocks, _CLOCKS_COUNTED)
+        yield from counters("reference_clock", clocks, _CLOCK_COUNTER_HELP)
         for standing, number in clocks.standings.items():
             yield gauge("reference_clock_servers", result, number, standing=standing.name.lower())
         yield gauge("reference_clock_spread_seconds", "How far the averaged clocks differ.", clocks.spread)
@@ -126,15 +128,18 @@ class Reference(Role):
 
     def _tick(self) -> None:
         self._coordinator.tick(self.now())
-        self._carry_out()
+        self._flush()
 
-    def _carry_out(self) -> None:
-        """Do what the coordinator has ready.  Storing a record blocks the reactor, a few times in the life of a board."""
+    def _flush(self) -> None:
+        """Log the coordinator's messages, store its record, then send its replies.
+
+        Storing the record blocks the reactor, but happens only a few times in a board's life.
+        """
         if self._router is None:
             return
         ready = self._coordinator.ready(self.now())
-        for sentence in ready.sentences:
-            self._told.info("told", "{what}", what=harmless(sentence))
+        for message in ready.sentences:
+            self._event_log.info("told", "{what}", what=harmless(message))
         if ready.record is not None:
             try:
                 self._store.write(ready.record)
@@ -146,5 +151,5 @@ class Reference(Role):
 
 
 def makeService(options: Options) -> Process:
-    """The service of one reference."""
-    return in_process(Reference(options), options)
+    """Create the twistd service for ``bulletin-reference``."""
+    return make_process_service(Reference(options), options)

@@ -1,1 +1,1 @@
-"""Shared by services and commands: the service base class, options, signals and shutdown."""
+"""Code shared by services and commands: the service base class, options, signals and shutdown."""

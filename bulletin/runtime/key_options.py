@@ -1,4 +1,4 @@
-"""The options for encryption, and the key file, which has the format of :mod:`zmq.auth.certs`."""
+"""The encryption options, and the key file in the format of :mod:`zmq.auth.certs`."""
 
 import re
 import shlex
@@ -18,13 +18,13 @@ from bulletin.storage.filesystem import replace_durably
 from bulletin.transport.curve import Keys, encrypted
 from bulletin.transport.endpoints import parse_endpoint, shown
 
-FOR_OTHERS: Final = 0o007
-"""Permissions that a key file must not have.  A group may read it, because systemd passes it to a unit that way."""
+_FORBIDDEN_MODE_BITS: Final = 0o007
+"""A key file must not be accessible to others. Group access is allowed, since systemd passes it that way."""
 
-_TYPED: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
-"""Public keys that need no quotes in a shell: about one in a thousand."""
+_SHELL_SAFE_KEY: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
+"""Matches public keys that need no quoting in a shell: about one in a thousand."""
 
-_TEXT: Final = """\
+_KEY_FILE_TEMPLATE: Final = """\
 # The keys of a BulletInBoard. Every role of the board needs this file. Keep it secret:
 # whoever has it can join the board as a server. Clients need only the public key.
 public-key = "{public}"
@@ -33,19 +33,22 @@ secret-key = "{secret}"
 
 
 def create(file: Path) -> Keys:
-    """Create a key file that only its owner can read."""
+    """Generate a key pair and write it to a file that only its owner can read."""
     public, secret = zmq.curve_keypair()
-    while not _TYPED.fullmatch(public):
+    while not _SHELL_SAFE_KEY.fullmatch(public):
         public, secret = zmq.curve_keypair()
-    replace_durably(file, _TEXT.format(public=public.decode(), secret=secret.decode()).encode())
+    replace_durably(file, _KEY_FILE_TEMPLATE.format(public=public.decode(), secret=secret.decode()).encode())
     return Keys(public, secret, file)
 
 
 def read(file: Path) -> Keys:
-    """Read a key file, which other users must not be able to read."""
-    sentence = N_("{file} has no valid keys. Copy the board's key file again")
+    """Read a key file.
+
+    :raises Mistake: the file is missing, invalid or accessible to other users.
+    """
+    template = N_("{file} has no valid keys. Copy the board's key file again")
     try:
-        if file.stat().st_mode & FOR_OTHERS:
+        if file.stat().st_mode & _FORBIDDEN_MODE_BITS:
             raise Mistake(
                 N_("other users can read the secret key in {file}. Run: chmod 600 {file}"), file=file
             )
@@ -55,22 +58,22 @@ def read(file: Path) -> Keys:
                 return Keys(public, secret, file)
     except FileNotFoundError:
         command = invocation.command(invocation.ADMIN, "keys", shlex.quote(str(file)))
-        sentence = N_("there is no key file {file}. Create it with: {command}")
-        raise Mistake(sentence, file=file, command=command) from None
+        template = N_("there is no key file {file}. Create it with: {command}")
+        raise Mistake(template, file=file, command=command) from None
     except OSError as error:
         raise Mistake(N_("cannot read {file}: {why}"), file=file, why=error.strerror) from None
-    raise Mistake(sentence, file=file)
+    raise Mistake(template, file=file)
 
 
-def _public_key(text: str) -> Keys:
+def _parse_public_key(text: str) -> Keys:
     key = text.strip()
     with suppress(ValueError, KeyError, struct.error):
         if len(z85.decode(key.encode("ascii"))) == 32:
             return Keys(key.encode())
-    sentence = N_(
+    template = N_(
         "{given} is not the public key of a board. Ask the board's administrator for it: the command keys shows it"
     )
-    raise Mistake(sentence, given=shown(text))
+    raise Mistake(template, given=shown(text))
 
 
 KEYS: Final = Option(
@@ -78,30 +81,30 @@ KEYS: Final = Option(
     Kind(lambda text: read(FILE.parse(text))),
     "the board's key file, which the administrators' command keys creates: only roles with the same keys connect, and connections are encrypted",
 )
-"""The option of a board's roles."""
+"""The ``--keys`` option of the board's roles, which need the secret key."""
 
 BOARD_KEY: Final = Option(
     "board-key",
-    Kind(_public_key),
+    Kind(_parse_public_key),
     N_("encrypt, with the board's public key; the ports are those of --broker and --proxy + 100"),
 )
-"""The option of clients."""
+"""The ``--board-key`` option of clients, which need only the public key."""
 
 ENCRYPTED_ONLY: Final = Option("encrypted-only", FLAG, "close the port for clients without encryption")
 
 
 class ServingOptions(RoleOptions):
-    """Options of a role that serves clients.  With keys, it also listens at ``self["encrypted"]``."""
+    """Options of a role that serves clients. With ``--keys``, ``self["encrypted"]`` has its encrypted endpoints."""
 
-    for_clients: ClassVar[str]
-    """The name of the option with the endpoints for clients."""
+    client_endpoints_option: ClassVar[str]
+    """The name of the option that holds the endpoints for clients."""
 
     def check(self) -> None:
         self["encrypted"] = ()
         if self["keys"] is not None:
-            plain = self[self.for_clients]
-            self["encrypted"] = tuple(parse_endpoint(encrypted(one), listen=True) for one in plain)
+            plain = self[self.client_endpoints_option]
+            self["encrypted"] = tuple(parse_endpoint(encrypted(endpoint), listen=True) for endpoint in plain)
             if self["encrypted-only"]:
-                self[self.for_clients] = ()
+                self[self.client_endpoints_option] = ()
         elif self["encrypted-only"]:
             raise Mistake("use --encrypted-only together with --keys")

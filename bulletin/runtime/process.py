@@ -1,4 +1,4 @@
-"""Runs one service as a process under twistd: signals, exit status, and notices to systemd."""
+"""Runs one service as a twistd process: handles signals, the exit status and systemd notifications."""
 
 import os
 import resource
@@ -18,39 +18,39 @@ from bulletin.runtime.service import StartError, take_reactor
 _log = Logger()
 
 
-class Notifier:
-    """Sends notices to systemd, for units with ``Type=notify`` and ``WatchdogSec=``: see sd_notify(3).
+class SystemdNotifier:
+    """Sends notifications to systemd, for units with ``Type=notify`` or ``WatchdogSec=``; see sd_notify(3).
 
-    :param environment: systemd's variables are removed from it, so that child processes don't send notices.
+    :param environment: systemd's variables are removed from it, so that child processes do not notify too.
     """
 
     def __init__(self, environment: MutableMapping[str, str]) -> None:
-        # An abstract socket's name begins with a zero byte, which the variable shows as @.
+        # An abstract socket's name starts with a NUL byte, which the variable spells as @.
         self._address = environment.pop("NOTIFY_SOCKET", "").replace("@", "\0", 1)
         watchdog = int(environment.pop("WATCHDOG_USEC", 0)) / 1e6
-        self.seconds = min(1.0, watchdog / 2 or 1.0)
+        self.interval_seconds = min(1.0, watchdog / 2 or 1.0)
 
     def __bool__(self) -> bool:
         return bool(self._address)
 
     def send(self, **variables: object) -> None:
-        """Send a notice; does nothing without systemd."""
+        """Send a notification, or do nothing if the process is not run by systemd."""
         if not self._address:
             return
         lines = (f"{name}={' '.join(str(value).split())}" for name, value in variables.items())
         try:
-            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK) as sending:
-                sending.sendto("\n".join(lines).encode(), self._address)
+            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK) as sender:
+                sender.sendto("\n".join(lines).encode(), self._address)
         except OSError as error:
             _log.debug("systemd was not notified: {why}", why=error.strerror)
 
 
 class Process(MultiService):
-    """Runs one service until SIGTERM or SIGINT, which are a clean stop with status 0.
+    """Runs one service until SIGTERM or SIGINT, then shuts down cleanly with status 0.
 
-    :param service: has the method ``health``.
-    :param daemon: whether twistd goes into the background.
-    :param reactor: replaces the global one in tests.
+    :param service: a Twisted service with a ``health`` method.
+    :param daemon: whether twistd runs in the background.
+    :param reactor: replaces the global reactor in tests.
     """
 
     def __init__(self, service: Any, *, daemon: bool, reactor: Any = None) -> None:
@@ -63,18 +63,19 @@ class Process(MultiService):
     def startService(self) -> None:
         """Start the service.
 
-        :raises SystemExit: it cannot start, and has printed why.
-        :raises StartError: the same in the background, where twistd waits for an exception.
+        :raises SystemExit: in the foreground, if the service cannot start. It has printed the reason.
+        :raises StartError: in the background, where twistd expects an exception instead.
         """
         if self._reactor is None:
             self._reactor = take_reactor()
-            # A shell sets 1,024, and each client needs one.  The systemd units have the same limit as this.
+            # Each client needs a file descriptor, and shells allow only 1,024. The systemd units set this
+            # limit too.
             soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
             resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, 65_536)), hard))
-        self._notifier = notifier = Notifier(os.environ)
+        self._notifier = notifier = SystemdNotifier(os.environ)
         shutdown.stop_on_signals(self._reactor)
         _log.info("This is BulletInBoard {version}", version=version())
-        notifier.send(EXTEND_TIMEOUT_USEC=3_600_000_000)  # a server may have a large disk to read
+        notifier.send(EXTEND_TIMEOUT_USEC=3_600_000_000)  # a server may have a lot of data to load
         try:
             super().startService()
         except StartError:
@@ -85,7 +86,7 @@ class Process(MultiService):
             loop = LoopingCall(lambda: notifier.send(WATCHDOG=1, STATUS=self._service.health().reason))
             loop.clock = self._reactor
             self._reactor.callWhenRunning(notifier.send, READY=1)
-            self._reactor.callWhenRunning(loop.start, notifier.seconds)
+            self._reactor.callWhenRunning(loop.start, notifier.interval_seconds)
 
     def stopService(self) -> Deferred[None]:
         if self.running:
@@ -93,6 +94,6 @@ class Process(MultiService):
         return maybeDeferred(super().stopService)
 
 
-def in_process(service: Any, options: RoleOptions) -> Process:
-    """The process of a command, for its ``makeService``."""
+def make_process_service(service: Any, options: RoleOptions) -> Process:
+    """Wrap a service in a `Process`, as ``makeService`` must return it."""
     return Process(service, daemon=options.parent is not None and not options.parent["nodaemon"])

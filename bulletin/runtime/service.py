@@ -1,4 +1,4 @@
-"""The base class of all roles: sockets, timers, a health page, and a stop within 5 seconds."""
+"""The base class of all roles. It manages sockets, timers, health endpoints and graceful shutdown."""
 
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -6,7 +6,13 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final, TypeVar
 
 from twisted.application.service import Service
-from twisted.internet.defer import CancelledError, Deferred, TimeoutError as LateError, maybeDeferred, succeed
+from twisted.internet.defer import (
+    CancelledError,
+    Deferred,
+    TimeoutError as DeferredTimeoutError,
+    maybeDeferred,
+    succeed,
+)
 from twisted.internet.error import CannotListenError
 from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
@@ -26,13 +32,13 @@ if TYPE_CHECKING:
 
     AnyConnection = TypeVar("AnyConnection", bound=Connection)
 
-DRAIN_SECONDS: Final = 2.5
-"""Time limit for finishing requests at a stop."""
+DRAIN_TIMEOUT_SECONDS: Final = 2.5
+"""The grace period for open requests during shutdown."""
 
-CLOSE_SECONDS: Final = 1.5
-"""Time limit for closing everything else.  Together with `DRAIN_SECONDS`, a stop stays under 5 s."""
+CLOSE_TIMEOUT_SECONDS: Final = 1.5
+"""The timeout for closing everything else. With `DRAIN_TIMEOUT_SECONDS`, it keeps a shutdown under 5 s."""
 
-_COUNTED: Final = {
+_SOCKET_COUNTER_HELP: Final = {
     "sent": "Messages sent.",
     "received": "Messages received.",
     "dropped": "Messages dropped because the peer was gone or did not read.",
@@ -45,14 +51,15 @@ _log = Logger()
 
 
 class StartError(Exception):
-    """The role cannot start; the message is one sentence."""
+    """The role cannot start. The message says why, in one line."""
 
 
 class SteadyClock:
-    """``CLOCK_MONOTONIC_RAW``, plus the time that the machine has slept.
+    """A monotonic clock that NTP does not slew: ``CLOCK_MONOTONIC_RAW`` plus the time spent suspended.
 
-    An NTP client that corrects the wall clock also changes the speed of ``CLOCK_MONOTONIC`` and ``CLOCK_BOOTTIME``: by more than
-    1 % while systemd-timesyncd corrects 100 ms.  The error bounds of posts allow 0.02 %.
+    An NTP client that corrects the wall clock also changes the rate of ``CLOCK_MONOTONIC`` and
+    ``CLOCK_BOOTTIME``, by more than 1% while systemd-timesyncd corrects 100 ms. The error bounds on post
+    timestamps allow for only 0.02%.
     """
 
     def __init__(self, read: Callable[[int], float] = time.clock_gettime) -> None:
@@ -60,42 +67,45 @@ class SteadyClock:
         self._slept = 0.0
 
     def __call__(self) -> float:
-        """Seconds since some moment; never less than before."""
-        # If the process is interrupted between these two calls, the difference is too small, never too large.
+        """Return the seconds since an arbitrary origin. The value never decreases."""
+        # If the process is preempted between these two reads, the difference is too small, never too large.
         slept = self._read(time.CLOCK_BOOTTIME) - self._read(time.CLOCK_MONOTONIC)
         self._slept = max(self._slept, slept)
         return self._read(time.CLOCK_MONOTONIC_RAW) + self._slept
 
 
-_steady: Final = SteadyClock()
-"""Shared by all roles of this process, whose times are compared with each other."""
+_steady_clock: Final = SteadyClock()
+"""All roles in a process share one clock, because their readings are compared with each other."""
 
 
 def system_instant() -> Instant:
-    """The current time by this machine's clocks."""
-    return Instant(_steady(), time.time())
+    """Return the current monotonic and wall-clock time."""
+    return Instant(_steady_clock(), time.time())
 
 
 def take_reactor() -> Any:
-    """The global reactor, with timers that use the monotonic clock.
+    """Return the global reactor, with its timers switched to a monotonic clock.
 
-    Twisted's timers use the wall clock: if it is set back by an hour, nothing happens for an hour.
+    Twisted's timers use the wall clock, so setting that back by an hour would stall them for an hour.
     """
-    from twisted.internet import reactor  # noqa: PLC0415 - importing it chooses it
+    from twisted.internet import reactor  # noqa: PLC0415 - importing it installs the default reactor
 
-    chosen: Any = reactor
-    chosen.seconds = partial(time.clock_gettime, time.CLOCK_BOOTTIME)
-    return chosen
+    untyped_reactor: Any = reactor
+    untyped_reactor.seconds = partial(time.clock_gettime, time.CLOCK_BOOTTIME)
+    return untyped_reactor
 
 
 class Role(Service):
-    """A role of the board.  Subclasses create their sockets in `open`.
+    """The base class of the board's services. Subclasses create their sockets in `open`.
 
-    Nothing is opened before `startService`, because twistd may fork before it, and ZeroMQ's I/O thread would be lost.
+    Nothing is opened before `startService`, because twistd may fork until then, and ZeroMQ's I/O thread does
+    not survive a fork.
 
     :param http: where to serve ``/healthz``, ``/readyz`` and ``/metrics``.
-    :param keys: the board's, for all sockets.
-    :param sockets: replaces ZeroMQ's sockets in tests; so do ``reactor`` and ``instant`` for the global reactor and the clocks.
+    :param keys: the board's CURVE keys, used for all sockets.
+    :param sockets: replaces the ZeroMQ sockets in tests.
+    :param reactor: replaces the global reactor in tests.
+    :param instant: replaces the system clocks in tests.
     """
 
     label: ClassVar[str] = "role"
@@ -112,20 +122,20 @@ class Role(Service):
         self.http = http
         self.keys = keys
         self.now = instant
-        self.page: Any = None
+        self._http_listener: Any = None
         self.quiet = RateLimitedLog(_log, lambda: self.now().monotonic)
         self.reactor: Any = reactor
         self._sockets = sockets
         self._timers: list[LoopingCall] = []
         self._watched: dict[str, Connection] = {}
 
-    # For subclasses to override
+    # Hooks for subclasses
 
     def open(self) -> None:
-        """Create sockets and start timers.  They are closed again if this raises, such as a `StartError`."""
+        """Create sockets and start timers. If this raises, for example `StartError`, they are closed again."""
 
     def drain(self) -> Deferred[Any] | None:
-        """Refuse new requests, and finish the others.  Sockets and timers still work."""
+        """Refuse new requests and finish those in progress. Sockets and timers are still running."""
 
     def close(self) -> Deferred[Any] | None:
         """Release resources other than sockets and timers."""
@@ -134,25 +144,25 @@ class Role(Service):
         return Health(self.running != 0)
 
     def samples(self) -> Iterable[Sample]:
-        """The role's own metrics; those of its sockets are added."""
+        """Return the role's own metrics. The base class adds those of the sockets."""
         return ()
 
-    # For subclasses to call
+    # Helpers for subclasses
 
     def watch(self, name: str, connection: "AnyConnection") -> "AnyConnection":
-        """Add a socket's counters to the metrics."""
+        """Register a socket, so that its counters appear in the metrics, and return it."""
         self._watched[name] = connection
         return connection
 
     def every(self, seconds: float, function: Callable[[], object]) -> LoopingCall:
-        """Call a function now and then periodically until the stop.  Exceptions are logged."""
+        """Call a function immediately and then periodically until shutdown. Exceptions are logged."""
 
         def call() -> None:
             try:
                 self.transport.turn(function)
-            except Exception:  # noqa: BLE001 - logged; a LoopingCall would end here
-                sentence = "Internal error in a timer of the {label}, which goes on; please report it"
-                self.quiet.failure("timer", sentence, label=self.label)
+            except Exception:  # noqa: BLE001 - logged; an exception would stop the LoopingCall
+                message = "Internal error in a timer of the {label}, which goes on; please report it"
+                self.quiet.failure("timer", message, label=self.label)
 
         timer = LoopingCall(call)
         timer.clock = self.reactor
@@ -161,10 +171,13 @@ class Role(Service):
         return timer
 
     def startService(self) -> None:
-        """Open everything.  After a `StartError`, nothing is left open, and the sentence was printed to stderr."""
-        from twisted.internet import reactor  # noqa: PLC0415 - importing it chooses it
+        """Open the role and its health endpoints.
 
-        from bulletin.transport.sockets import ZEROMQ  # noqa: PLC0415 - so does this
+        :raises StartError: startup failed. The reason was printed to stderr, and nothing is left open.
+        """
+        from twisted.internet import reactor  # noqa: PLC0415 - importing it installs the default reactor
+
+        from bulletin.transport.sockets import ZEROMQ  # noqa: PLC0415 - also installs the reactor
 
         self.sockets: Sockets = self._sockets or ZEROMQ
         self.reactor = self.reactor or reactor
@@ -173,66 +186,68 @@ class Role(Service):
         try:
             self.open()
             if self.http is not None:
-                from bulletin.monitoring.site import make_site  # noqa: PLC0415 - only those with a page pay for twisted.web
+                from bulletin.monitoring.site import make_monitoring_site  # noqa: PLC0415 - load twisted.web only with --http
 
-                site = make_site(self.health, self._samples, self.reactor)
-                self.page = self.reactor.listenTCP(self.http.port, site, interface=self.http.interface)
+                site = make_monitoring_site(self.health, self._samples, self.reactor)
+                self._http_listener = self.reactor.listenTCP(
+                    self.http.port, site, interface=self.http.interface
+                )
         except (EndpointError, CannotListenError, StartError) as error:
-            self._let_go()
-            why = str(error).rstrip(".")
+            self._close_timers_and_sockets()
+            reason = str(error).rstrip(".")
             if isinstance(error, CannotListenError):
-                why = (
+                reason = (
                     f"cannot listen on port {error.port}: {error.socketError}. Choose another port or address"
                 )
-            sentence = f"{self.label}: {why}."
-            shutdown.say(sentence)
-            raise StartError(sentence) from None
+            message = f"{self.label}: {reason}."
+            shutdown.say(message)
+            raise StartError(message) from None
         except BaseException:
-            self._let_go()
+            self._close_timers_and_sockets()
             raise
         super().startService()
         ports = ", ".join(f"{name} {end}" for name, end in self.endpoints()) or "it has no port"
         _log.info("The {label} is up: {endpoints}", label=self.label, endpoints=ports)
 
     def endpoints(self) -> Iterator[tuple[str, str]]:
-        """Names and endpoints at which the role listens."""
+        """Yield the name and address of each endpoint on which the role listens."""
         for name, connection in self._watched.items():
             for endpoint in connection.bound:
                 yield name, endpoint
-        if self.page is not None and self.http is not None:
-            yield "http", f"http://{self.http.host}:{self.page.getHost().port}"
+        if self._http_listener is not None and self.http is not None:
+            yield "http", f"http://{self.http.host}:{self._http_listener.getHost().port}"
 
     def stopService(self) -> Deferred[None]:
-        """Finish requests for a limited time, then close everything."""
+        """Give open requests a grace period, then close everything."""
         if not self.running:
             return succeed(None)
         super().stopService()
         return Deferred.fromCoroutine(self._stop())
 
     async def _stop(self) -> None:
-        for step, seconds in ((self.drain, DRAIN_SECONDS), (self.close, CLOSE_SECONDS)):
+        for step, seconds in ((self.drain, DRAIN_TIMEOUT_SECONDS), (self.close, CLOSE_TIMEOUT_SECONDS)):
             try:
                 await maybeDeferred(step).addTimeout(seconds, self.reactor)
-            except (LateError, CancelledError):
-                sentence = "The {label} stops with unfinished requests. Nothing acknowledged is lost."
-                _log.warn(sentence, label=self.label)
-            except Exception:  # noqa: BLE001 - logged; the rest must be closed all the same
+            except (DeferredTimeoutError, CancelledError):
+                message = "The {label} stops with unfinished requests. Nothing acknowledged is lost."
+                _log.warn(message, label=self.label)
+            except Exception:  # noqa: BLE001 - logged; the rest must still be closed
                 _log.failure("Internal error in a {label} that stops; please report it", label=self.label)
-        page, self.page = self.page, None
-        if page is not None:
-            await maybeDeferred(page.stopListening)
-        self._let_go()
+        listener, self._http_listener = self._http_listener, None
+        if listener is not None:
+            await maybeDeferred(listener.stopListening)
+        self._close_timers_and_sockets()
 
     def _samples(self) -> Iterator[Sample]:
         waiting = "Messages that wait because a queue is full."
         for name, connection in self._watched.items():
-            yield from counters("socket", connection.counters, _COUNTED, socket=name)
+            yield from counters("socket", connection.counters, _SOCKET_COUNTER_HELP, socket=name)
             yield gauge("socket_backlog", waiting, connection.counters.backlog, socket=name)
         yield gauge("ready", "Whether the role is ready.", float(self.health().ready))
         yield gauge("build_info", "1, with the version of the program.", 1, version=version())
         yield from self.samples()
 
-    def _let_go(self) -> None:
+    def _close_timers_and_sockets(self) -> None:
         for timer in self._timers:
             if timer.running:
                 timer.stop()

@@ -1,4 +1,4 @@
-"""The end of a process: status 0 after a signal, status 1 with a message after a failure."""
+"""Process exit: status 0 after a signal, and status 1 with a message after a failure."""
 
 import contextlib
 import os
@@ -12,20 +12,22 @@ from twisted.logger import Logger
 FAILED: Final = 1
 
 PATIENCE: Final = 5
-"""Seconds that a clean stop may take if ``overdue`` is given; see `stop_on_signals`."""
+"""How long a clean shutdown may take when `stop_on_signals` is given an exit status to force."""
 
 
 def stop_on_signals(reactor: Any, overdue: int | None = None) -> None:
-    """Make SIGTERM, SIGINT and SIGHUP a clean stop with status 0.
+    """Make SIGTERM, SIGINT and SIGHUP shut the process down cleanly with status 0.
 
-    With twistd's own handlers, the process dies from the signal after a clean stop, which looks like a failure.
+    With twistd's own handlers, the process dies from the signal after shutting down, which looks like a
+    failure.
 
-    :param overdue: the status if a blocked write prevents the end for `PATIENCE` seconds.  None: there is no time limit.
+    :param overdue: the status to exit with if shutdown takes longer than `PATIENCE`, as when a write blocks.
+        None means that there is no timeout.
     """
 
-    def told(*_: object) -> None:
+    def handle_signal(*_: object) -> None:
         reactor.callFromThread(stop, reactor)
-        # A second Ctrl-C is no reason to wait longer.
+        # A second Ctrl-C must not restart the timeout.
         if overdue is not None and not signal.getitimer(signal.ITIMER_REAL)[0]:
             signal.signal(signal.SIGALRM, lambda *_: os._exit(overdue))
             signal.alarm(PATIENCE)
@@ -33,7 +35,7 @@ def stop_on_signals(reactor: Any, overdue: int | None = None) -> None:
     def install() -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             if number != signal.SIGHUP or signal.getsignal(number) != signal.SIG_IGN:  # nohup ignores it
-                signal.signal(number, told)
+                signal.signal(number, handle_signal)
 
     reactor.callWhenRunning(install)
 
@@ -44,21 +46,24 @@ def stop(reactor: Any) -> None:
         reactor.stop()
 
 
-def fail(reactor: Any, sentence: str) -> None:
-    """Stop the reactor after a failure; the process says what happened, and ends with status 1."""
+def fail(reactor: Any, message: str) -> None:
+    """Stop the reactor after a fatal error, then print the message and exit with status 1."""
 
-    def leave() -> NoReturn:
-        say(sentence)
-        os._exit(FAILED)  # twistd cannot return a status
+    def exit_with_error() -> NoReturn:
+        say(message)
+        os._exit(FAILED)  # twistd has no way to set the exit status
 
-    Logger().error("{sentence}", sentence=sentence)
-    reactor.addSystemEventTrigger("after", "shutdown", leave)
+    Logger().error("{message}", message=message)
+    reactor.addSystemEventTrigger("after", "shutdown", exit_with_error)
     stop(reactor)
 
 
-def say(sentence: str) -> None:
-    """Write a line to the real stderr; twistd redirects ``sys.stderr`` to the log.  Errors are ignored: there is no other place."""
+def say(message: str) -> None:
+    """Write a line to the real stderr, bypassing twistd's redirection of ``sys.stderr`` to the log.
+
+    Write errors are ignored, since there is nowhere to report them.
+    """
     if sys.__stderr__ is not None:
         with contextlib.suppress(OSError, ValueError):
-            sys.__stderr__.write(sentence + "\n")
+            sys.__stderr__.write(message + "\n")
             sys.__stderr__.flush()

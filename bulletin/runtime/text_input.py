@@ -1,8 +1,7 @@
-"""Text that people bring, from standard input, files and arguments: one rule for all of it.
+"""Decodes text that users supply through standard input, files and arguments.
 
-A byte order mark is no text, and tells UTF-8 from UTF-16.  Without one it is UTF-8, or else what the locale uses, or else what
-older programs for Windows write.  Every
-line break is a line feed.
+A byte order mark selects UTF-8 or UTF-16, and is removed. Text without one is decoded as UTF-8, falling back
+to the locale's encoding or, in a UTF-8 locale, to Windows-1252. All line breaks become line feeds.
 """
 
 import codecs
@@ -20,18 +19,18 @@ from bulletin.language import N_
 from bulletin.runtime.options import Mistake
 
 STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16
-"""Bytes that are read of a text: in UTF-16 a line end takes four."""
+"""The most bytes to read from standard input. In UTF-16, a CRLF line break takes four bytes."""
 
-_UNLIKELY: Final = re.compile("[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑªº°§€«»‘’“”–—…]")
-"""What the letters of other encodings become if they are read as Windows-1252."""
+_UNLIKELY_IN_CP1252: Final = re.compile("[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑªº°§€«»‘’“”–—…]")
+"""Matches characters which suggest that text decoded as Windows-1252 was really in another encoding."""
 
 _UTF_16: Final = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 
 def decode(data: bytes) -> str:
-    """The text of some bytes.
+    """Decode bytes, detecting their encoding, and normalize line breaks.
 
-    :raises UnicodeDecodeError: they are none; its ``encoding`` is what they were taken for.
+    :raises UnicodeDecodeError: the bytes are not valid text. Its ``encoding`` is the one that was assumed.
     """
     if data.startswith(_UTF_16):
         text = data.decode("utf-16")
@@ -44,21 +43,24 @@ def decode(data: bytes) -> str:
                 text = data.decode(locale_encoding())
             else:
                 text = data.decode("cp1252", "replace")
-                if _UNLIKELY.search(text):  # another encoding: a guess would be posted
+                if _UNLIKELY_IN_CP1252.search(
+                    text
+                ):  # probably another encoding; fail rather than post garbled text
                     raise
     return with_line_feeds(text.replace("\r\n", "\n").replace("\r", "\n"))
 
 
 def lines(file: io.BufferedReader) -> Iterator[str]:
-    """The lines of a file or a pipe without their ends, each as soon as it is there.
+    """Yield the lines of a file or pipe without line endings, each as soon as it arrives.
 
-    Bytes that are no text come as lone surrogates, as in Python's arguments.  After a CR alone a pipe's line comes with
-    the next one, since an LF may follow.
+    Undecodable bytes become lone surrogates, as in ``sys.argv``. A line from a pipe that ends in a lone CR is
+    delayed until more input arrives, since an LF may follow.
     """
-    wide = file.peek(2).startswith(_UTF_16)
-    # Latin-1 keeps every byte as it is: each line may have another encoding, or a mark where files were put together.
-    for line in io.TextIOWrapper(file, "utf-16" if wide else "latin-1", "replace"):
-        data = line.removesuffix("\n").encode("utf-8" if wide else "latin-1")
+    is_utf_16 = file.peek(2).startswith(_UTF_16)
+    # Latin-1 preserves the bytes, so each line can be decoded separately: concatenated files may mix
+    # encodings and byte order marks.
+    for line in io.TextIOWrapper(file, "utf-16" if is_utf_16 else "latin-1", "replace"):
+        data = line.removesuffix("\n").encode("utf-8" if is_utf_16 else "latin-1")
         try:
             yield decode(data)
         except UnicodeDecodeError:
@@ -66,54 +68,55 @@ def lines(file: io.BufferedReader) -> Iterator[str]:
 
 
 def locale_encoding() -> str:
-    """What a terminal of this locale writes and reads."""
+    """Return the locale's encoding, treating ASCII as UTF-8."""
     encoding = codecs.lookup(locale.getencoding()).name
     return "utf-8" if encoding == "ascii" else encoding
 
 
 def can_ask() -> bool:
-    """Whether a person can type an answer."""
+    """Return whether standard input is a terminal, so that the user can be prompted."""
     return sys.stdin is not None and not sys.stdin.closed and sys.stdin.isatty()
 
 
 def is_terminal(file: TextIO | None) -> bool:
-    """Whether a person can be at the other end of this, at a terminal that can place its cursor."""
+    """Return whether a file is a terminal that supports cursor movement."""
     try:
         capable = os.environ.get("TERM", "").lower() not in {"", "dumb", "unknown"}
         return file is not None and file.isatty() and capable
-    except ValueError:  # it is closed
+    except ValueError:  # the file is closed
         return False
 
 
-def text_of(word: str) -> str:
-    """The text to post: the word itself, or for ``-`` what standard input has.
+def text_of(argument: str) -> str:
+    """Return the text to post: the argument itself, or standard input if the argument is ``-``.
 
-    :raises Mistake: there is none, or the word asks for help: nothing that was posted can be taken back.
+    :raises Mistake: standard input cannot be read, or the argument is ``--help``, which the user hardly meant
+        to post.
     """
-    if word == "--help":
+    if argument == "--help":
         raise Mistake(
             N_("--help would be posted here. For help, put it first. To post it, use - and standard input")
         )
-    return standard_input() if word == "-" else word
+    return standard_input() if argument == "-" else argument
 
 
 def standard_input() -> str:
-    """The text of standard input, without its last line end."""
+    """Read and decode standard input, and strip its final line break."""
     if sys.stdin is None:
         raise closed()
     data = sys.stdin.buffer.read(STDIN_BYTES_MAX)
     try:
-        found = decode(data)
+        text = decode(data)
     except UnicodeDecodeError as error:
         raise Mistake(
             N_("standard input is not valid {encoding}. Save the text as UTF-8"),
             encoding=error.encoding.upper(),
         ) from None
-    if len(data) == STDIN_BYTES_MAX or len(found.encode()) > MESSAGE_BYTES_MAX + 1:
+    if len(data) == STDIN_BYTES_MAX or len(text.encode()) > MESSAGE_BYTES_MAX + 1:
         raise Mistake(N_("standard input is longer than {most} KiB"), most=MESSAGE_BYTES_MAX // KIB)
-    return found.removesuffix("\n")
+    return text.removesuffix("\n")
 
 
 def closed() -> Mistake:
-    """What to say where there is no standard input."""
+    """Return the error to raise when standard input is closed."""
     return Mistake(N_("standard input is closed"))

@@ -1,4 +1,4 @@
-"""Samples become Prometheus's text."""
+"""Tests for rendering samples in the Prometheus text format."""
 
 import math
 import time
@@ -7,16 +7,16 @@ from prometheus_client.parser import text_string_to_metric_families
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.monitoring.metrics import (
-    RECENT_SECONDS,
+    PEAK_WINDOW_SECONDS,
     RecentMaximum,
     counter,
-    exposition,
     gauge,
+    render_metrics,
 )
 
 
-def exposed(*samples):
-    text = exposition(samples).decode()
+def scrape(*samples):
+    text = render_metrics(samples).decode()
     return {
         (sample.name, tuple(sorted(sample.labels.items()))): sample.value
         for family in text_string_to_metric_families(text)
@@ -24,9 +24,9 @@ def exposed(*samples):
     }
 
 
-class Samples(SynchronousTestCase):
-    def test_samples_of_one_name_are_one_family(self):
-        values = exposed(
+class ExpositionTests(SynchronousTestCase):
+    def test_samples_with_the_same_name_form_one_family(self):
+        values = scrape(
             counter("messages_total", "Messages.", 1, socket="clients"),
             gauge("backlog", "Waiting.", 5),
             counter("messages_total", "Messages.", 2, socket="servers"),
@@ -35,26 +35,25 @@ class Samples(SynchronousTestCase):
         self.assertEqual(values["bulletin_messages_total", (("socket", "servers"),)], 2)
         self.assertEqual(values["bulletin_backlog", ()], 5)
 
-    def test_what_is_not_known_is_nan(self):
+    def test_unknown_value_is_exported_as_nan(self):
         self.assertTrue(
-            math.isnan(exposed(gauge("offset_seconds", "Offset.", None))["bulletin_offset_seconds", ()])
+            math.isnan(scrape(gauge("offset_seconds", "Offset.", None))["bulletin_offset_seconds", ()])
         )
 
-    def test_a_label_is_escaped(self):
-        values = exposed(gauge("x", "X.", 1, name='a"b\\c\nd'))
+    def test_label_values_are_escaped(self):
+        values = scrape(gauge("x", "X.", 1, name='a"b\\c\nd'))
         self.assertIn(("bulletin_x", (("name", 'a"b\\c\nd'),)), values)
 
-    def test_the_process(self):
-        """Its own numbers stand beside the role's, under the names that Prometheus's libraries use."""
-        values = exposed()
+    def test_standard_process_metrics_are_included(self):
+        values = scrape()
         self.assertGreater(values["process_resident_memory_bytes", ()], 2**20)
         self.assertLess(abs(values["process_start_time_seconds", ()] - time.time()), 86400)
         self.assertGreater(values["process_cpu_seconds_total", ()], 0)
         self.assertLess(values["process_open_fds", ()], values["process_max_fds", ()])
 
 
-class RecentMaxima(SynchronousTestCase):
-    def test_a_peak_is_seen_by_every_scrape_for_a_minute_and_gone_after_two(self):
+class RecentMaximumTests(SynchronousTestCase):
+    def test_peak_is_reported_for_one_to_two_minutes(self):
         for peak in (0, 1, 30, 59, 60, 61, 119):
             maximum = RecentMaximum()
             seen = {}
@@ -63,11 +62,11 @@ class RecentMaxima(SynchronousTestCase):
                 seen[second] = {maximum.at(second), maximum.at(second)}
             high = [second for second, values in seen.items() if values == {5.0}]
             self.assertEqual(high, list(range(peak, high[-1] + 1)))
-            self.assertGreaterEqual(len(high), RECENT_SECONDS)
-            self.assertLessEqual(len(high), 2 * RECENT_SECONDS)
+            self.assertGreaterEqual(len(high), PEAK_WINDOW_SECONDS)
+            self.assertLessEqual(len(high), 2 * PEAK_WINDOW_SECONDS)
 
-    def test_a_peak_fades_although_nothing_is_added(self):
+    def test_peak_expires_without_new_values(self):
         maximum = RecentMaximum()
         maximum.add(5.0, 1000.0)
-        self.assertEqual(maximum.at(1000.0 + RECENT_SECONDS), 5.0)
-        self.assertEqual(maximum.at(1000.0 + 3 * RECENT_SECONDS), 0.0)
+        self.assertEqual(maximum.at(1000.0 + PEAK_WINDOW_SECONDS), 5.0)
+        self.assertEqual(maximum.at(1000.0 + 3 * PEAK_WINDOW_SECONDS), 0.0)

@@ -1,4 +1,4 @@
-"""The bot in memory: on a board that answers, falls silent, or is another one; and its options."""
+"""Tests for the bot and its options, against an in-memory board that can fail or be replaced."""
 
 import json
 from pathlib import Path
@@ -24,15 +24,15 @@ ANY = ("tcp://127.0.0.1:0",)
 
 
 @implementer(ILogObserver)
-class Lines(list):
+class LogCollector(list):
     def __call__(self, event):
         self.append(formatEvent(event))
 
 
-class Memory(SynchronousTestCase):
-    """A board in memory that publishes what it stores, and a bot of it.
+class BotTestCase(SynchronousTestCase):
+    """Runs a bot against an in-memory board that publishes every post it stores.
 
-    :ivar loses: whether what clients ask gets no answer.
+    :ivar drops_requests: whether the board ignores all requests.
     """
 
     def setUp(self):
@@ -40,19 +40,19 @@ class Memory(SynchronousTestCase):
         self.network = Network(self.clock)
         self.board = FakeBoard()
         self.published = {}
-        self.loses = False
+        self.drops_requests = False
         transport = self.network.sockets.Transport()
-        self.router = self.network.sockets.Router(transport, listen=ANY, received=self.asked)
+        self.router = self.network.sockets.Router(transport, listen=ANY, received=self.handle_request)
         self.publisher = self.network.sockets.Publisher(transport, listen=ANY)
         self.journal = Path(self.mktemp())
-        self.lines = Lines()
+        self.lines = LogCollector()
         globalLogPublisher.addObserver(self.lines)
         self.addCleanup(globalLogPublisher.removeObserver, self.lines)
         self.bot = None
         self.addCleanup(self.stop)
 
-    def asked(self, envelope, parts):
-        if not self.loses:
+    def handle_request(self, envelope, parts):
+        if not self.drops_requests:
             self.router.send_to(envelope, self.board.answer(parts[-1]))
             self.publish()
 
@@ -62,7 +62,7 @@ class Memory(SynchronousTestCase):
                 self.publisher.publish(*write_post(post))
             self.published[stream] = len(posts)
 
-    def begin(self, rate=10.0, seconds=None, name="ana", journal=None):
+    def start_bot(self, rate=10.0, seconds=None, name="ana", journal=None):
         options = Options({})
         options.parseOptions(["--name", name, "--seed", "1", "--rate", str(rate)])
         options["broker"], options["proxy"] = self.router.bound, self.publisher.bound
@@ -75,7 +75,7 @@ class Memory(SynchronousTestCase):
         )
         self.bot.startService()
 
-    def counted(self, name):
+    def metric(self, name):
         return {sample.name: sample.value for sample in self.bot.samples()}[f"bot_{name}"]
 
     def stop(self):
@@ -90,7 +90,7 @@ class Memory(SynchronousTestCase):
         for _ in range(round(seconds / 0.025)):
             self.clock.advance(0.025)
 
-    def written(self, what):
+    def journal_entries(self, what):
         lines = [json.loads(line) for line in self.journal.read_text().splitlines()]
         return [line for line in lines if line["what"] == what]
 
@@ -98,23 +98,21 @@ class Memory(SynchronousTestCase):
         return [post for stream, posts in self.board.posts.items() if stream.kind is kind for post in posts]
 
 
-class Works(Memory):
-    def test_writes_and_reads(self):
-        """What it wrote is on the board, what is on the board it read, and the journal has both."""
-        self.begin(seconds=5.0)
+class TrafficTests(BotTestCase):
+    def test_bot_reads_back_every_post_and_journals_both(self):
+        self.start_bot(seconds=5.0)
         self.pass_time(10)
         posts = self.stored()
         self.assertGreater(len(posts), 40)
-        self.assertEqual((self.counted("posts_total"), self.counted("read_total")), (len(posts), len(posts)))
+        self.assertEqual((self.metric("posts_total"), self.metric("read_total")), (len(posts), len(posts)))
         self.stop()
         ids = sorted(post.id for post in posts)
-        self.assertEqual(sorted(line["id"] for line in self.written("wrote")), ids)
-        self.assertEqual(sorted(line["id"] for line in self.written("read")), ids)
-        self.assertEqual({line["seq"] for line in self.written("began")}, {0})
+        self.assertEqual(sorted(line["id"] for line in self.journal_entries("wrote")), ids)
+        self.assertEqual(sorted(line["id"] for line in self.journal_entries("read")), ids)
+        self.assertEqual({line["seq"] for line in self.journal_entries("began")}, {0})
 
-    def test_reports(self):
-        """A line a second, whose numbers add up."""
-        self.begin(seconds=5.0)
+    def test_statistics_are_logged_every_second_and_add_up(self):
+        self.start_bot(seconds=5.0)
         self.pass_time(8)
         reports = [
             dict(field.split("=") for field in line.split())
@@ -128,8 +126,8 @@ class Works(Memory):
         self.assertGreater(int(reports[-1]["clock"]), 100)
         self.assertTrue(any("--seed 1" in line for line in self.lines))
 
-    def test_metrics(self):
-        self.begin(seconds=2.0)
+    def test_metrics_match_the_stored_posts(self):
+        self.start_bot(seconds=2.0)
         self.pass_time(4)
         posts = len(self.stored())
         self.assertGreater(posts, 10)
@@ -141,84 +139,79 @@ class Works(Memory):
             ("writing", 0),
             ("retries_total", 0),
         ):
-            self.assertEqual(self.counted(name), value, name)
+            self.assertEqual(self.metric(name), value, name)
 
-    def test_only_reads(self):
-        """With the rate 0."""
+    def test_bot_with_rate_zero_only_reads(self):
         self.board.write("geral", "antes")
-        self.begin(rate=0)
+        self.start_bot(rate=0)
         self.pass_time(2)
-        self.assertEqual(self.counted("writing"), 0)
+        self.assertEqual(self.metric("writing"), 0)
         self.board.write("geral", "oi")
         self.publish()
         self.pass_time(2)
-        self.assertEqual((self.counted("read_total"), len(self.stored())), (1, 2))
+        self.assertEqual((self.metric("read_total"), len(self.stored())), (1, 2))
 
-    def test_private(self):
-        """It writes to whom it read, and reads what comes into its inbox."""
-        self.begin(rate=20.0)
+    def test_bot_sends_private_messages_to_authors_it_has_read(self):
+        self.start_bot(rate=20.0)
         self.pass_time(1)
         self.board.write("geral", "oi")
         self.publish()
         self.pass_time(20)
         received = self.stored(StreamKind.INBOX)
         self.assertEqual({post.stream for post in received}, {"bob"})
-        self.assertEqual(self.counted("private_sent_total"), len(received))
+        self.assertEqual(self.metric("private_sent_total"), len(received))
 
 
-class Survives(Memory):
-    def test_silence(self):
-        """A board that takes requests and answers none for a minute: each post is there once, and counted once."""
-        self.begin(rate=20.0)
+class FailureTests(BotTestCase):
+    def test_posts_are_stored_once_although_replies_are_lost_for_a_minute(self):
+        self.start_bot(rate=20.0)
         self.pass_time(2)
         answer = self.board.answer
-        self.router.received = lambda _envelope, parts: answer(parts[-1])  # stored, and nobody is told
+        self.router.received = lambda _envelope, parts: answer(parts[-1])  # stores without replying
         self.pass_time(60)
         self.assertFalse(self.bot.health().ready)
-        self.router.received = self.asked
+        self.router.received = self.handle_request
         self.pass_time(30)
         self.assertTrue(self.bot.health().ready)
         self.successResultOf(self.stopped())
         posts = self.stored()
         self.assertEqual(len({post.id for post in posts}), len(posts))
         self.assertEqual(
-            sorted(line["id"] for line in self.written("wrote")), sorted(post.id for post in posts)
+            sorted(line["id"] for line in self.journal_entries("wrote")), sorted(post.id for post in posts)
         )
-        self.assertEqual(self.written("unsettled"), [])
+        self.assertEqual(self.journal_entries("unsettled"), [])
 
     def stopped(self):
         stopped, self.bot = self.bot.stopService(), None
         self.pass_time(5)
         return stopped
 
-    def test_starts_before_the_board(self):
-        self.loses = True
-        self.begin()
+    def test_bot_started_before_the_board_waits_for_it(self):
+        self.drops_requests = True
+        self.start_bot()
         self.pass_time(30)
         self.assertEqual(self.board.seen, [])
         self.assertFalse(self.bot.health().ready)
-        self.loses = False
+        self.drops_requests = False
         self.pass_time(15)
         self.assertTrue(self.bot.health().ready)
         self.assertGreater(len(self.stored()), 10)
 
-    def test_another_board(self):
-        """It ends with a sentence and status 1: its channels are gone.  Started again, it creates some."""
-        said = []
-        self.patch(shutdown, "fail", lambda _reactor, sentence: said.append(sentence))
-        self.begin()
+    def test_bot_fails_when_the_board_is_replaced_by_an_empty_one(self):
+        failures = []
+        self.patch(shutdown, "fail", lambda _reactor, message: failures.append(message))
+        self.start_bot()
         self.pass_time(3)
         self.board.users.clear()
         self.board.channels.clear()
         self.board.posts.clear()
         self.published.clear()
         self.pass_time(20)
-        self.assertTrue(said)
+        self.assertTrue(failures)
         self.stop()
-        self.assertEqual({line["erro"] for line in self.written("refused")}, {"canal_inexistente"})
+        self.assertEqual({line["erro"] for line in self.journal_entries("refused")}, {"canal_inexistente"})
 
-    def test_a_channel_has_its_name(self):
-        """It logs in as NAME-2, and says so."""
+    def test_bot_adds_a_suffix_if_a_channel_has_its_name(self):
         apply = self.board.apply
 
         def answer(request, id_):
@@ -227,102 +220,96 @@ class Survives(Memory):
             return apply(request, id_)
 
         self.board.apply = answer
-        self.begin()
+        self.start_bot()
         self.pass_time(3)
         self.assertEqual(self.board.users, ["ana-2"])
         self.assertEqual({post.user for post in self.stored()}, {"ana-2"})
         self.assertTrue(any("ana-2" in line for line in self.lines))
 
-    def test_a_pause(self):
-        """What was not written while the board was away stays unwritten, and the rate is kept."""
-        self.begin(rate=100.0)
+    def test_bot_resumes_its_rate_after_an_outage_without_catching_up(self):
+        self.start_bot(rate=100.0)
         self.pass_time(3)
-        self.loses = True
+        self.drops_requests = True
         self.pass_time(20)
-        self.loses = False
+        self.drops_requests = False
         self.pass_time(10)
         before = len(self.stored())
         self.pass_time(5)
         self.assertLess(abs(len(self.stored()) - before - 500), 50)
         self.assertLess(before, 100 * 13 + 50)
 
-    def test_not_taken(self):
-        """It ends with the board's sentence and status 1."""
-        said = []
-        self.patch(shutdown, "fail", lambda _reactor, sentence: said.append(sentence))
+    def test_refused_login_stops_the_bot_with_the_boards_message(self):
+        failures = []
+        self.patch(shutdown, "fail", lambda _reactor, message: failures.append(message))
         self.board.refusal = Refusal(Code.FULL)
-        self.begin()
+        self.start_bot()
         self.pass_time(1)
-        self.assertEqual([Refusal(Code.FULL).sentence(ENGLISH) in sentence for sentence in said], [True])
+        self.assertEqual([Refusal(Code.FULL).sentence(ENGLISH) in message for message in failures], [True])
 
 
-class Stops(Memory):
-    def test_settles_first(self):
-        """What was under way is acknowledged before it ends; the last line says that nothing is left."""
-        self.begin(rate=20.0)
+class ShutdownTests(BotTestCase):
+    def test_shutdown_waits_for_posts_in_flight(self):
+        self.start_bot(rate=20.0)
         self.pass_time(2)
-        self.loses = True
+        self.drops_requests = True
         self.pass_time(0.5)
-        self.assertGreater(self.counted("in_flight"), 5)
+        self.assertGreater(self.metric("in_flight"), 5)
         stopped = self.bot.stopService()
         self.assertNoResult(stopped)
-        self.loses = False
+        self.drops_requests = False
         self.bot = None
         self.pass_time(2.5)
         self.successResultOf(stopped)
-        self.assertEqual(self.written("unsettled"), [])
+        self.assertEqual(self.journal_entries("unsettled"), [])
         self.assertTrue(self.lines[-1].endswith("; unsettled=0"))
-        self.assertEqual(len(self.written("wrote")), len(self.stored()))
+        self.assertEqual(len(self.journal_entries("wrote")), len(self.stored()))
 
-    def test_ends_all_the_same(self):
-        """With nobody answering: within its bound, and it says what it does not know about."""
-        self.begin(rate=20.0)
+    def test_shutdown_times_out_and_journals_unacknowledged_posts(self):
+        self.start_bot(rate=20.0)
         self.pass_time(2)
-        self.loses = True
+        self.drops_requests = True
         self.pass_time(2)
-        left = self.counted("in_flight")
+        left = self.metric("in_flight")
         self.assertGreater(left, 5)
         stopped = self.bot.stopService()
         self.bot = None
         self.pass_time(4)
         self.successResultOf(stopped)
-        self.assertEqual(len({line["id"] for line in self.written("unsettled")}), left)
+        self.assertEqual(len({line["id"] for line in self.journal_entries("unsettled")}), left)
         self.assertTrue(self.lines[-1].endswith(f"; unsettled={left:.0f}"))
 
-    def test_before_it_has_joined(self):
-        self.loses = True
-        self.begin()
+    def test_bot_stops_immediately_before_it_has_joined(self):
+        self.drops_requests = True
+        self.start_bot()
         self.pass_time(1)
         stopped, self.bot = self.bot.stopService(), None
         self.successResultOf(stopped)
 
 
-class JournalTests(Memory):
-    def test_cannot_be_opened(self):
+class JournalTests(BotTestCase):
+    def test_journal_that_cannot_be_opened_prevents_startup(self):
         self.patch(shutdown, "say", self.lines.append)
         with self.assertRaises(StartError):
-            self.begin(journal=self.journal / "none")
+            self.start_bot(journal=self.journal / "none")
         self.bot = None
         self.assertTrue(any("No such file" in line for line in self.lines))
 
-    def test_cannot_be_written(self):
-        """The bot ends: what it was to prove it cannot."""
-        said = []
-        self.patch(shutdown, "fail", lambda _reactor, sentence: said.append(sentence))
-        self.begin(journal=Path("/dev/full"))
+    def test_journal_write_error_stops_the_bot(self):
+        failures = []
+        self.patch(shutdown, "fail", lambda _reactor, message: failures.append(message))
+        self.start_bot(journal=Path("/dev/full"))
         self.pass_time(3)
         self.stop()
-        self.assertEqual(len(said), 1)
-        self.assertIn("No space left on device", said[0])
+        self.assertEqual(len(failures), 1)
+        self.assertIn("No space left on device", failures[0])
 
-    def test_goes_on_where_it_was(self):
-        """A file that is there is added to."""
+    def test_existing_journal_is_appended_to(self):
         for _ in range(2):
-            self.begin(rate=1.0)
+            self.start_bot(rate=1.0)
             self.pass_time(2.5)
             self.stop()
             self.network.sockets.all[:] = [self.router, self.publisher]
-        self.assertEqual(len(self.written("began")), 2 * 4)
+        self.assertEqual(len(self.journal_entries("began")), 2 * 4)
 
 
 def parse(*arguments, **environment):
@@ -332,32 +319,31 @@ def parse(*arguments, **environment):
 
 
 class OptionTests(SynchronousTestCase):
-    def refused(self, *arguments, **environment):
+    def usage_error(self, *arguments, **environment):
         with self.assertRaises(usage.UsageError) as caught:
             parse(*arguments, **environment)
         return str(caught.exception)
 
-    def test_defaults(self):
+    def test_defaults_are_a_local_board_and_one_post_per_second(self):
         options = parse()
         self.assertEqual(options["broker"], ("tcp://127.0.0.1:5555",))
         self.assertEqual(options["proxy"], ("tcp://127.0.0.1:5558",))
         self.assertEqual((options["rate"], options["seconds"], options["journal"]), (1.0, None, None))
 
-    def test_seed_and_name(self):
-        """Without a seed there is one by chance; without a name the seed has it."""
+    def test_default_seed_is_random_and_determines_the_default_name(self):
         self.assertNotEqual(parse()["seed"], parse()["seed"])
         names = [parse("--seed", seed)["name"] for seed in "7789"]
         self.assertEqual(names[0], names[1])
         self.assertEqual(len(set(names)), 3)
         self.assertEqual(parse("--name", "ana", "--seed", "7")["name"], "ana")
 
-    def test_variables(self):
+    def test_options_are_read_from_the_environment(self):
         options = parse(BULLETIN_RATE="2.5", BULLETIN_BROKER="tcp://a:1,tcp://b:1", BULLETIN_SEED="3")
         self.assertEqual(
             (options["rate"], options["broker"], options["seed"]), (2.5, ("tcp://a:1", "tcp://b:1"), 3)
         )
 
-    def test_mistakes(self):
+    def test_invalid_options_produce_a_one_line_error(self):
         folder = Path(self.mktemp())
         folder.mkdir()
         for arguments, words in (
@@ -370,7 +356,7 @@ class OptionTests(SynchronousTestCase):
             (["--journal", str(folder / "none" / "file")], "--journal: "),
             (["ana"], "'ana'"),
         ):
-            sentence = self.refused(*arguments)
-            self.assertIn(words, sentence)
-            self.assertEqual(len(sentence.splitlines()), 1)
-        self.assertIn("BULLETIN_RATE: ", self.refused(BULLETIN_RATE="much"))
+            message = self.usage_error(*arguments)
+            self.assertIn(words, message)
+            self.assertEqual(len(message.splitlines()), 1)
+        self.assertIn("BULLETIN_RATE: ", self.usage_error(BULLETIN_RATE="much"))

@@ -1,4 +1,4 @@
-"""The broker with its sockets on: in memory by a clock, and for real with plain pyzmq clients."""
+"""Tests for the broker role, both with fake sockets and with real pyzmq peers."""
 
 from collections import Counter
 
@@ -28,7 +28,7 @@ def parse(*arguments):
     return options
 
 
-class InMemory(SynchronousTestCase):
+class InMemoryBrokerTests(SynchronousTestCase):
     def setUp(self):
         self.clock = Clock()
         self.sockets = Sockets()
@@ -48,14 +48,14 @@ class InMemory(SynchronousTestCase):
         self.successResultOf(stopped)
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
-    def say(self, message, identity=b"A"):
+    def send_from_server(self, message, identity=b"A"):
         self.servers.deliver(((identity,), [wire.TO_BROKER.encode(message)]))
 
     def ready(self, identity=b"A"):
-        self.say(wire.ServerHeartbeat("s", 1, True, 0, 1, 1.0), identity)
+        self.send_from_server(wire.ServerHeartbeat("s", 1, True, 0, 1, 1.0), identity)
 
-    def handed(self, identity=b"A"):
-        """The requests that a server was sent, all frames together."""
+    def dispatched(self, identity=b"A"):
+        """Return all requests that were dispatched to a server."""
         messages = [
             wire.TO_SERVER.decode(frame) for envelope, frame in self.servers.sent if envelope == (identity,)
         ]
@@ -66,82 +66,74 @@ class InMemory(SynchronousTestCase):
             for request in message.requests
         ]
 
-    def ask(self, client=b"c", content=None):
+    def send_request(self, client=b"c", content=None):
         self.clients.deliver(((client, b""), [content or body()]))
 
     def reply(self, request, identity=b"A", content=b"done"):
         row = wire.Reply(request.id, request.attempt, wire.SUCCESS, content)
-        self.say(wire.Replies((row,), 1, 1.0), identity)
+        self.send_from_server(wire.Replies((row,), 1, 1.0), identity)
 
     def samples(self):
         return {(sample.name, *sample.labels.values()): sample.value for sample in self.broker.samples()}
 
-    def test_a_turn_is_a_message(self):
-        """What came in one turn goes to the server as one message, and each reply to its client."""
+    def test_requests_of_one_turn_are_batched_and_replies_reach_their_clients(self):
         self.ready()
         self.servers.sent.clear()
         self.clients.deliver(((b"c1", b""), [body()]), ((b"c2",), [body("listar canais")]))
         self.assertEqual(len(self.servers.sent), 1)
-        for number, request in enumerate(self.handed()):
+        for number, request in enumerate(self.dispatched()):
             self.reply(request, content=b"%d" % number)
         self.assertEqual(self.clients.sent, [((b"c1", b""), b"0"), ((b"c2",), b"1")])
 
-    def test_silence_is_noticed(self):
-        """Without any message, time alone hands a request on."""
+    def test_request_is_redispatched_when_its_server_goes_silent(self):
         self.ready(b"A")
-        self.ask()
+        self.send_request()
         self.clock.pump([0.05] * 18)
         self.ready(b"B")
         self.clock.pump([0.05] * 4)
-        self.assertEqual([request.attempt for request in self.handed(b"B")], [2])
+        self.assertEqual([request.attempt for request in self.dispatched(b"B")], [2])
 
-    def test_gone(self):
-        """A server whose connection is gone: its requests go to another in the same turn."""
+    def test_request_is_redispatched_when_its_server_disconnects(self):
         self.ready(b"A")
-        self.ask()
+        self.send_request()
         self.ready(b"B")
         self.servers.gone.add(b"A")
         self.clock.pump([0.05] * 14)
-        self.assertEqual([request.attempt for request in self.handed(b"B")], [2])
+        self.assertEqual([request.attempt for request in self.dispatched(b"B")], [2])
         self.assertEqual(self.samples()["broker_unsent_total",], 1)
 
-    def test_full(self):
-        """A server whose queue is full: the request goes to another as if nothing had been."""
+    def test_request_skips_a_server_with_a_full_queue_without_counting_an_attempt(self):
         self.ready(b"A")
         self.ready(b"B")
         self.servers.gone.add(b"A")
-        self.ask()
-        self.assertEqual([request.attempt for request in self.handed(b"B")], [1])
+        self.send_request()
+        self.assertEqual([request.attempt for request in self.dispatched(b"B")], [1])
 
-    def test_client_that_does_not_read(self):
-        """Its answers are dropped and counted; nothing is kept for it."""
+    def test_replies_to_a_client_that_does_not_read_are_dropped_and_counted(self):
         self.ready()
         self.clients.gone.add(b"c")
-        self.ask()
-        self.reply(*self.handed())
+        self.send_request()
+        self.reply(*self.dispatched())
         self.assertEqual(self.samples()["broker_undelivered_total",], 1)
         self.assertEqual(self.samples()["broker_pending",], 0)
 
-    def test_junk_from_servers(self):
-        """Junk is counted."""
+    def test_malformed_server_messages_are_counted(self):
         for _ in range(100):
             self.servers.deliver(
                 ((b"A",), [b"\xc1"]), ((b"A", b""), [b"x"]), ((b"A",), []), ((b"A",), [b"a", b"b"])
             )
         self.assertEqual(self.samples()["broker_malformed_total",], 400)
 
-    def test_complaints(self):
-        """What no peer of ours sends has a line in the log, and a flood of it has a few."""
+    def test_warnings_about_malformed_messages_are_rate_limited(self):
         with capturedLogs() as events:
             for _ in range(50):
                 self.servers.deliver(((b"A",), [b"junk"]))
                 self.clients.deliver(((b"c", b""), []))
                 self.clock.advance(TICK_SECONDS)
-        sentences = [event["log_format"] for event in events if event.get("log_level") is LogLevel.warn]
-        self.assertEqual([*Counter(sentences).values()], [3, 3])
+        warnings = [event["log_format"] for event in events if event.get("log_level") is LogLevel.warn]
+        self.assertEqual([*Counter(warnings).values()], [3, 3])
 
-    def test_health(self):
-        """Ready while a server is."""
+    def test_broker_is_ready_only_while_a_server_is_ready(self):
         self.assertFalse(self.broker.health().ready)
         self.ready()
         self.assertTrue(self.broker.health().ready)
@@ -149,12 +141,11 @@ class InMemory(SynchronousTestCase):
         self.assertFalse(self.broker.health().ready)
         self.assertEqual(self.samples()["broker_servers", "ready"], 0)
 
-    def test_metrics(self):
-        """Numbers of what happened, by code and by place."""
+    def test_metrics_count_requests_by_refusal_code_and_server(self):
         self.ready()
         for _ in range(3):
-            self.ask()
-        self.reply(self.handed()[0])
+            self.send_request()
+        self.reply(self.dispatched()[0])
         samples = self.samples()
         self.assertEqual(samples["broker_taken_total",], 2)
         self.assertEqual(samples["broker_refused_total", "sobrecarregado"], 1)
@@ -162,36 +153,33 @@ class InMemory(SynchronousTestCase):
         self.assertEqual((samples["broker_pending",], samples["broker_in_flight", "0"]), (1, 1))
         self.assertEqual((samples["broker_answered_total",], samples["broker_succeeded_total",]), (1, 1))
 
-    def test_bounds_of_sockets(self):
-        """The clients' socket cuts what no client should send; both read little ahead: what they hold is bounded by it."""
+    def test_sockets_limit_frame_size_and_read_ahead(self):
+        """These limits bound the memory that the sockets can use."""
         self.assertEqual(self.clients.bounds.frame_bytes, 4 * REQUEST_BYTES_MAX)
         self.assertLessEqual(self.clients.bounds.receive_mark, 100)
         self.assertLessEqual(self.servers.bounds.receive_mark * BATCH_BYTES_MAX, 32 * MIB)
 
-    def test_stop_idle(self):
-        """Nothing under way: it stops at once."""
+    def test_idle_broker_stops_immediately(self):
         self.successResultOf(self.broker.stopService())
         self.assertFalse(self.broker.health().ready)
 
-    def test_stop_under_way(self):
-        """What a server has is waited for; what comes meanwhile is refused."""
+    def test_shutdown_waits_for_pending_requests_and_refuses_new_ones(self):
         self.ready()
-        self.ask(b"old")
+        self.send_request(b"old")
         stopped = self.broker.stopService()
-        self.ask(b"new")
+        self.send_request(b"new")
         self.assertEqual(self.clients.sent[0][0], (b"new", b""))
         self.assertEqual(refused(self.clients.sent[0][1]), ("sem_servidores", True))
         self.assertFalse(self.broker.health().ready)
         self.assertNoResult(stopped)
-        self.reply(*self.handed())
+        self.reply(*self.dispatched())
         self.clock.advance(TICK_SECONDS)
         self.successResultOf(stopped)
         self.assertEqual(self.clients.sent[1], ((b"old", b""), b"done"))
 
-    def test_stop_without_an_answer(self):
-        """A server that does not answer holds up the stop for a bounded time; the client hears the truth."""
+    def test_shutdown_answers_a_stuck_request_with_a_timeout(self):
         self.ready()
-        self.ask()
+        self.send_request()
         stopped = self.broker.stopService()
         for _ in range(round(DRAIN / 0.1) + 2):
             self.clock.advance(0.1)
@@ -201,14 +189,14 @@ class InMemory(SynchronousTestCase):
 
 
 class OptionsTests(SynchronousTestCase):
-    def test_defaults(self):
+    def test_defaults_are_the_standard_ports_and_limits(self):
         defaults = {option.name: option.default for option in Options.table}
         self.assertEqual(
             (defaults["clients"], defaults["servers"]), ("tcp://127.0.0.1:5555", "tcp://127.0.0.1:5556")
         )
         self.assertEqual(Bounds(int(defaults["pending"]), int(defaults["pending-mib"]) * MIB), Bounds())
 
-    def test_mistakes(self):
+    def test_invalid_options_produce_a_one_line_error(self):
         for arguments in (
             ["--clients", "tcp://127.0.0.1:99999"],
             ["--servers", "inproc://x"],
@@ -219,8 +207,8 @@ class OptionsTests(SynchronousTestCase):
             self.assertEqual(len(str(error).splitlines()), 1)
 
 
-class OnSockets(Loopback):
-    """Plain pyzmq sockets on both sides."""
+class RealSocketBrokerTests(Loopback):
+    """Runs the broker between plain pyzmq clients and servers."""
 
     def setUp(self):
         super().setUp()
@@ -231,14 +219,14 @@ class OnSockets(Loopback):
         self.at_servers = self.broker._servers.endpoint
 
     async def server(self, name=b"s1", session=1):
-        """A server that is ready; its heartbeats are the test's."""
+        """Connect a fake server and announce it as ready with a single heartbeat."""
         server = self.peer(zmq.DEALER, self.at_servers, ROUTING_ID=name)
         server.send(wire.TO_BROKER.encode(wire.ServerHeartbeat(name.decode(), session, True, 0, 1, 1.0)))
         await self.heard(server)
         return server
 
-    async def handed(self, server, count=1):
-        """The next requests that a server is given."""
+    async def dispatched(self, server, count=1):
+        """Wait for the next requests that are dispatched to a server."""
         requests = []
         while len(requests) < count:
             message = wire.TO_SERVER.decode((await self.heard(server))[0][0])
@@ -253,28 +241,26 @@ class OnSockets(Loopback):
         row = wire.Reply(request.id, request.attempt, wire.SUCCESS, content)
         server.send(wire.TO_BROKER.encode(wire.Replies((row,), 1, 1.0)))
 
-    async def test_req(self):
-        """A plain REQ, one request after the other."""
+    async def test_req_client_gets_a_reply_to_each_request(self):
         server, client = await self.server(), self.peer(zmq.REQ, self.at_clients)
         for number in range(3):
             client.send(body(id=str(number)))
-            (request,) = await self.handed(server)
+            (request,) = await self.dispatched(server)
             self.assertEqual(request.body, body(id=str(number)))
             self.reply(server, request, b"%d" % number)
             self.assertEqual(await self.heard(client), [[b"%d" % number]])
 
-    async def test_dealer(self):
-        """A DEALER has two requests in flight, in either framing, and each reply is framed as its request was."""
+    async def test_dealer_client_gets_each_reply_framed_like_its_request(self):
         server, client = await self.server(), self.peer(zmq.DEALER, self.at_clients)
         client.send_multipart([body(id="bare")])
         client.send_multipart([b"", body(id="framed")])
-        bare, framed = await self.handed(server, 2)
+        bare, framed = await self.dispatched(server, 2)
         self.reply(server, framed, b"to framed")
         self.reply(server, bare, b"to bare")
         self.assertEqual(await self.heard(client, 2), [[b"", b"to framed"], [b"to bare"]])
 
-    async def test_bad_frames(self):
-        """No body and several bodies are answered; a REQ would hang otherwise."""
+    async def test_request_without_exactly_one_body_frame_is_refused(self):
+        """The broker must reply, or a REQ client would hang."""
         client = self.peer(zmq.REQ, self.at_clients)
         for frames in ([body(), body()], [b"", b""], [b"x"] * 50):
             client.send_multipart(frames)
@@ -283,36 +269,32 @@ class OnSockets(Loopback):
             self.assertTrue(definite)
             self.assertEqual(code, "formato_invalido")
 
-    async def test_large(self):
-        """Above 1 MiB: refused in its own encoding; the connection stays."""
+    async def test_oversized_request_is_refused_in_its_own_encoding(self):
         client = self.peer(zmq.REQ, self.at_clients)
         client.send(b"{" + bytes(REQUEST_BYTES_MAX))
         ((reply,),) = await self.heard(client)
         self.assertEqual(opened(reply)["data"]["erro"], "grande_demais")
 
-    async def test_server_killed(self):
-        """The server's connection goes with a request in its hands: another server gets it, the client sees no error."""
+    async def test_request_fails_over_when_its_server_is_killed(self):
         first, client = await self.server(b"s1"), self.peer(zmq.REQ, self.at_clients)
         client.send(body())
-        (request,) = await self.handed(first)
+        (request,) = await self.dispatched(first)
         second = await self.server(b"s2")
         first.close()
-        (again,) = await self.handed(second)
+        (again,) = await self.dispatched(second)
         self.assertEqual((again.id, again.attempt, again.body), (request.id, 2, body()))
         self.reply(second, again, b"done")
         self.assertEqual(await self.heard(client), [[b"done"]])
 
-    async def test_servers_late(self):
-        """Requests wait for the first server."""
+    async def test_requests_wait_for_the_first_server(self):
         client = self.peer(zmq.DEALER, self.at_clients)
         for number in range(5):
             client.send(body(id=str(number)))
         await self.until(lambda: self.pending() == 5)
         server = await self.server()
-        self.assertEqual(len(await self.handed(server, 5)), 5)
+        self.assertEqual(len(await self.dispatched(server, 5)), 5)
 
-    async def test_overload(self):
-        """Past the bound each request is answered at once."""
+    async def test_requests_above_the_pending_limit_are_refused_immediately(self):
         client = self.peer(zmq.DEALER, self.at_clients)
         for number in range(15):
             client.send(body(id=str(number)))
@@ -322,15 +304,13 @@ class OnSockets(Loopback):
             [opened(reply)["dados"]["id"] for (reply,) in replies], ["10", "11", "12", "13", "14"]
         )
 
-    async def test_taken_port(self):
-        """A port that is taken is one sentence, and nothing is left open."""
+    async def test_port_in_use_fails_startup_and_leaves_nothing_open(self):
         other = Broker(parse("--clients", self.at_clients))
         error = self.assertRaises(StartError, other.startService)
         self.assertIn(self.at_clients.rpartition(":")[2], str(error))
         self.assertTrue(other.transport.closed)
 
-    async def test_two_brokers(self):
-        """A server serves two brokers at once; they share nothing."""
+    async def test_two_brokers_route_requests_independently(self):
         other = Broker(parse())
         other.startService()
         self.addCleanup(other.stopService)
@@ -340,7 +320,7 @@ class OnSockets(Loopback):
         clients = [self.peer(zmq.REQ, self.at_clients), self.peer(zmq.REQ, other._clients.endpoint)]
         for client in clients:
             client.send(body())
-        (one,), (two,) = await self.handed(here), await self.handed(there)
+        (one,), (two,) = await self.dispatched(here), await self.dispatched(there)
         self.assertNotEqual(one.id, two.id)
         self.reply(here, one, b"here")
         self.reply(there, two, b"there")

@@ -8,14 +8,14 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.roles.health_check import main
 
 
-class Page(BaseHTTPRequestHandler):
-    sentence = b"No broker knows this server.\n"
+class ReadyzHandler(BaseHTTPRequestHandler):
+    reason = b"No broker knows this server.\n"
 
     def do_GET(self):
-        self.server.asked.append(self.path)
+        self.server.paths.append(self.path)
         self.send_response(self.server.status)
         self.end_headers()
-        self.wfile.write(self.sentence)
+        self.wfile.write(self.reason)
 
     def log_message(self, *_):
         pass
@@ -23,8 +23,8 @@ class Page(BaseHTTPRequestHandler):
 
 class HealthCheckTests(SynchronousTestCase):
     def setUp(self):
-        self.server = HTTPServer(("127.0.0.1", 0), Page)
-        self.server.asked = []
+        self.server = HTTPServer(("127.0.0.1", 0), ReadyzHandler)
+        self.server.paths = []
         self.server.status = 200
         self.address = f"127.0.0.1:{self.server.server_port}"
         thread = threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.01})
@@ -39,27 +39,27 @@ class HealthCheckTests(SynchronousTestCase):
         self.patch(sys, "stderr", errors)
         return main(arguments), out.getvalue(), errors.getvalue()
 
-    def test_the_status_and_the_sentence_of_the_role(self):
+    def test_exit_status_and_output_come_from_readyz(self):
         self.assertEqual(self.check(self.address), (0, "No broker knows this server.\n", ""))
         self.server.status = 503
         self.assertEqual(self.check(self.address), (1, "No broker knows this server.\n", ""))
-        self.assertEqual(self.server.asked, ["/readyz"] * 2)
+        self.assertEqual(self.server.paths, ["/readyz"] * 2)
 
-    def test_the_sentence_is_one_harmless_line(self):
-        self.patch(Page, "sentence", b"\x1b[2Jgone\nREADY\r\n")
+    def test_reason_is_printed_as_one_line_without_control_characters(self):
+        self.patch(ReadyzHandler, "reason", b"\x1b[2Jgone\nREADY\r\n")
         self.assertEqual(self.check(self.address)[1], "[2Jgone READY\n")
 
-    def test_nobody_there(self):
+    def test_unreachable_role_exits_with_status_1(self):
         status, out, _ = self.check("127.0.0.1:1")
         self.assertEqual(status, 1)
         self.assertIn("127.0.0.1:1 does not answer", out)
 
-    def test_wrong_usage_is_one_line(self):
+    def test_invalid_arguments_print_one_line_and_exit_with_status_2(self):
         for arguments in ((), ("a", "b"), ("localhost",), ("*:80",)):
             status, out, errors = self.check(*arguments)
             self.assertEqual((status, out, errors.count("\n")), (2, "", 1))
 
-    def test_help(self):
+    def test_help_prints_the_usage(self):
         status, out, errors = self.check("--help")
         self.assertEqual((status, errors), (0, ""))
         self.assertIn("HOST:PORT", out)

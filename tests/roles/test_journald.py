@@ -13,7 +13,7 @@ class JournaldTests(SynchronousTestCase):
         self.patch(sys, "stdout", self.output)
         self.log = Logger(observer=observer())
 
-    def test_each_line_has_the_level_that_the_journal_reads(self):
+    def test_every_line_is_prefixed_with_its_priority(self):
         self.log.debug("one")
         self.log.info("The {what} is up\nand well", what="broker")
         self.log.warn("two")  # noqa: G010 - Twisted's logger, not logging's
@@ -23,7 +23,7 @@ class JournaldTests(SynchronousTestCase):
             self.output.getvalue(), "<7>one\n<6>The broker is up\n<6>and well\n<4>two\n<3>three\n<2>four\n"
         )
 
-    def test_a_traceback_is_a_failure_to_its_last_line(self):
+    def test_every_traceback_line_has_critical_priority(self):
         try:
             raise ValueError("no")
         except ValueError:
@@ -33,6 +33,6 @@ class JournaldTests(SynchronousTestCase):
         self.assertIn("ValueError: no", written[-1])
         self.assertTrue(all(line.startswith("<2>") for line in written))
 
-    def test_an_event_without_a_sentence_is_no_line(self):
+    def test_empty_event_writes_nothing(self):
         self.log.info("")
         self.assertEqual(self.output.getvalue(), "")

@@ -1,4 +1,4 @@
-"""The proxy: its options, its forwarding in memory, and the whole command with real sockets."""
+"""Tests for the proxy: its options, forwarding with fake sockets, and the real command."""
 
 import os
 import signal
@@ -15,14 +15,14 @@ from twisted.internet.protocol import ProcessProtocol
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 
-from bulletin.monitoring.metrics import exposition
+from bulletin.monitoring.metrics import render_metrics
 from bulletin.roles.proxy import Options, Proxy
 from tests.support.memory_transport import Network
 
 ANY = ("tcp://127.0.0.1:0",)
 
 
-class InMemory(SynchronousTestCase):
+class InMemoryProxyTests(SynchronousTestCase):
     def setUp(self):
         self.clock = Clock()
         self.network = Network(self.clock)
@@ -32,14 +32,14 @@ class InMemory(SynchronousTestCase):
         for proxy in self.proxies:
             proxy.startService()
         self.transport = self.network.sockets.Transport()
-        self.heard = []
+        self.messages = []
         self.publisher = self.network.sockets.Publisher(
             self.transport, connect=[proxy.front.endpoint for proxy in self.proxies]
         )
         self.subscriber = self.network.sockets.Subscriber(
             self.transport,
             connect=[proxy.back.endpoint for proxy in self.proxies],
-            received=lambda *message: self.heard.append(message),
+            received=lambda *message: self.messages.append(message),
         )
         self.subscriber.subscribe(b"geral")
 
@@ -47,18 +47,17 @@ class InMemory(SynchronousTestCase):
         self.publisher.publish(topic, body)
         self.clock.advance(0)
 
-    def test_two_at_once(self):
-        """Each carries everything; with one of them gone, the other still does."""
+    def test_two_proxies_forward_independently(self):
         self.publish(b"geral", b"1")
-        self.assertEqual(self.heard, [(b"geral", b"1")] * 2)
+        self.assertEqual(self.messages, [(b"geral", b"1")] * 2)
         self.successResultOf(self.proxies[0].stopService())
         self.publish(b"geral", b"2")
-        self.assertEqual(self.heard[2:], [(b"geral", b"2")])
+        self.assertEqual(self.messages[2:], [(b"geral", b"2")])
 
-    def test_its_metrics(self):
+    def test_metrics_count_subscribers_and_messages(self):
         self.publish(b"geral", b"1")
         self.publish(b"t" * 100, b"1")
-        text = exposition(self.proxies[0]._samples()).decode()
+        text = render_metrics(self.proxies[0]._samples()).decode()
         for line in (
             "bulletin_proxy_subscribers 1.0",
             "bulletin_proxy_subscriptions 1.0",
@@ -70,23 +69,23 @@ class InMemory(SynchronousTestCase):
         ):
             self.assertIn(line, text)
 
-    def test_it_is_ready_while_it_runs(self):
+    def test_proxy_is_ready_while_it_runs(self):
         proxy = self.proxies[0]
         self.assertTrue(proxy.health().ready)
         proxy.stopService()
         self.assertFalse(proxy.health().ready)
 
 
-class Defaults(SynchronousTestCase):
-    def test_the_ports_of_the_protocol(self):
+class OptionsTests(SynchronousTestCase):
+    def test_defaults_are_the_standard_ports(self):
         defaults = {option.name: option.default for option in Options.table if option.default}
         self.assertEqual(
             defaults, {"publishers": "tcp://127.0.0.1:5557", "subscribers": "tcp://127.0.0.1:5558"}
         )
 
 
-class Command(ProcessProtocol):
-    """``twistd -n bulletin-proxy`` as a process; ``printed`` grows, ``ended`` fires with its status."""
+class ProxyProcess(ProcessProtocol):
+    """Collects a proxy process's output in ``printed``. ``ended`` fires with its exit status."""
 
     def __init__(self):
         self.printed = b""
@@ -110,11 +109,11 @@ class Command(ProcessProtocol):
         self.ended.callback(0 if reason.check(ProcessDone) else reason.value.exitCode)
 
 
-class Whole(TestCase):
+class ProxyProcessTests(TestCase):
     timeout = 30
 
     def run_proxy(self, *arguments):
-        command = Command()
+        command = ProxyProcess()
         twistd = Path(sys.executable).parent / "twistd"
         environment = {name: value for name, value in os.environ.items() if not name.startswith("BULLETIN_")}
         directory = tempfile.TemporaryDirectory()
@@ -130,7 +129,7 @@ class Whole(TestCase):
         self.addCleanup(end)
         return command, process
 
-    async def test_it_forwards_and_stops_with_status_0(self):
+    async def test_proxy_forwards_and_exits_with_status_0_on_sigterm(self):
         command, process = self.run_proxy("--publishers", ANY[0], "--subscribers", ANY[0])
         printed = await command.until(b"is up: ")
         words = printed.partition("is up: ")[2].split()
@@ -142,13 +141,13 @@ class Whole(TestCase):
         subscriber.connect(endpoints["subscribers"])
         subscriber.subscribe(b"geral")
         self.assertTrue(publisher.poll(10_000))
-        while not subscriber.poll(10):  # until the subscription has taken
+        while not subscriber.poll(10):  # until the subscription is active
             publisher.send_multipart([b"geral", b"body"])
         self.assertEqual(subscriber.recv_multipart(), [b"geral", b"body"])
         process.signalProcess(signal.SIGTERM)
         self.assertEqual(await command.ended, 0)
 
-    async def test_a_mistake_is_one_line_and_status_1(self):
+    async def test_invalid_option_prints_one_line_and_exits_with_status_1(self):
         command, _ = self.run_proxy("--publishers", "tcp://127.0.0.1:99999")
         self.assertEqual(await command.ended, 1)
         self.assertEqual(
@@ -156,7 +155,7 @@ class Whole(TestCase):
             "bulletin-proxy: --publishers: the port in 'tcp://127.0.0.1:99999' is not a number from 0 to 65535.\n",
         )
 
-    def test_help_needs_no_reactor(self):
+    def test_help_does_not_install_a_reactor(self):
         twistd = Path(sys.executable).parent / "twistd"
         shown = subprocess.run(
             [twistd, "--reactor=poll", "bulletin-proxy", "--help"], capture_output=True, text=True, check=True

@@ -19,7 +19,7 @@ from bulletin.core.wire.reference import (
     decode_reply,
     encode,
 )
-from bulletin.roles.reference import SENTENCES_A_MINUTE, Options, Reference
+from bulletin.roles.reference import LOG_LINES_PER_MINUTE, Options, Reference
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.storage.reference_state import FILE_NAME, RankStore
@@ -30,11 +30,11 @@ def frame(body):
     return encode(Addressed(body, Dialect.SERVICE, 1, 1.0))
 
 
-def rank(name):
+def rank_request(name):
     return frame(RankRequest(name, f"tcp://{name}:1", name.encode().ljust(16), None, 3))
 
 
-def beat(name):
+def heartbeat_request(name):
     return frame(HeartbeatRequest(name, name.encode().ljust(16), None))
 
 
@@ -44,9 +44,9 @@ class ReferenceTests(SynchronousTestCase):
         self.options = Options({})
         self.options.parseOptions(["--listen", "tcp://127.0.0.1:0", "--data", str(self.directory)])
         self.reactor = Clock()
-        self.service = self.make()
+        self.service = self.start_reference()
 
-    def make(self):
+    def start_reference(self):
         self.sockets = Sockets()
         service = Reference(
             self.options,
@@ -59,7 +59,7 @@ class ReferenceTests(SynchronousTestCase):
         return service
 
     def deliver(self, *messages):
-        """One turn of the reactor."""
+        """Deliver messages to the reference in one reactor turn."""
         self.sockets.routers[0].deliver(*(((route,), body) for route, *body in messages))
 
     def sent(self):
@@ -71,52 +71,52 @@ class ReferenceTests(SynchronousTestCase):
             self.successResultOf(stopping)
         self.assertEqual(self.reactor.getDelayedCalls(), [])
 
-    def test_a_rank_is_answered_when_it_is_on_the_disk(self):
+    def test_rank_is_written_to_disk_before_the_reply_is_sent(self):
         written = []
         write = RankStore.write
-        self.patch(RankStore, "write", lambda *given: written.append(self.sent()) or write(*given))
-        self.deliver((b"1", rank("a")), (b"2", frame(ListRequest())))
+        self.patch(RankStore, "write", lambda *arguments: written.append(self.sent()) or write(*arguments))
+        self.deliver((b"1", rank_request("a")), (b"2", frame(ListRequest())))
         self.assertEqual(written, [[]])
         self.assertEqual([route for route, _ in self.sent()], [b"1", b"2"])
         self.assertEqual(self.sent()[0][1], RankReply(1, None))
 
-    def test_names_without_end_do_not_fill_the_log(self):
+    def test_endless_registrations_do_not_flood_the_log(self):
         lines = []
         globalLogPublisher.addObserver(lines.append)
         self.addCleanup(globalLogPublisher.removeObserver, lines.append)
         for number in range(300):
-            self.deliver((b"1", rank(f"name{number}")), (b"1", beat(f"name{number}")))
+            self.deliver((b"1", rank_request(f"name{number}")), (b"1", heartbeat_request(f"name{number}")))
         self.reactor.pump([0.25] * 40)
-        said = [
+        messages = [
             formatEvent(event) for event in lines if event.get("log_namespace") == "bulletin.roles.reference"
         ]
-        self.assertEqual(len(said), SENTENCES_A_MINUTE)
+        self.assertEqual(len(messages), LOG_LINES_PER_MINUTE)
         self.reactor.advance(60)
-        self.deliver((b"1", rank("late")))
-        said = [
+        self.deliver((b"1", rank_request("late")))
+        messages = [
             formatEvent(event) for event in lines if event.get("log_namespace") == "bulletin.roles.reference"
         ]
-        self.assertIn("were not logged", said[SENTENCES_A_MINUTE])
+        self.assertIn("were not logged", messages[LOG_LINES_PER_MINUTE])
 
-    def test_a_name_cannot_deceive_who_reads_the_log(self):
+    def test_control_characters_in_names_are_escaped_in_the_log(self):
         lines = []
         globalLogPublisher.addObserver(lines.append)
         self.addCleanup(globalLogPublisher.removeObserver, lines.append)
-        self.deliver((b"1", rank("a\u2028\u202e{w}")))
+        self.deliver((b"1", rank_request("a\u2028\u202e{w}")))
         self.assertIn(" a\\u2028\\u202e{w} ", " ".join(formatEvent(event) or "" for event in lines))
 
-    def test_ranks_outlive_the_process(self):
-        self.deliver((b"1", rank("a")), (b"2", rank("b")))
+    def test_ranks_survive_a_restart(self):
+        self.deliver((b"1", rank_request("a")), (b"2", rank_request("b")))
         self.stop(self.service)
-        self.make()
-        self.deliver((b"2", rank("b")))
+        self.start_reference()
+        self.deliver((b"2", rank_request("b")))
         self.assertEqual(self.sent(), [(b"2", RankReply(2, None))])
 
-    def test_a_cluster_is_founded_and_kept(self):
+    def test_cluster_is_bootstrapped_and_its_document_is_stored(self):
         self.reactor.advance(2)
         for name in "abc":
-            self.deliver((b"r", rank(name)))
-            self.deliver((b"b", beat(name)))
+            self.deliver((b"r", rank_request(name)))
+            self.deliver((b"b", heartbeat_request(name)))
         (document,) = {getattr(body, "document", None) for _, body in self.sent()} - {None}
         self.assertEqual(
             [member.name for member in FoundingDocument.decode(document).members], ["a", "b", "c"]
@@ -126,33 +126,33 @@ class ReferenceTests(SynchronousTestCase):
         self.addCleanup(store.close)
         self.assertEqual(store.open().document, document)
 
-    def test_a_failed_write_ends_the_process_and_answers_nobody(self):
+    def test_failed_write_stops_the_process_without_replying(self):
         failures = []
-        self.patch(shutdown, "fail", lambda reactor, sentence: failures.append(sentence))
+        self.patch(shutdown, "fail", lambda reactor, message: failures.append(message))
         self.patch(RankStore, "write", mock.Mock(side_effect=StoreError("the disk is full.")))
-        self.deliver((b"1", rank("a")))
+        self.deliver((b"1", rank_request("a")))
         self.assertEqual(failures, ["reference: the disk is full."])
         self.assertEqual(self.sent(), [])
 
-    def test_junk_is_answered(self):
+    def test_malformed_requests_are_refused(self):
         self.deliver((b"1",), (b"2", b"\xc1"), (b"3", b"", b"x"))
         self.assertEqual({body.code for _, body in self.sent()}, {Code.MALFORMED})
         self.assertEqual(len(self.sent()), 3)
 
-    def test_the_directory_is_kept_to_one_process(self):
-        said = []
-        self.patch(shutdown, "say", said.append)
+    def test_second_reference_cannot_use_the_same_directory(self):
+        messages = []
+        self.patch(shutdown, "say", messages.append)
         second = Reference(self.options, sockets=Sockets(), reactor=Clock())
         self.assertIn(str(self.directory), str(self.assertRaises(StartError, second.startService)))
-        self.assertIn(str(self.directory), said[0])
+        self.assertIn(str(self.directory), messages[0])
 
-    def test_health_tells_how_far_the_cluster_is(self):
+    def test_reference_is_ready_while_it_runs(self):
         self.assertTrue(self.service.health().ready)
         self.assertIn("reference_names", [sample.name for sample in self.service.samples()])
         self.stop(self.service)
         self.assertFalse(self.service.health().ready)
 
-    def test_a_damaged_file_is_one_sentence(self):
+    def test_damaged_state_file_prevents_startup(self):
         self.patch(shutdown, "say", lambda _: None)
         self.stop(self.service)
         self.directory.mkdir(exist_ok=True)

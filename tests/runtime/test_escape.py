@@ -1,4 +1,4 @@
-"""Other people's words are shown as written, but cannot control a terminal."""
+"""Tests that untrusted text is shown as written but cannot control a terminal."""
 
 import unicodedata
 
@@ -7,7 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.runtime.escape import harmless
 
-ANYTHING = settings(deadline=None, max_examples=200, derandomize=True)
+PROPERTY_SETTINGS = settings(deadline=None, max_examples=200, derandomize=True)
 HOSTILE = st.text(
     st.characters() | st.sampled_from("\x1b\x07\x9b\r\n\t\x00\u202a\u202b\u202c\u202e\u2066\u2069\u2028"),
     max_size=40,
@@ -15,12 +15,12 @@ HOSTILE = st.text(
 OPENING = {"LRE": "PDF", "RLE": "PDF", "LRI": "PDI", "RLI": "PDI", "FSI": "PDI"}
 
 
-class Harmless(SynchronousTestCase):
-    def test_escapes(self):
+class EscapeControlsTests(SynchronousTestCase):
+    def test_terminal_control_characters_are_escaped(self):
         self.assertEqual(harmless("\x1b[2J\x07\x9b31m\x7f"), "\\x1b[2J\\x07\\x9b31m\\x7f")
 
-    def test_as_written(self):
-        """What people write in any language, invisible characters included, which join letters and signs or keep them apart."""
+    def test_ordinary_text_in_any_script_is_unchanged(self):
+        """This includes invisible characters that join or separate letters and symbols."""
         for text in (
             "olá, çãõ",
             "jose\u0301",
@@ -37,8 +37,7 @@ class Harmless(SynchronousTestCase):
         ):
             self.assertEqual(harmless(text), text)
 
-    def test_directions(self):
-        """What turns only itself stays; what would turn the rest of our line, or shows letters backwards, doesn't."""
+    def test_paired_direction_marks_are_kept_and_others_are_escaped(self):
         for text in ("\u202a+55 11 5555\u202c", "\u2067שלום\u2069, bia", "\u2068a\u2069\u202bب\u202c"):
             self.assertEqual(harmless(text), text)
         self.assertEqual(harmless("a\u202eb\u202c"), "a\\u202eb\\u202c")
@@ -46,10 +45,9 @@ class Harmless(SynchronousTestCase):
         self.assertEqual(harmless("\u2067a\u202cb"), "\\u2067a\\u202cb")
         self.assertEqual(harmless("\u2067a\x1bb\u2069"), "\\u2067a\\x1bb\\u2069")
 
-    @ANYTHING
+    @PROPERTY_SETTINGS
     @given(HOSTILE)
-    def test_anything(self, text):
-        """No control or surrogate character, no line end, no override comes through; every turn of direction is closed."""
+    def test_no_control_character_or_unclosed_direction_mark_survives(self, text):
         shown = harmless(text)
         closing = None
         for character in shown:

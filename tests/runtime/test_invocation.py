@@ -1,4 +1,4 @@
-"""Commands in sentences: they work where they are read."""
+"""Tests that the commands suggested in messages work in the user's terminal."""
 
 import ast
 import re
@@ -20,43 +20,42 @@ FOR_DEVELOPERS = {"torture", "simulation", "linearizability"}
 PROGRAM = re.compile(r"(?:twistd|bulletin(?:-\w+)?) ([\w-]+)")
 
 
-def texts(tree):
-    """The texts in a module, but for docstrings."""
+def string_literals(tree):
+    """Yield a module's string literals, except for docstrings."""
     docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
     for node in ast.walk(tree):
         if isinstance(node, ast.Constant) and isinstance(node.value, str) and id(node) not in docstrings:
             yield node.value
 
 
-class Programs(SynchronousTestCase):
+class ProgramPathTests(SynchronousTestCase):
     def typed(self, argument, *, virtual=True, name="twistd"):
         path = "/usr/bin:/home/ana/board/.venv/bin"
         return program(name, argument, {"PATH": path}, "/home/ana/board/.venv" if virtual else None)
 
-    def test_in_a_virtual_environment(self):
-        """The whole path: another terminal need not have entered it."""
+    def test_program_in_a_virtual_environment_is_named_by_its_full_path(self):
+        """The environment may not be activated in another terminal."""
         self.assertEqual(self.typed("/home/ana/board/.venv/bin/twistd"), "/home/ana/board/.venv/bin/twistd")
         self.assertEqual(self.typed(".venv/bin/twistd"), str(Path.cwd() / ".venv/bin/twistd"))
         self.assertEqual(self.typed("/home/ana/board/.venv/bin/bulletin"), "/home/ana/board/.venv/bin/twistd")
 
-    def test_of_the_system(self):
+    def test_system_wide_program_is_named_without_a_path(self):
         self.assertEqual(self.typed("/usr/bin/twistd", virtual=False), "twistd")
         self.assertEqual(self.typed("/usr/bin/bulletin", virtual=False, name="bulletin"), "bulletin")
 
-    def test_started_in_another_way(self):
-        """Such as ``python -m twisted``."""
+    def test_program_is_found_when_started_with_python_m_or_c(self):
         for argument in ("-c", "/lib/python3/twisted/__main__.py"):
             self.assertEqual(self.typed(argument), "/home/ana/board/.venv/bin/twistd")
             self.assertEqual(self.typed(argument, virtual=False), "twistd")
 
 
-class Commands(SynchronousTestCase):
+class CommandTests(SynchronousTestCase):
     def setUp(self):
         self.patch(sys, "base_prefix", sys.prefix)
         self.patch(invocation.os, "environ", {"PATH": "/usr/bin"})
 
-    def test_programs(self):
-        """``bulletin`` has other names for some commands."""
+    def test_command_is_spelled_for_the_program_that_was_started(self):
+        """``bulletin`` and ``twistd`` have different names for some commands."""
         self.patch(sys, "argv", ["/usr/bin/twistd"])
         self.assertEqual(command(ADMIN, "users", "ana"), "twistd bulletin-admin users ana")
         self.assertEqual(command(BOARD, data=Path("/a b")), "twistd -n bulletin-board --data '/a b'")
@@ -65,8 +64,7 @@ class Commands(SynchronousTestCase):
         self.assertEqual(command(BOARD, data=Path("/a b")), "bulletin start --data '/a b'")
         self.assertEqual(command(CLIENT, "…", own="--logfile FILE"), "bulletin --logfile FILE …")
 
-    def test_words_before_it(self):
-        """With ``sudo`` and in containers the command alone would not work."""
+    def test_command_gets_a_sudo_or_container_prefix(self):
         self.patch(sys, "argv", ["/a b/bin/twistd"])
         invocation.os.environ["SUDO_USER"] = "ana"
         self.assertEqual(command(ADMIN, "servers"), "sudo '/a b/bin/twistd' bulletin-admin servers")
@@ -75,16 +73,15 @@ class Commands(SynchronousTestCase):
             command(ADMIN, "servers"), "docker compose exec servidor '/a b/bin/twistd' bulletin-admin servers"
         )
 
-    def test_of_a_server(self):
-        """Advice in its log is about its own data."""
+    def test_command_suggested_by_a_server_names_its_data_directory(self):
         self.patch(sys, "argv", ["/usr/bin/twistd"])
         self.patch(invocation, "server", Path("/data/one"))
         self.assertEqual(command(ADMIN, "add", "two"), "twistd bulletin-admin --data /data/one add two")
 
 
-class Sentences(SynchronousTestCase):
-    def test_all_are_made_by_one_function(self):
-        """No text of the product names a program together with one of its commands."""
+class MessageTests(SynchronousTestCase):
+    def test_no_message_hard_codes_a_command_line(self):
+        """Messages must build command lines with the ``invocation`` module."""
         known = (*Options.commands, *AdminOptions.commands)
         commands = {START, *(name for command in known for name in (command.name, command.short))}
         files = (
@@ -95,13 +92,13 @@ class Sentences(SynchronousTestCase):
         found = [
             f"{path}: {text}"
             for path in files
-            for text in texts(ast.parse(path.read_text()))
+            for text in string_literals(ast.parse(path.read_text()))
             if any(word in commands or word.startswith(("-", "bulletin-")) for word in PROGRAM.findall(text))
         ]
         self.assertEqual(found, [])
 
-    def test_what_a_mistake_advises(self):
-        """It works in another directory, and where the environment was not entered."""
+    def test_command_suggested_by_a_usage_error_can_be_run(self):
+        """The command must work from another directory and without an activated environment."""
         bin_ = Path(sys.executable).parent
         for line in (
             "bulletin nothing",
@@ -110,16 +107,16 @@ class Sentences(SynchronousTestCase):
             "bulletin edit geral",
         ):
             name, *words = line.split()
-            said = subprocess.run(
+            stderr = subprocess.run(
                 [bin_ / name, *words], capture_output=True, text=True, env={}, check=False
             ).stderr
-            advised = re.search(rf"{re.escape(str(bin_))}\S+( [a-z-]+)*", said)
-            self.assertIsNotNone(advised, said)
+            advised = re.search(rf"{re.escape(str(bin_))}\S+( [a-z-]+)*", stderr)
+            self.assertIsNotNone(advised, stderr)
             done = subprocess.run(
                 [*shlex.split(advised[0]), "--help"], capture_output=True, env={}, cwd="/", check=False
             )
             self.assertEqual(done.returncode, 0, advised[0])
-        said = subprocess.run(
+        result = subprocess.run(
             [bin_ / "bulletin", "users", "ana"], capture_output=True, text=True, check=False
         )
-        self.assertTrue(said.stderr.endswith("bulletin user\n"), said.stderr)
+        self.assertTrue(result.stderr.endswith("bulletin user\n"), result.stderr)

@@ -1,4 +1,4 @@
-"""The key file and the options for encryption."""
+"""Tests for the key file and the encryption options."""
 
 import codecs
 from pathlib import Path
@@ -13,23 +13,23 @@ from bulletin.runtime.options import Mistake
 from bulletin.transport.curve import Keys
 
 
-class KeyFile(SynchronousTestCase):
+class KeyFileTests(SynchronousTestCase):
     def setUp(self):
         self.file = Path(self.mktemp()).absolute()
         self.keys = create(self.file)
 
-    def test_as_it_was_made(self):
+    def test_created_key_file_is_private_unique_and_can_be_read_back(self):
         self.assertEqual(read(self.file), self.keys)
         self.assertEqual(self.file.stat().st_mode & 0o777, 0o600)
         self.assertNotEqual(create(self.file).public, self.keys.public)
 
-    def test_as_people_save_it(self):
+    def test_key_file_tolerates_a_bom_crlf_and_blank_lines(self):
         text = self.file.read_bytes()
         for saved in (codecs.BOM_UTF8 + text, text.replace(b"\n", b"\r\n"), text.strip(), b"\n" + text):
             self.file.write_bytes(saved)
             self.assertEqual(read(self.file), self.keys)
 
-    def test_what_is_no_key_file(self):
+    def test_invalid_or_missing_key_file_is_a_usage_error(self):
         text = self.file.read_text()
         secret = self.keys.secret.decode()
         for saved in ("", text.replace(secret, ""), text.replace(secret, secret[::-1]), text[:-20], "\0"):
@@ -39,20 +39,19 @@ class KeyFile(SynchronousTestCase):
         self.file.unlink()
         self.assertRaises(Mistake, read, self.file)
 
-    def test_a_secret_that_everybody_can_read(self):
+    def test_world_readable_key_file_is_refused(self):
         self.file.chmod(0o644)
         self.assertRaises(Mistake, read, self.file)
-        self.file.chmod(0o440)  # as systemd gives it to a unit
+        self.file.chmod(0o440)  # the mode with which systemd passes credentials
         read(self.file)
 
 
-class RoleOptions(SynchronousTestCase):
+class ServingOptionsTests(SynchronousTestCase):
     def setUp(self):
         self.file = Path(self.mktemp()).absolute()
         create(self.file)
 
-    def test_ports_for_clients(self):
-        """Both kinds with keys, unless the plain one is closed."""
+    def test_keys_add_an_encrypted_port_and_encrypted_only_closes_the_plain_one(self):
         for module, name in ((broker, "clients"), (proxy, "subscribers")):
             for words, plain, encrypted in (
                 ([], 1, 0),
@@ -64,22 +63,22 @@ class RoleOptions(SynchronousTestCase):
                 self.assertEqual((len(options[name]), len(options["encrypted"])), (plain, encrypted))
             self.assertRaises(usage.UsageError, module.Options({}).parseOptions, ["--encrypted-only"])
 
-    def test_a_port_above_the_last_one(self):
+    def test_encrypted_port_above_65535_is_refused(self):
         words = ["--clients", "tcp://127.0.0.1:65500", "--keys", str(self.file)]
         self.assertRaises(usage.UsageError, broker.Options({}).parseOptions, words)
 
 
-class BoardKey(SynchronousTestCase):
+class BoardKeyTests(SynchronousTestCase):
     def parse(self, key):
         options = ClientOptions({"BULLETIN_BOARD_KEY": key})
         options.parseOptions(["users"])
         return options["board-key"]
 
-    def test_as_people_paste_it(self):
+    def test_board_key_may_be_surrounded_by_whitespace_or_quotes(self):
         key = "Kp4mOYJh0SYqOvSVEtYXRd5WaxAFyI8zE:RVgbwD"
         for pasted in (key, f" {key}\n", f'"{key}"'):
             self.assertEqual(self.parse(pasted), Keys(key.encode()))
 
-    def test_what_is_no_key(self):
-        for given in ("x", "é" * 40, "#" * 40, "'" * 40, "/etc/bulletin/keys", "a" * 45):
-            self.assertRaises(usage.UsageError, self.parse, given)
+    def test_invalid_board_key_is_refused(self):
+        for text in ("x", "é" * 40, "#" * 40, "'" * 40, "/etc/bulletin/keys", "a" * 45):
+            self.assertRaises(usage.UsageError, self.parse, text)

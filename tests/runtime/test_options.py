@@ -1,4 +1,4 @@
-"""Options, their environment variables, and the one sentence of each mistake."""
+"""Tests for parsing options and their environment variables, and for usage errors."""
 
 import io
 import os
@@ -53,23 +53,22 @@ def parse(*arguments, cls=Example, **environment):
     return options
 
 
-class Written(RoleOptions):
+class FileExample(RoleOptions):
     table = (Option("journal", FILE, "a file"),)
 
 
-class Values(SynchronousTestCase):
-    def test_files(self):
-        """A file need not be there; its directory must."""
+class ValueTests(SynchronousTestCase):
+    def test_file_option_needs_an_existing_directory_but_not_an_existing_file(self):
         folder = Path(self.mktemp())
         folder.mkdir()
         self.assertEqual(
-            parse("--journal", str(folder / "a"), cls=Written)["journal"], folder.absolute() / "a"
+            parse("--journal", str(folder / "a"), cls=FileExample)["journal"], folder.absolute() / "a"
         )
         for wrong in (folder, folder / "none" / "a", "", "a\0", "a" * 300, "~nobody.of.that.name/a"):
             with self.assertRaisesRegex(usage.UsageError, "^--journal: '.*\\.$"):
-                parse("--journal", str(wrong), cls=Written)
+                parse("--journal", str(wrong), cls=FileExample)
 
-    def test_defaults_are_parsed_like_what_a_user_gives(self):
+    def test_defaults_are_parsed_like_user_input(self):
         options = parse()
         self.assertEqual(options["clients"], ("tcp://127.0.0.1:0",))
         self.assertEqual(options["reference"], "tcp://127.0.0.1:5560")
@@ -81,7 +80,7 @@ class Values(SynchronousTestCase):
         self.assertIsNone(options["http"])
         self.assertIs(options["json"], False)
 
-    def test_a_variable_of_the_environment_is_read(self):
+    def test_options_are_read_from_the_environment(self):
         options = parse(
             BULLETIN_CLIENTS="tcp://127.0.0.1:0, ipc://@example",
             BULLETIN_BASE_PORT="7000",
@@ -94,17 +93,17 @@ class Values(SynchronousTestCase):
         self.assertEqual(options["http"], HostPort("[::1]", 0))
         self.assertEqual(options["http"].interface, "::1")
 
-    def test_the_command_line_wins_over_the_environment(self):
-        """Even over a variable that is invalid: it is not looked at."""
+    def test_command_line_overrides_the_environment(self):
+        """An overridden variable is not parsed, so it may even be invalid."""
         options = parse("--base-port", "7001", "--json", BULLETIN_BASE_PORT="x", BULLETIN_JSON="no")
         self.assertEqual(options["base-port"], 7001)
         self.assertIs(options["json"], True)
 
-    def test_an_empty_variable_counts_as_none(self):
+    def test_empty_variable_counts_as_unset(self):
         self.assertEqual(parse(BULLETIN_BASE_PORT="")["base-port"], 5555)
 
-    def test_a_variable_with_quotes(self):
-        """Some programs that read env files leave them; one pair is no part of the value."""
+    def test_one_pair_of_quotes_is_stripped_from_a_variable(self):
+        """Some programs that read env files keep the quotes."""
         for text, name in (
             ('"ana"', "ana"),
             ("'ana'", "ana"),
@@ -116,9 +115,8 @@ class Values(SynchronousTestCase):
         self.assertIsNone(parse(BULLETIN_NAME='""')["name"])
         self.assertEqual(parse("--name", '"ana"')["name"], '"ana"')
 
-    def test_an_endpoint_without_scheme_and_port(self):
-        """They are added: the port is that of the default."""
-        for text, whole in (
+    def test_endpoint_gets_the_default_scheme_and_port(self):
+        for text, expected in (
             ("10.0.0.1", "tcp://10.0.0.1:5560"),
             ("board.local:6555", "tcp://board.local:6555"),
             ("tcp://board.local", "tcp://board.local:5560"),
@@ -127,7 +125,7 @@ class Values(SynchronousTestCase):
             ("[::1]:7000", "tcp://[::1]:7000"),
             ("ipc://reference", "ipc://reference"),
         ):
-            self.assertEqual(parse("--reference", text)["reference"], whole)
+            self.assertEqual(parse("--reference", text)["reference"], expected)
         self.assertEqual(parse("--clients", "*, ipc://a")["clients"], ("tcp://*:0", "ipc://a"))
 
     def test_help_names_the_variable_and_the_default(self):
@@ -136,13 +134,13 @@ class Values(SynchronousTestCase):
         self.assertRegex(text, r"the name \([^)]*BULLETIN_NAME\)")
 
 
-class Mistakes(SynchronousTestCase):
-    def refused(self, *arguments, **environment):
+class UsageErrorTests(SynchronousTestCase):
+    def usage_error(self, *arguments, **environment):
         error = self.assertRaises(usage.UsageError, parse, *arguments, **environment)
         self.assertNotIn("\n", str(error))
         return str(error)
 
-    def test_the_option_is_named(self):
+    def test_error_for_an_invalid_value_names_the_option(self):
         for name, value, words in (
             ("clients", "tcp://127.0.0.1:99999", "is not a number from 0 to 65535"),
             ("clients", "http://127.0.0.1:5555", "tcp://"),
@@ -159,51 +157,53 @@ class Mistakes(SynchronousTestCase):
             ("name", "a\nb", "a\\nb"),
             ("name", "\udcff", "\\udcff"),
             ("name", "é" * 33, "1 to 64 bytes"),
-            ("data", "d" * 300, "directory"),  # longer than a name may be: looking at it fails
+            ("data", "d" * 300, "directory"),  # longer than a file name may be, so stat fails
             ("data", "~nobody.of.that.name/d", "directory"),
             ("data", "", "directory"),
-            ("data", "/tmp/\udcff", "directory"),  # a byte that is no UTF-8
+            ("data", "/tmp/\udcff", "directory"),  # a byte that is invalid in UTF-8
             ("data", __file__, "directory"),
             ("publications", "round", "full, flat"),
             ("http", "8080", "HOST:PORT"),
             ("http", "a b:80", "'a b:80'"),
         ):
             with self.subTest(name=name, value=value):
-                sentence = self.refused(f"--{name}", value)
-                self.assertTrue(sentence.startswith(f"--{name}: "), sentence)
-                self.assertIn(words, sentence)
-                self.assertTrue(sentence.endswith("."), sentence)
+                message = self.usage_error(f"--{name}", value)
+                self.assertTrue(message.startswith(f"--{name}: "), message)
+                self.assertIn(words, message)
+                self.assertTrue(message.endswith("."), message)
 
-    def test_a_directory_where_nobody_may_look(self):
+    def test_inaccessible_directory_is_reported_as_permission_denied(self):
         def exists(_path):
             raise PermissionError
 
         self.patch(Path, "exists", exists)
-        self.assertIn("ermission denied", self.refused("--data", "/root/board"))
+        self.assertIn("ermission denied", self.usage_error("--data", "/root/board"))
 
-    def test_the_variable_is_named(self):
+    def test_error_for_an_invalid_variable_names_the_variable(self):
         self.assertEqual(
-            self.refused(BULLETIN_RATE="fast"), "BULLETIN_RATE: 'fast' is not a number from 0 to 100."
+            self.usage_error(BULLETIN_RATE="fast"), "BULLETIN_RATE: 'fast' is not a number from 0 to 100."
         )
-        self.assertEqual(self.refused(BULLETIN_JSON="maybe"), "BULLETIN_JSON: 'maybe' is neither yes nor no.")
+        self.assertEqual(
+            self.usage_error(BULLETIN_JSON="maybe"), "BULLETIN_JSON: 'maybe' is neither yes nor no."
+        )
 
-    def test_further_arguments_are_refused(self):
-        self.assertIn("'start'", self.refused("start"))
-        self.assertIn("'a'", self.refused("a", "b"))
+    def test_positional_arguments_are_refused(self):
+        self.assertIn("'start'", self.usage_error("start"))
+        self.assertIn("'a'", self.usage_error("a", "b"))
 
-    def test_an_unknown_option(self):
-        self.assertIn("--nonsense", self.refused("--nonsense"))
+    def test_unknown_option_is_named_in_the_error(self):
+        self.assertIn("--nonsense", self.usage_error("--nonsense"))
 
-    def test_a_dash_that_is_no_hyphen(self):
-        """Word processors make one of two hyphens: the sentence says what to type."""
+    def test_option_with_a_typographic_dash_gets_a_hint(self):
+        """Word processors replace two hyphens with a dash."""
         for word in ("–rate", "—rate", "−−rate", "-–rate", "—rate=5"):
-            self.assertIn("Type --rate.", self.refused(word, "5"))
-        self.assertNotIn("Type", self.refused("—oi"))
+            self.assertIn("Type --rate.", self.usage_error(word, "5"))
+        self.assertNotIn("Type", self.usage_error("—oi"))
 
-    def test_a_long_value_is_shortened(self):
-        self.assertLess(len(self.refused("--rate", "9" * 10_000)), 200)
+    def test_long_value_is_shortened_in_the_error(self):
+        self.assertLess(len(self.usage_error("--rate", "9" * 10_000)), 200)
 
-    def test_options_are_checked_together(self):
+    def test_check_can_reject_a_combination_of_options(self):
         class Checked(Example):
             table = Example.table
 
@@ -215,8 +215,8 @@ class Mistakes(SynchronousTestCase):
         self.assertEqual(str(error), "The rate is above the port.")
 
 
-class UnderTwistd(SynchronousTestCase):
-    def test_a_mistake_is_one_line_and_status_1(self):
+class TwistdTests(SynchronousTestCase):
+    def test_usage_error_prints_one_line_and_exits_with_status_1(self):
         commands = (("bulletin-example", None, lambda: Example({}), "an example"),)
         twistd = type("Twistd", (usage.Options,), {"subCommands": commands})()
         with mock.patch.object(sys, "stderr", io.StringIO()) as errors:
@@ -224,19 +224,19 @@ class UnderTwistd(SynchronousTestCase):
         self.assertEqual(stop.code, 1)
         self.assertEqual(errors.getvalue(), "bulletin-example: --rate: 'x' is not a number from 0 to 100.\n")
 
-    def pid_file_after(self, number, **given):
-        """Whether a pid file with this number stays, and which one twistd uses then."""
+    def pid_file_after(self, number, **overrides):
+        """Parse options with a pid file, and return whether it still exists and whether twistd uses it."""
         file = Path(self.mktemp())
         file.write_text(str(number))
         options = Example({})
         options.parent = ServerOptions()
         options.parent.subCommand = "bulletin-example"
-        options.parent.update({"pidfile": str(file)} | given)
+        options.parent.update({"pidfile": str(file)} | overrides)
         options.parseOptions([])
         return file.exists(), options.parent["pidfile"] == str(file)
 
-    def test_a_pid_file_stays_only_while_a_twistd_has_its_number(self):
-        """After a power cut, any other process may have it, and the file may be empty."""
+    def test_pid_file_is_removed_unless_its_process_is_a_twistd(self):
+        """After a power cut, an unrelated process may have the pid, or the file may be empty."""
         program = [sys.executable, "-c", "input(1)", "twistd"]
         running = subprocess.Popen(program, stdin=PIPE, stdout=PIPE, stderr=subprocess.DEVNULL)
         self.addCleanup(running.communicate)
@@ -244,18 +244,18 @@ class UnderTwistd(SynchronousTestCase):
         for number, stays in ((running.pid, True), (1, False), ("", False)):
             self.assertEqual(self.pid_file_after(number), (stays, True))
 
-    def test_two_roles_in_the_foreground_do_not_take_the_pid_file_from_each_other(self):
+    def test_default_pid_file_is_not_used_in_the_foreground(self):
         self.assertEqual(self.pid_file_after(1, nodaemon=1, pidfile="twistd.pid"), (True, False))
 
-    def test_the_module_leaves_the_choice_of_the_reactor_to_twistd(self):
+    def test_importing_the_options_module_installs_no_reactor(self):
         program = "import sys, bulletin.runtime.options; print('twisted.internet.reactor' in sys.modules)"
         shown = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
         self.assertEqual(shown.stdout, "False\n")
 
 
 class HelpTests(SynchronousTestCase):
-    def test_a_reader_that_has_seen_enough(self):
-        """``--help | head`` ends like any other program: nothing on stderr."""
+    def test_help_ignores_a_closed_pipe(self):
+        """``--help | head`` must exit with status 0 and print nothing to stderr."""
         reading, writing = os.pipe()
         os.close(reading)
         code = "from tests.runtime.test_options import Example; Example({}).parseOptions(['--help'])"
@@ -267,8 +267,7 @@ class HelpTests(SynchronousTestCase):
 
 
 class VersionTests(SynchronousTestCase):
-    def test_whose(self):
-        """It is the board's own, which whoever upgrades wants to know."""
+    def test_version_shows_the_board_and_twisted_versions(self):
         out = io.StringIO()
         self.patch(sys, "stdout", out)
         end = self.assertRaises(SystemExit, Example({}).parseOptions, ["--version"])
@@ -276,6 +275,6 @@ class VersionTests(SynchronousTestCase):
         self.assertRegex(out.getvalue(), r"^BulletInBoard .+, Twisted [0-9.]+\n$")
 
 
-class Pages(SynchronousTestCase):
-    def test_all_addresses(self):
+class HostPortTests(SynchronousTestCase):
+    def test_wildcard_host_is_accepted(self):
         self.assertEqual(str(HOST_PORT.parse("*:80")), "*:80")

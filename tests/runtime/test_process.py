@@ -1,4 +1,4 @@
-"""A role's process ends with the status that whoever waits for it expects."""
+"""Tests for starting and stopping a role's process, and for its exit status."""
 
 import io
 import sys
@@ -16,14 +16,14 @@ NO_SOCKETS = SimpleNamespace(
 )
 
 
-class Fine(Role):
+class WorkingRole(Role):
     label = "fine"
 
     def open(self):
         self.opened = True
 
 
-class Refused(Role):
+class FailingRole(Role):
     label = "refused"
 
     def open(self):
@@ -37,19 +37,19 @@ class ProcessTests(SynchronousTestCase):
         role = role_class(sockets=NO_SOCKETS, reactor=self.reactor)
         return role, Process(role, daemon=daemon, reactor=self.reactor)
 
-    def test_it_runs_its_role_from_start_to_stop(self):
-        role, process = self.process(Fine, daemon=False)
+    def test_process_starts_and_stops_its_role(self):
+        role, process = self.process(WorkingRole, daemon=False)
         process.startService()
         self.assertTrue(role.opened)
         self.assertTrue(role.running)
         self.successResultOf(process.stopService())
         self.assertFalse(role.running)
 
-    def test_what_cannot_start_in_the_foreground_exits_with_its_sentence_and_status_1(self):
-        _, process = self.process(Refused, daemon=False)
+    def test_startup_failure_in_the_foreground_prints_the_error_and_exits_with_status_1(self):
+        _, process = self.process(FailingRole, daemon=False)
         self.assertEqual(self.assertRaises(SystemExit, process.startService).code, 1)
         self.assertEqual(sys.__stderr__.getvalue(), "refused: the port is taken.\n")
 
-    def test_what_cannot_start_in_the_background_raises(self):
-        _, process = self.process(Refused, daemon=True)
+    def test_startup_failure_in_the_background_raises(self):
+        _, process = self.process(FailingRole, daemon=True)
         self.assertRaises(StartError, process.startService)

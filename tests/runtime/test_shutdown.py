@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.runtime import shutdown
 
-PATIENCE = 20
+TIMEOUT_SECONDS = 20
 
 ROLE = """
 import sys
@@ -25,7 +25,7 @@ print("after", flush=True)
 """
 
 
-class EndingTests(SynchronousTestCase):
+class ShutdownTests(SynchronousTestCase):
     def start(self, *arguments):
         process = subprocess.Popen(
             [sys.executable, "-c", ROLE, *arguments],
@@ -38,33 +38,32 @@ class EndingTests(SynchronousTestCase):
         self.assertEqual(process.stdout.readline(), b"up\n")
         return process
 
-    def test_a_signal_is_a_clean_stop_with_status_0(self):
+    def test_signal_stops_the_process_cleanly_with_status_0(self):
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
             process = self.start()
             process.send_signal(number)
-            out, error = process.communicate(timeout=PATIENCE)
+            out, error = process.communicate(timeout=TIMEOUT_SECONDS)
             self.assertEqual((out, error, process.returncode), (b"closed\nafter\n", b"", 0))
 
-    def test_a_limit_counts_from_the_first_signal(self):
-        """Who presses Ctrl-C again and again does not put the end off."""
+    def test_repeated_signals_do_not_extend_the_shutdown_timeout(self):
         handlers, alarms = {}, []
         self.patch(signal, "signal", handlers.__setitem__)
         self.patch(signal, "alarm", alarms.append)
         self.patch(signal, "getitimer", lambda _: (sum(alarms), 0))
         reactor = MemoryReactorClock()
-        reactor.callFromThread = lambda *_: None  # it is stuck
+        reactor.callFromThread = lambda *_: None  # the reactor is stuck
         shutdown.stop_on_signals(reactor, overdue=3)
         reactor.run()
         handlers[signal.SIGINT]()
         handlers[signal.SIGTERM]()
         self.assertEqual(alarms, [shutdown.PATIENCE])
-        left = []
-        self.patch(os, "_exit", left.append)
+        exit_statuses = []
+        self.patch(os, "_exit", exit_statuses.append)
         handlers[signal.SIGALRM]()
-        self.assertEqual(left, [3])
+        self.assertEqual(exit_statuses, [3])
 
-    def test_a_hangup_that_is_ignored_stays_so(self):
-        """As nohup has it."""
+    def test_ignored_sighup_stays_ignored(self):
+        """Programs started by nohup inherit an ignored SIGHUP."""
         before = signal.signal(signal.SIGHUP, signal.SIG_IGN)
         try:
             process = self.start()
@@ -72,22 +71,22 @@ class EndingTests(SynchronousTestCase):
             signal.signal(signal.SIGHUP, before)
         process.send_signal(signal.SIGHUP)
         process.send_signal(signal.SIGTERM)
-        out, error = process.communicate(timeout=PATIENCE)
+        out, error = process.communicate(timeout=TIMEOUT_SECONDS)
         self.assertEqual((out, error, process.returncode), (b"closed\nafter\n", b"", 0))
 
-    def test_a_failure_that_cannot_be_said_is_status_1_all_the_same(self):
-        """The disk on which the log is may be what is full."""
+    def test_failure_exits_with_status_1_even_if_stderr_is_unwritable(self):
+        """The failure may be a full disk that also holds the log."""
         with Path("/dev/full").open("w") as full:
             done = subprocess.run(
                 [sys.executable, "-c", ROLE, "fail"],
                 stdout=subprocess.PIPE,
                 stderr=full,
-                timeout=PATIENCE,
+                timeout=TIMEOUT_SECONDS,
                 check=False,
             )
         self.assertEqual((done.stdout, done.returncode), (b"up\nclosed\n", 1))
 
-    def test_a_failure_is_a_sentence_and_status_1(self):
+    def test_failure_prints_its_message_and_exits_with_status_1(self):
         process = self.start("fail")
-        out, error = process.communicate(timeout=PATIENCE)
+        out, error = process.communicate(timeout=TIMEOUT_SECONDS)
         self.assertEqual((out, error, process.returncode), (b"closed\n", b"The disk is gone.\n", 1))

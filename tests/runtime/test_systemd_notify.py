@@ -1,4 +1,4 @@
-"""Notices to systemd, received from a real socket."""
+"""Tests for systemd notifications, received on a real socket."""
 
 import os
 import socket
@@ -10,12 +10,12 @@ from twisted.internet.testing import MemoryReactorClock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.monitoring.health import Health
-from bulletin.runtime.process import Notifier, Process
+from bulletin.runtime.process import Process, SystemdNotifier
 from bulletin.runtime.service import Role
 from tests.support.memory_transport import Network
 
 
-class Waiting(Role):
+class UnreadyRole(Role):
     label = "waiting"
     reason = "It waits."
 
@@ -36,8 +36,8 @@ class NotifyTests(SynchronousTestCase):
         self.socket.bind(address.replace("@", "\0"))
         self.environment = {"NOTIFY_SOCKET": address, "WATCHDOG_USEC": "1000000", "WATCHDOG_PID": "1"}
 
-    def heard(self):
-        """The lines that came since the last call."""
+    def received_lines(self):
+        """Return the lines received since the last call."""
         lines = []
         while True:
             try:
@@ -45,33 +45,33 @@ class NotifyTests(SynchronousTestCase):
             except BlockingIOError:
                 return lines
 
-    def test_a_role_from_start_to_stop(self):
-        role = Waiting(sockets=Network(self.reactor).sockets, reactor=self.reactor)
+    def test_systemd_is_notified_of_startup_status_and_shutdown(self):
+        role = UnreadyRole(sockets=Network(self.reactor).sockets, reactor=self.reactor)
         process = Process(role, daemon=False, reactor=self.reactor)
         with mock.patch.dict(os.environ, self.environment):
             process.startService()
-        self.assertEqual(self.heard(), ["EXTEND_TIMEOUT_USEC=3600000000"])
+        self.assertEqual(self.received_lines(), ["EXTEND_TIMEOUT_USEC=3600000000"])
         self.reactor.run()
-        self.assertEqual(self.heard(), ["READY=1", "WATCHDOG=1", "STATUS=It waits."])
+        self.assertEqual(self.received_lines(), ["READY=1", "WATCHDOG=1", "STATUS=It waits."])
         role.reason = "Two\nlines."
         self.reactor.advance(0.5)
-        self.assertEqual(self.heard(), ["WATCHDOG=1", "STATUS=Two lines."])
+        self.assertEqual(self.received_lines(), ["WATCHDOG=1", "STATUS=Two lines."])
         self.successResultOf(process.stopService())
-        self.assertIn("STOPPING=1", self.heard())
+        self.assertIn("STOPPING=1", self.received_lines())
 
-    def test_an_abstract_socket(self):
+    def test_abstract_notify_socket_is_supported(self):
         self.listen(f"@bulletin-{os.getpid()}-{id(self)}")
-        Notifier(self.environment).send(STOPPING=1)
-        self.assertEqual(self.heard(), ["STOPPING=1"])
+        SystemdNotifier(self.environment).send(STOPPING=1)
+        self.assertEqual(self.received_lines(), ["STOPPING=1"])
 
-    def test_children_do_not_inherit_the_variables(self):
-        Notifier(self.environment)
+    def test_child_processes_do_not_inherit_the_systemd_variables(self):
+        SystemdNotifier(self.environment)
         self.assertEqual(self.environment, {"WATCHDOG_PID": "1"})
 
-    def test_without_systemd_nothing_happens(self):
+    def test_notifications_are_skipped_without_systemd(self):
         for environment in ({}, {"NOTIFY_SOCKET": "/no/such/socket"}):
-            Notifier(environment).send(READY=1)
-        role = Waiting(sockets=Network(self.reactor).sockets, reactor=self.reactor)
+            SystemdNotifier(environment).send(READY=1)
+        role = UnreadyRole(sockets=Network(self.reactor).sockets, reactor=self.reactor)
         process = Process(role, daemon=False, reactor=self.reactor)
         process.startService()
         self.reactor.run()

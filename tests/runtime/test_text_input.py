@@ -1,4 +1,4 @@
-"""Text from standard input, files and arguments: the same words, however they were saved."""
+"""Tests for decoding user input in various encodings and with various line endings."""
 
 import io
 import os
@@ -11,14 +11,13 @@ WORDS = "olá\n👩‍💻 são\n"
 
 
 class TextTests(SynchronousTestCase):
-    def locale(self, encoding):
+    def set_locale_encoding(self, encoding):
         self.patch(text_input, "locale_encoding", lambda: encoding)
 
     def lines(self, data):
         return list(text_input.lines(io.BufferedReader(io.BytesIO(data))))
 
-    def test_marks(self):
-        """A byte order mark is no text, and UTF-16 is read by it."""
+    def test_byte_order_mark_selects_the_encoding_and_is_removed(self):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):
             data = WORDS.encode(encoding)
             self.assertEqual(text_input.decode(data), WORDS)
@@ -26,47 +25,44 @@ class TextTests(SynchronousTestCase):
         data = b"\xfe\xff" + WORDS.encode("utf-16-be")
         self.assertEqual((text_input.decode(data), self.lines(data)), (WORDS, ["olá", "👩‍💻 são"]))
 
-    def test_marks_between(self):
-        """Files that were put together have one in the middle."""
+    def test_byte_order_marks_in_concatenated_files_are_removed(self):
         self.assertEqual(self.lines(b"\xef\xbb\xbfa\n\xef\xbb\xbfb"), ["a", "b"])
 
-    def test_line_ends(self):
+    def test_all_line_endings_become_line_feeds(self):
         for end in ("\n", "\r\n", "\r"):
             data = end.join(["a", "", "b", ""]).encode()
             self.assertEqual(text_input.decode(data), "a\n\nb\n")
             self.assertEqual(self.lines(data), ["a", "", "b"])
 
-    def test_locale(self):
-        """What is no UTF-8 is the locale's."""
-        self.locale("iso8859-1")
+    def test_invalid_utf_8_falls_back_to_the_locale_encoding(self):
+        self.set_locale_encoding("iso8859-1")
         self.assertEqual(text_input.decode("olá".encode("latin-1")), "olá")
         self.assertEqual(text_input.decode("olá".encode()), "olá")
         self.assertEqual(self.lines("olá\nção".encode("latin-1")), ["olá", "ção"])
 
-    def test_of_older_windows_programs(self):
-        """Taken if it can hardly be anything else: a wrong guess would be posted."""
-        self.locale("utf-8")
+    def test_windows_1252_is_assumed_only_if_the_text_is_plausible(self):
+        """A wrong guess would post garbled text."""
+        self.set_locale_encoding("utf-8")
         words = "“Não” – amanhã às 10h…"
         self.assertEqual(text_input.decode(words.encode("cp1252")), words)
         self.assertEqual(self.lines("olá\nção".encode("latin-1")), ["olá", "ção"])
         for data in ("não".encode("cp850"), "Привет".encode("cp1251"), "olá".encode("mac_roman"), b"\xff"):
             self.assertRaises(UnicodeDecodeError, text_input.decode, data)
 
-    def test_foreign_line_breaks(self):
-        """As in a title that was copied from a presentation."""
+    def test_vertical_tab_form_feed_and_next_line_become_line_feeds(self):
+        """Text copied from a presentation can contain these characters."""
         self.assertEqual(text_input.decode("Redes\vAula 1\x85x\fy".encode()), "Redes\nAula 1\nx\ny")
 
-    def test_not_utf_16(self):
-        found = self.assertRaises(UnicodeDecodeError, text_input.decode, b"\xff\xfea")
-        self.assertIn("utf-16", found.encoding)
+    def test_truncated_utf_16_raises_an_error_that_names_the_encoding(self):
+        error = self.assertRaises(UnicodeDecodeError, text_input.decode, b"\xff\xfea")
+        self.assertIn("utf-16", error.encoding)
 
-    def test_at_once(self):
-        """A line of a pipe does not wait for the next one."""
+    def test_line_from_a_pipe_is_yielded_without_waiting_for_the_next(self):
         reading, writing = os.pipe()
         self.addCleanup(os.close, writing)
         with os.fdopen(reading, "rb") as file:
-            found = text_input.lines(file)
+            lines = text_input.lines(file)
             for line in (b"a\n", b"b\r\n"):
                 os.write(writing, line)
-                self.assertEqual(next(found), line.decode().strip())
-            found.close()
+                self.assertEqual(next(lines), line.decode().strip())
+            lines.close()

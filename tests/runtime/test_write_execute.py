@@ -1,4 +1,4 @@
-"""TLS where programs may not make code at run time, as in a unit of systemd with ``MemoryDenyWriteExecute``."""
+"""Tests for TLS where generating code at run time is forbidden, as by systemd's ``MemoryDenyWriteExecute``."""
 
 import ctypes
 import subprocess
@@ -9,7 +9,7 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 from bulletin.torture.cluster import TWISTD
 
 try:
-    import OpenSSL  # noqa: F401 - whether it is there
+    import OpenSSL  # noqa: F401 - only checks that it is installed
 except ImportError:
     skip = "pip install '.[tls]'"
 
@@ -18,15 +18,15 @@ CERTIFICATE = "openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=board
 prctl = ctypes.CDLL(None).prctl
 
 
-def forbid():
-    """What systemd does, as the kernel itself has it since Linux 6.3."""
+def deny_write_execute():
+    """Forbid writable executable memory as systemd does, with the prctl that Linux 6.3 added."""
     if prctl(PR_SET_MDWE, 1, 0, 0, 0):
         raise OSError
 
 
 class WriteExecuteTests(SynchronousTestCase):
-    def refusal(self, *arguments):
-        """What a role says that doesn't start."""
+    def startup_error(self, *arguments):
+        """Start a role that is expected to fail, and return its stderr."""
         folder = Path(self.mktemp())
         folder.mkdir()
         subprocess.run(CERTIFICATE.split(), check=True, cwd=folder, capture_output=True)
@@ -37,7 +37,7 @@ class WriteExecuteTests(SynchronousTestCase):
                 cwd=folder,
                 capture_output=True,
                 text=True,
-                preexec_fn=forbid,
+                preexec_fn=deny_write_execute,
                 timeout=60,
             )
         except subprocess.SubprocessError:
@@ -45,11 +45,11 @@ class WriteExecuteTests(SynchronousTestCase):
         self.assertEqual(role.returncode, 1, role.stderr)
         return role.stderr
 
-    def test_etcd(self):
-        said = self.refusal("bulletin-server", "--name=a", "--data=a", "--log=etcds://127.0.0.1")
-        self.assertIn("systemctl edit bulletin-server@", said)
-        self.assertIn("MemoryDenyWriteExecute=no", said)
+    def test_etcd_over_tls_explains_how_to_lift_memory_deny_write_execute(self):
+        stderr = self.startup_error("bulletin-server", "--name=a", "--data=a", "--log=etcds://127.0.0.1")
+        self.assertIn("systemctl edit bulletin-server@", stderr)
+        self.assertIn("MemoryDenyWriteExecute=no", stderr)
 
-    def test_the_page(self):
-        said = self.refusal("bulletin-web", "--certificate=certificate", "--key=key")
-        self.assertIn("systemctl edit bulletin-web", said)
+    def test_https_explains_how_to_lift_memory_deny_write_execute(self):
+        stderr = self.startup_error("bulletin-web", "--certificate=certificate", "--key=key")
+        self.assertIn("systemctl edit bulletin-web", stderr)

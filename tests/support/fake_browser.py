@@ -1,4 +1,4 @@
-"""A web role in memory, with a board behind it and connections in front of it."""
+"""Runs a web role in memory, with a fake board behind it and fake HTTP clients in front of it."""
 
 import json
 from urllib.parse import urlencode
@@ -11,16 +11,16 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.connection import Reach
 from bulletin.core.clocks import Instant
-from bulletin.roles.web.origins import Door
-from bulletin.roles.web.service import CALL_SECONDS, Web
+from bulletin.roles.web.origins import OriginCheck
+from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, Web
 from bulletin.runtime.options import HostPort
 from tests.support.fake_board import WALL, FakeBoard, MemorySockets
 
 HOST = "127.0.0.1:5559"
 
 
-class Wire(StringTransport):
-    """A connection that ends when either side ends it."""
+class FakeTransport(StringTransport):
+    """An in-memory transport that notifies its protocol when either side closes it."""
 
     protocol = None
 
@@ -34,29 +34,29 @@ class Wire(StringTransport):
 
 
 class Connection:
-    """One request, and what came back so far."""
+    """Sends one HTTP request and gives access to the response received so far."""
 
     def __init__(self, factory, method, path, headers, body):
         self.protocol = factory.buildProtocol(IPv4Address("TCP", "127.0.0.1", 1))
-        self.wire = Wire()
-        self.wire.protocol = self.protocol
-        self.protocol.makeConnection(self.wire)
+        self.transport = FakeTransport()
+        self.transport.protocol = self.protocol
+        self.protocol.makeConnection(self.transport)
         lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {text}" for name, text in headers.items())]
         if body is not None:
             lines.append(f"Content-Length: {len(body)}")
         self.protocol.dataReceived("\r\n".join((*lines, "", "")).encode() + (body or b""))
 
     def send(self, data):
-        """Send more bytes, as fast as the server reads them; gives how many it has read."""
+        """Send bytes until the server stops reading, and return how many it read."""
         sent = 0
-        while sent < len(data) and self.wire.producerState == "producing" and not self.closed:
+        while sent < len(data) and self.transport.producerState == "producing" and not self.closed:
             self.protocol.dataReceived(data[sent : sent + 65536])
             sent = min(len(data), sent + 65536)
         return sent
 
     @property
     def head(self):
-        return self.wire.value().partition(b"\r\n\r\n")[0].decode()
+        return self.transport.value().partition(b"\r\n\r\n")[0].decode()
 
     @property
     def status(self):
@@ -64,7 +64,7 @@ class Connection:
 
     @property
     def body(self):
-        body = self.wire.value().partition(b"\r\n\r\n")[2]
+        body = self.transport.value().partition(b"\r\n\r\n")[2]
         if "chunked" not in self.head.lower():
             return body
         plain = b""
@@ -80,21 +80,21 @@ class Connection:
 
     @property
     def events(self):
-        """(name, data) of each event."""
-        found = []
+        """The name and data of each server-sent event received so far."""
+        events = []
         for block in self.body.decode().split("\n\n"):
             fields = dict(line.split(": ", 1) for line in block.splitlines())
             if "event" in fields:
-                found.append((fields["event"], json.loads(fields["data"])))
-        return found
+                events.append((fields["event"], json.loads(fields["data"])))
+        return events
 
     @property
     def closed(self):
-        return self.wire.disconnecting
+        return self.transport.disconnecting
 
 
-class InMemory(SynchronousTestCase):
-    door = Door(("board.example.org",))
+class WebTestCase(SynchronousTestCase):
+    origin_check = OriginCheck(("board.example.org",))
     make_board = FakeBoard
 
     def setUp(self):
@@ -102,9 +102,9 @@ class InMemory(SynchronousTestCase):
         self.board = self.make_board()
         self.sockets = MemorySockets(self.board)
         self.web = Web(
-            Reach(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), CALL_SECONDS),
+            Reach(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), REQUEST_TIMEOUT_SECONDS),
             HostPort("127.0.0.1", 5559),
-            self.door,
+            self.origin_check,
             sockets=self.sockets,
             reactor=self.reactor,
             instant=lambda: Instant(self.reactor.seconds(), WALL + self.reactor.seconds()),
@@ -120,15 +120,15 @@ class InMemory(SynchronousTestCase):
             self.reactor.advance(0.05)
             self.sockets.turn()
 
-    def ask(self, path, method=None, body=None, **headers):
-        """A request; a dict as body is sent as JSON."""
+    def request(self, path, method=None, body=None, **headers):
+        """Send a request and return its connection. A dict body is sent as JSON."""
         if isinstance(body, dict):
             body = json.dumps(body).encode()
         method = method or ("GET" if body is None else "POST")
-        named = {"Host": HOST} | {name.replace("_", "-"): text for name, text in headers.items()}
-        connection = Connection(self.factory, method, path, named, body)
+        all_headers = {"Host": HOST} | {name.replace("_", "-"): text for name, text in headers.items()}
+        connection = Connection(self.factory, method, path, all_headers, body)
         self.sockets.turn()
         return connection
 
     def listen(self, **query):
-        return self.ask("/api/events?" + urlencode(query, doseq=True))
+        return self.request("/api/events?" + urlencode(query, doseq=True))

@@ -1,4 +1,4 @@
-"""The sockets of a role without ZeroMQ: what it sends is kept, what it receives comes from the test."""
+"""Fake ZeroMQ sockets for a role. They record what the role sends, and the test delivers what it receives."""
 
 from bulletin.transport.bounds import Counters, Full
 
@@ -44,7 +44,10 @@ class Socket:
 
 
 class Router(Socket):
-    """:ivar gone: peers that take nothing."""
+    """A fake ROUTER socket.
+
+    :ivar gone: the identities of peers to which sending fails.
+    """
 
     def __init__(self, transport, **arguments):
         super().__init__(transport, **arguments)
@@ -56,7 +59,7 @@ class Router(Socket):
         return self.bound[0]
 
     def deliver(self, *messages):
-        """One turn of the reactor: ``(envelope, body frames)``."""
+        """Deliver messages in one reactor turn. Each message is a pair of envelope and body frames."""
         for envelope, frames in messages:
             self.received(envelope, frames)
         if self.turn_ended is not None:
@@ -96,7 +99,7 @@ class Transport:
 
 
 class Sockets:
-    """In the place of :class:`bulletin.transport.sockets.Sockets`."""
+    """A fake of :class:`bulletin.transport.sockets.Sockets`."""
 
     Router = Router
     Dealer = Socket

@@ -1,4 +1,4 @@
-"""The commands that twistd gets from this package: names only, nothing is imported until one is run."""
+"""Registers this package's twistd commands. A command's module is imported only when it is run."""
 
 from twisted.application.service import ServiceMaker
 

@@ -1,7 +1,7 @@
-"""``bulletin-server``: the sockets, the disk and the timers around :class:`bulletin.core.server.server.Server`.
+"""``bulletin-server``: connects :class:`bulletin.core.server.server.Server` to sockets, a disk and timers.
 
-After a failed disk, a broken invariant, or a state that differs from the majority's, the process sends nothing more, prints a sentence
-and ends with status 1.
+If the disk fails, an invariant is violated or its state diverges from the majority's, the server stops
+sending, prints an error message and exits with status 1.
 """
 
 import gc
@@ -18,18 +18,18 @@ __all__ = ["Options", "makeService"]
 
 
 def makeService(options: Options) -> "Process":
-    """The service of one server."""
-    # Options are read without a reactor, and these import one.
-    from bulletin.roles.server.control import Control  # noqa: PLC0415
-    from bulletin.roles.server.service import Server  # noqa: PLC0415
-    from bulletin.runtime.process import in_process  # noqa: PLC0415
+    """Create the twistd service for ``bulletin-server``."""
+    # These modules install a reactor, which must not happen before the options are parsed.
+    from bulletin.roles.server.control import ControlService  # noqa: PLC0415
+    from bulletin.roles.server.service import ServerRole  # noqa: PLC0415
+    from bulletin.runtime.process import make_process_service  # noqa: PLC0415
 
-    # With the default of 5 ms, the thread that writes waits longer for the reactor than for the disk.
+    # With the default of 5 ms, the writer thread waits longer for the GIL than for the disk.
     sys.setswitchinterval(0.0005)
-    # A busy server has many new objects and hardly any cycles, so frequent collections only cost time.
+    # A busy server allocates many objects but hardly any cycles, so frequent collections only cost time.
     gc.set_threshold(20_000, 50, 100)
     invocation.server = options["data"]
-    server = Server(options)
-    process = in_process(server, options)
-    Control(server, options["data"]).setServiceParent(process)
+    server = ServerRole(options)
+    process = make_process_service(server, options)
+    ControlService(server, options["data"]).setServiceParent(process)
     return process

@@ -1,12 +1,13 @@
-"""The Unix socket by which ``bulletin-admin`` reaches a running server, with HTTP and JSON.
+"""The control socket: HTTP and JSON on a Unix socket, through which ``bulletin-admin`` reaches a server.
 
 ::
 
-    GET /state                           the server's state, and what it knows of the board
-    POST /vote?member=ID&votes=yes|no    give a server a vote, or take it; repeat it until the outcome is ``done``
-    POST /request                        a client's request as JSON, with all rights
+    GET /state                           the server's state and its view of the cluster
+    POST /vote?member=ID&votes=yes|no    promote or demote a member; repeat until the outcome is ``done``
+    POST /request                        a client request in JSON, run with all permissions
 
-Whoever can open the server's directory may use it.  To look at it by hand: ``curl --unix-socket DIR/control http://x/state``.
+Anyone with access to the server's data directory can use it. To try it by hand: ``curl --unix-socket
+DIR/control http://x/state``.
 """
 
 import json
@@ -23,26 +24,27 @@ from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
 from bulletin.core.server.membership import Answer, ListServers, ServerRow, Servers, SetVote
-from bulletin.monitoring.control_socket import SOCKET, ShortPath
-from bulletin.monitoring.site import bounded
-from bulletin.roles.server.service import Server
+from bulletin.monitoring.control_socket import SOCKET, ControlSocketPath
+from bulletin.monitoring.site import make_bounded_site
+from bulletin.roles.server.service import ServerRole
 from bulletin.runtime.options import version
 
 _log = Logger()
 
-State = dict[str, Any]
-"""The answer to ``GET /state``.
+ServerState = dict[str, Any]
+"""The response body of ``GET /state``.
 
-``servers`` are the board's (without a leader, ``behind`` and ``silent`` are None), or empty before the server has joined a board.
-``roles`` are the brokers, the proxies and the reference.  ``keys`` is the file with the board's keys.
+``servers`` lists the cluster's members, and is empty until this server has joined. Without a leader, their
+``behind`` and ``silent`` are None. ``roles`` lists the connections to brokers, proxies and the reference.
+``keys`` is the path of the board's key file.
 """
 
 
-def state_of(server: Server, answer: Answer) -> State:
-    """The state of a server, with the leader's answer to `ListServers`."""
+def describe_server(server: ServerRole, answer: Answer) -> ServerState:
+    """Return the state of a server, given the leader's answer to `ListServers`."""
     health = server.health()
     servers: list[dict[str, Any]] = []
-    for row in answer.rows if isinstance(answer, Servers) else _known(server):
+    for row in answer.rows if isinstance(answer, Servers) else _local_members(server):
         fields = attrs.asdict(row) | {"member": row.member.hex()}
         fields["address"] = fields.pop("endpoint")
         if not isinstance(answer, Servers):
@@ -59,39 +61,41 @@ def state_of(server: Server, answer: Answer) -> State:
     }
 
 
-def _known(server: Server) -> list[ServerRow]:
-    """The servers of the board, as far as this one knows them without a leader."""
+def _local_members(server: ServerRole) -> list[ServerRow]:
+    """Return the members from this server's own membership, for use when no leader answers."""
     core = server.core
     if core is None or core.is_empty:
         return []
     return [
         ServerRow(
-            seat.member,
-            seat.name,
-            core.addresses.endpoint(seat.member),
-            core.roster.votes(seat.member),
+            peer.member,
+            peer.name,
+            core.addresses.endpoint(peer.member),
+            core.roster.votes(peer.member),
             leads=False,
             behind=0,
             silent=0.0,
         )
-        for seat in core.roster.members
+        for peer in core.roster.members
     ]
 
 
-class _Pages(Resource):
+class _ControlResource(Resource):
     isLeaf = True
 
-    def __init__(self, server: Server) -> None:
+    def __init__(self, server: ServerRole) -> None:
         super().__init__()
         self._server = server
 
     def render(self, request: Any) -> Any:
-        server, respond = self._server, _responder(request)
+        server, respond = self._server, _make_responder(request)
         match request.method, request.path:
             case b"GET", b"/state":
-                server.administer(ListServers(), lambda answer: respond(_json(state_of(server, answer))))
+                server.administer(
+                    ListServers(), lambda answer: respond(_json(describe_server(server, answer)))
+                )
             case b"POST", b"/request":
-                server.ask(request.content.read(), respond)
+                server.handle_request(request.content.read(), respond)
             case b"POST", b"/vote":
                 member, votes = (request.args[name][0].decode() for name in (b"member", b"votes"))
 
@@ -109,13 +113,13 @@ def _json(value: object) -> bytes:
     return json.dumps(value).encode()
 
 
-def _responder(request: Any) -> Callable[[bytes], None]:
-    """A function that sends the response, unless the connection is closed by then."""
-    gone: list[object] = []
-    request.notifyFinish().addErrback(gone.append)
+def _make_responder(request: Any) -> Callable[[bytes], None]:
+    """Return a function that sends a JSON response, unless the client has disconnected."""
+    disconnects: list[object] = []
+    request.notifyFinish().addErrback(disconnects.append)
 
     def respond(body: bytes) -> None:
-        if not gone:
+        if not disconnects:
             request.setHeader(b"content-type", b"application/json")
             request.write(body)
             request.finish()
@@ -123,22 +127,22 @@ def _responder(request: Any) -> Callable[[bytes], None]:
     return respond
 
 
-class Control(Service):
-    """Listens while the server runs.  Without it, the server works, but administrators can't reach it."""
+class ControlService(Service):
+    """Listens on the control socket. If that fails, the server keeps running without admin commands."""
 
-    def __init__(self, server: Server, directory: Path) -> None:
+    def __init__(self, server: ServerRole, directory: Path) -> None:
         self._server = server
         self._directory = directory
-        self._path: ShortPath | None = None
+        self._path: ControlSocketPath | None = None
         self._port: Any = None
 
     def startService(self) -> None:
         super().startService()
         reactor = self._server.reactor
         try:
-            self._path = ShortPath(self._directory)
-            self._path.remove()  # a killed server leaves it
-            site = bounded(_Pages(self._server), reactor)
+            self._path = ControlSocketPath(self._directory)
+            self._path.remove()  # a killed server leaves its socket file behind
+            site = make_bounded_site(_ControlResource(self._server), reactor)
             self._port = reactor.listenUNIX(str(self._path), site, mode=0o600)
         except (OSError, CannotListenError) as error:
             _log.warn(
@@ -152,7 +156,7 @@ class Control(Service):
         if self._port is not None:
             try:
                 await self._port.stopListening()
-            except FileNotFoundError:  # the directory is gone, and Twisted stopped there
+            except FileNotFoundError:  # the directory was removed, which interrupts Twisted's cleanup
                 self._port.factory.doStop()
         if self._path is not None:
             self._path.close()

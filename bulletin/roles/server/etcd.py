@@ -1,4 +1,4 @@
-"""A client for etcd's gateway, which speaks HTTP and JSON."""
+"""A client for etcd's HTTP/JSON gateway."""
 
 import json
 from collections.abc import Callable
@@ -18,25 +18,31 @@ from bulletin.core.etcd.keys import WATCH, Json
 from bulletin.core.etcd.requests import Ask
 from bulletin.roles.server.options import EtcdAddress
 
-LOGIN: Final = "/v3/auth/authenticate"
+LOGIN_PATH: Final = "/v3/auth/authenticate"
 
 UNAVAILABLE: Final = 14
-"""gRPC's code for an error that another member may not have."""
+"""The gRPC status code for an error that may not occur on another etcd member."""
 
 UNAUTHENTICATED: Final = 16
-"""gRPC's code for an expired token."""
+"""The gRPC status code for an expired token."""
 
 USERS_CHANGED: Final = "revision of auth store is old"
-"""Part of etcd's message for a signed token (``--auth-token=jwt``) after a user or role has changed.  The code alone is ambiguous."""
+"""Part of etcd's error message for a JWT (``--auth-token=jwt``) that predates a change to users or roles.
 
-HTTPConnectionPool._factory.noisy = False  # noqa: SLF001 - there is no other way to keep each connection out of the log
+The status code alone does not identify this error.
+"""
+
+HTTPConnectionPool._factory.noisy = False  # noqa: SLF001 - the only way to stop Twisted from logging each connection
 
 
-class _Lines(Protocol):
-    """Reads an answer: one line of JSON, or many for a watch.  ``ended`` fires with the reason of the end."""
+class _LineReader(Protocol):
+    """Splits a response body into lines of JSON: one line, or many for a watch.
 
-    def __init__(self, came: Callable[[bytes], None]) -> None:
-        self._came = came
+    ``ended`` fires with the reason why the body ended.
+    """
+
+    def __init__(self, on_line: Callable[[bytes], None]) -> None:
+        self._on_line = on_line
         self._parts: list[bytes] = []
         self.ended: Deferred[str] = Deferred()
 
@@ -44,36 +50,36 @@ class _Lines(Protocol):
         first, *more = data.split(b"\n")
         self._parts.append(first)
         for part in more:
-            self._take()
+            self._flush_line()
             self._parts.append(part)
 
-    def _take(self) -> None:
+    def _flush_line(self) -> None:
         line, self._parts = b"".join(self._parts), []
         if line.strip():
-            self._came(line)
+            self._on_line(line)
 
     def connectionLost(self, reason: Failure = connectionDone) -> None:
-        self._take()
+        self._flush_line()
         self.ended.callback(reason.getErrorMessage())
 
 
-def _read(line: bytes, status: int) -> Json:
-    """An answer as the core reads it.  Since etcd 3.6, only the HTTP status distinguishes an error."""
+def _parse_response(line: bytes, status: int) -> Json:
+    """Decode a response line for the core. Since etcd 3.6, only the HTTP status identifies an error."""
     try:
-        answer = json.loads(line)
+        response = json.loads(line)
     except ValueError:
-        answer = None
-    if not isinstance(answer, dict):  # plain text, such as a refused certificate
-        said = line[:200].decode(errors="replace").strip()
-        return {"error": said, "message": said, "code": UNAVAILABLE}
+        response = None
+    if not isinstance(response, dict):  # plain text, such as the error for a rejected certificate
+        message = line[:200].decode(errors="replace").strip()
+        return {"error": message, "message": message, "code": UNAVAILABLE}
     if status == OK:
-        return answer
-    said = answer.get("message", f"HTTP status {status}")
-    return {"error": said, "message": said, **answer}
+        return response
+    message = response.get("message", f"HTTP status {status}")
+    return {"error": message, "message": message, **response}
 
 
 @implementer(IPolicyForHTTPS)
-class _Policy:
+class _TlsPolicy:
     def __init__(self, tls: Callable[[str], Any]) -> None:
         self._tls = tls
 
@@ -82,81 +88,87 @@ class _Policy:
         return self._tls(hostname.decode())
 
 
-def _why(error: Exception) -> str:
-    """The reason of a failure, in the system's words."""
-    reasons = getattr(error, "reasons", None)  # Twisted wraps what happened after the connection
+def _failure_reason(error: Exception) -> str:
+    """Return the message of the error that made a request fail."""
+    reasons = getattr(error, "reasons", None)  # Twisted wraps errors that occur after connecting
     return str(reasons[0].value if reasons else error)
 
 
 class EtcdClient:
-    """Asks etcd, one member at a time."""
+    """Sends requests to etcd, using one member at a time."""
 
     answered: Callable[[Ask, Json | str], None]
-    """Gets the answers, or why there is none.  Set it before the first request."""
+    """Called with each response, or with the reason why there is none. Set it before the first request."""
 
     def __init__(self, reactor: Any, address: EtcdAddress, tls: Callable[[str], Any] | None = None) -> None:
         self._reactor = reactor
         self._address = address
         self._tls = tls
-        self._place = -1
+        self._member_index = -1
         self._pool = HTTPConnectionPool(reactor)
-        self._asked: set[Deferred[None]] = set()
+        self._pending: set[Deferred[None]] = set()
 
-    def ask(self, ask: Ask) -> None:
-        """Send a request.  A new place cancels all earlier requests."""
-        if ask.place != self._place:
+    def send(self, request: Ask) -> None:
+        """Send a request. If it is for another etcd member than the last one, cancel all pending requests."""
+        if request.place != self._member_index:
             self.close()
-            self._place = ask.place
+            self._member_index = request.place
             self._connect()
-        asked = Deferred.fromCoroutine(self._ask(ask))
-        self._asked.add(asked)
-        asked.addBoth(lambda _: self._asked.discard(asked))
+        task = Deferred.fromCoroutine(self._send(request))
+        self._pending.add(task)
+        task.addBoth(lambda _: self._pending.discard(task))
 
     def close(self) -> None:
-        """Cancel all requests."""
-        self._place = -1
-        for asked in list(self._asked):
-            asked.cancel()
+        """Cancel all pending requests and close idle connections."""
+        self._member_index = -1
+        for task in list(self._pending):
+            task.cancel()
         self._pool.closeCachedConnections()
 
     def _connect(self) -> None:
         members = self._address.members
         scheme = "http" if self._tls is None else "https"
-        self._url = f"{scheme}://{members[self._place % len(members)]}"
+        self._url = f"{scheme}://{members[self._member_index % len(members)]}"
         self._pool = HTTPConnectionPool(self._reactor)
         self._pool.maxPersistentPerHost = 16
         self._pool.retryAutomatically = False
-        policy = {} if self._tls is None else {"contextFactory": _Policy(self._tls)}
+        policy = {} if self._tls is None else {"contextFactory": _TlsPolicy(self._tls)}
         self._agent = Agent(self._reactor, connectTimeout=1.0, pool=self._pool, **policy)
         self._headers = Headers({"content-type": ["application/json"]})
-        self._login = DeferredLock()
+        self._login_lock = DeferredLock()
 
-    async def _ask(self, ask: Ask) -> None:
-        answers = 0
+    async def _send(self, request: Ask) -> None:
+        responses = 0
 
-        def came(answer: Json) -> None:
-            nonlocal answers
-            answers += 1
-            said = str(answer.get("message"))
-            # After an expired token, the next member is asked with a new one.
-            expired = answer.get("code") == UNAUTHENTICATED or USERS_CHANGED in said
-            self.answered(ask, said if expired else answer)
+        def on_response(response: Json) -> None:
+            nonlocal responses
+            responses += 1
+            message = str(response.get("message"))
+            # Report a stale token as a failure, so that the core moves to the next member and logs in again.
+            expired = response.get("code") == UNAUTHENTICATED or USERS_CHANGED in message
+            self.answered(request, message if expired else response)
 
         try:
             if self._address.user:
-                async with self._login:
+                async with self._login_lock:
                     await self._log_in()
-            why = await self._post(ask.path, ask.body, came)
-        except Exception as error:  # noqa: BLE001 - the core is told
-            why = _why(error)
-        if ask.place == self._place and (ask.path == WATCH or not answers):
-            self.answered(ask, why)
+            reason = await self._post(request.path, request.body, on_response)
+        except Exception as error:  # noqa: BLE001 - reported to the core
+            reason = _failure_reason(error)
+        if request.place == self._member_index and (request.path == WATCH or not responses):
+            self.answered(request, reason)
 
-    async def _post(self, path: str, body: Json, came: Callable[[Json], None]) -> str:
-        """Send a request, and return the reason of the answer's end."""
-        place, data = self._place, FileBodyProducer(BytesIO(json.dumps(body).encode()))
+    async def _post(self, path: str, body: Json, on_response: Callable[[Json], None]) -> str:
+        """Post a request, pass on each response line, and return the reason why the response ended."""
+        member_index, data = self._member_index, FileBodyProducer(BytesIO(json.dumps(body).encode()))
         response = await self._agent.request(b"POST", (self._url + path).encode(), self._headers, data)
-        lines = _Lines(lambda line: came(_read(line, response.code)) if place == self._place else None)
+        lines = _LineReader(
+            lambda line: (
+                on_response(_parse_response(line, response.code))
+                if member_index == self._member_index
+                else None
+            )
+        )
         response.deliverBody(lines)
         try:
             return await lines.ended
@@ -165,12 +177,12 @@ class EtcdClient:
                 lines.transport.loseConnection()
 
     async def _log_in(self) -> None:
-        """Get a token, unless there is one."""
+        """Authenticate with etcd, unless the client already has a token."""
         if self._headers.hasHeader("authorization"):
             return
-        answers: list[Json] = []
+        responses: list[Json] = []
         account: Json = {"name": self._address.user, "password": self._address.password}
-        why = await self._post(LOGIN, account, answers.append)
-        if not answers or "token" not in answers[0]:
-            raise PermissionError(f"login: {answers[0].get('message') if answers else why}")
-        self._headers.setRawHeaders("authorization", [answers[0]["token"]])
+        reason = await self._post(LOGIN_PATH, account, responses.append)
+        if not responses or "token" not in responses[0]:
+            raise PermissionError(f"login: {responses[0].get('message') if responses else reason}")
+        self._headers.setRawHeaders("authorization", [responses[0]["token"]])

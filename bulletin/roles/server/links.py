@@ -1,7 +1,7 @@
-"""The sockets of a server: one to each broker, the proxies, the reference and each other server, and one on which it listens.
+"""A server's sockets: one for each broker and peer, for the proxies, for the reference, and for listening.
 
-Messages to a role that is away or does not read are dropped, and each protocol repeats what matters.  Only replies to a connected
-broker wait a little.
+Messages to a role that is down or not reading are dropped; each protocol retransmits what matters. Only
+replies to a connected broker are queued, up to a limit.
 """
 
 from collections.abc import Iterable, Mapping
@@ -26,14 +26,14 @@ if TYPE_CHECKING:
 _log = Logger()
 
 
-class Links:
-    """All sockets of one server, for :class:`bulletin.core.server.outlets.Outlets`."""
+class ServerSockets:
+    """Owns a server's sockets and implements :class:`bulletin.core.server.outlets.Outlets` with them."""
 
     def __init__(self, role: "Role", options: Mapping[str, Any], server: "Server") -> None:
         self._role = role
         self._options = options
         self._server = server
-        self._fellows: dict[bytes, Dealer] = {}
+        self._peers: dict[bytes, Dealer] = {}
         sockets, transport, watch = role.sockets, role.transport, role.watch
         router = sockets.Router(
             transport,
@@ -61,7 +61,7 @@ class Links:
         self._publisher: Publisher = watch("publications", publisher)
 
     def connections(self) -> list[dict[str, Any]]:
-        """The connections to other roles than servers, for :mod:`bulletin.roles.server.control`."""
+        """Describe the connections to brokers, proxies and the reference, for the control socket's ``/state``."""
         options = self._options
         rows: list[tuple[str, str, Dealer | Publisher]] = [
             *(("broker", *pair) for pair in zip(options["broker"], self._brokers, strict=True)),
@@ -73,41 +73,42 @@ class Links:
             for role, address, socket in rows
         ]
 
-    def reach(self, fellows: "Iterable[Reach]") -> None:
-        """Connect to other servers, also to those that moved.
+    def reach(self, peers: "Iterable[Reach]") -> None:
+        """Connect to peers, replacing any previous connection. A peer without an endpoint is disconnected.
 
-        If a new endpoint can't be used, the old connection stays.  Messages that wait for the old endpoint are dropped.
+        If a new endpoint is invalid, the old connection is kept. Messages still queued for a replaced
+        connection are dropped.
         """
-        for fellow in fellows:
-            before = self._fellows.get(fellow.member)
-            if fellow.endpoint:
+        for peer in peers:
+            previous = self._peers.get(peer.member)
+            if peer.endpoint:
                 try:
-                    endpoint = parse_endpoint(fellow.endpoint, listen=False)
+                    endpoint = parse_endpoint(peer.endpoint, listen=False)
                     dealer = self._role.sockets.Dealer(
                         self._role.transport,
                         connect=[endpoint],
                         received=self._server.unexpected,
-                        linked=partial(self._server.link_changed, fellow.member),
+                        linked=partial(self._server.link_changed, peer.member),
                         max_backlog=0,
                     )
                 except EndpointError as error:
-                    sentence = "Cannot connect to server {name}: {why}. Correct its --advertise."
-                    _log.error(sentence, name=fellow.name, why=str(error))
+                    message = "Cannot connect to server {name}: {why}. Correct its --advertise."
+                    _log.error(message, name=peer.name, why=str(error))
                     continue
-                self._fellows[fellow.member] = self._role.watch(f"to-{fellow.name}", dealer)
-            elif before is not None:
-                del self._fellows[fellow.member]
-            if before is not None:
-                before.close()
+                self._peers[peer.member] = self._role.watch(f"to-{peer.name}", dealer)
+            elif previous is not None:
+                del self._peers[peer.member]
+            if previous is not None:
+                previous.close()
 
     def to_peers(self, frames: Iterable[Frame]) -> None:
         for frame in frames:
-            dealer = self._fellows.get(frame.receiver)
+            dealer = self._peers.get(frame.receiver)
             if dealer is not None:
                 _send(dealer, peer_wire.encode(frame))
 
     def to_brokers(self, messages: Iterable[tuple[int, ToBroker]]) -> None:
-        """Send messages to brokers.  Heartbeats are not queued."""
+        """Send messages to brokers. Heartbeats are dropped rather than queued behind a backlog."""
         for number, message in messages:
             dealer = self._brokers[number]
             if isinstance(message, Replies) or not dealer.counters.backlog:
@@ -130,4 +131,4 @@ def _send(dealer: "Dealer", frame: bytes) -> None:
     try:
         dealer.send(frame)
     except Full:
-        return  # the socket counts it
+        return  # the socket counts the dropped message

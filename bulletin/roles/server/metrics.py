@@ -1,4 +1,4 @@
-"""A server's metrics: a table with the name, the value and the help text of each."""
+"""A server's metrics, as tables of names, values and help texts."""
 
 import math
 from collections.abc import Iterator, Mapping
@@ -13,7 +13,7 @@ from bulletin.core.store.interface import Store
 from bulletin.monitoring.metrics import Sample
 
 _REFUSALS: Final = dict.fromkeys((code.value.code for code in Code), 0)
-"""All codes start at 0.  Prometheus sees no increase in a series that begins with a higher number."""
+"""Every code is exported from the start, at 0: Prometheus misses the first increase of a new series."""
 
 _ROLES: Final = ("follower", "pre-candidate", "candidate", "leader")
 
@@ -23,23 +23,23 @@ def _sample(name: str, value: float | None, help_: str, **labels: str) -> Sample
     return Sample(name, help_, math.nan if value is None else float(value), kind, labels)
 
 
-def _each(name: str, label: str, values: Mapping[str, float], help_: str) -> Iterator[Sample]:
-    """A series for each value of a label."""
+def _labelled_samples(name: str, label: str, values: Mapping[str, float], help_: str) -> Iterator[Sample]:
+    """Yield one sample for each value of a label."""
     for key, value in values.items():
         yield _sample(name, value, help_, **{label: key})
 
 
-def _current(kinds: Any, current: Any) -> dict[str, float]:
+def _one_hot(kinds: Any, current: Any) -> dict[str, float]:
     return {kind.name.lower(): float(kind is current) for kind in kinds}
 
 
-def disk_full(*, full: bool) -> Sample:
-    """The sample that a server has even before it can start."""
+def disk_full_sample(*, full: bool) -> Sample:
+    """Return the ``server_disk_full`` gauge, which is exported even if a full disk prevents startup."""
     return _sample("server_disk_full", full, "1 while the disk has too little room for writes.")
 
 
-def samples_of(server: Server, store: Store) -> Iterator[Sample]:
-    """All samples of a server."""
+def server_samples(server: Server, store: Store) -> Iterator[Sample]:
+    """Yield all metrics of a running server."""
     now, clock, counts, counters = server.now, server.time, server.requests.counts, server.counters
     is_empty, brokers = server.is_empty, server.brokers
     for row in (
@@ -82,7 +82,7 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
     ):
         yield _sample(*row)
     rounds = attrs.asdict(server.timekeeping.counters)
-    for each in (
+    for row in (
         (
             "server_refused_total",
             "code",
@@ -101,18 +101,18 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
         (
             "clock_state",
             "state",
-            _current(State, clock.state(now)),
+            _one_hot(State, clock.state(now)),
             "1 for the current state of the server's clock.",
         ),
         ("clock_rounds_total", "what", rounds, "Clock checks by the reference, by result."),
     ):
-        yield from _each(*each)
-    yield disk_full(full=server.is_full)
+        yield from _labelled_samples(*row)
+    yield disk_full_sample(full=server.is_full)
     if not is_empty:
-        yield from _log(server)
+        yield from _log_samples(server)
 
 
-def _log(server: Server) -> Iterator[Sample]:
+def _log_samples(server: Server) -> Iterator[Sample]:
     log, status, marks = server.log, server.log.status(), server.board.marks()
     for row in (
         ("log_term", log.term, "The current election term."),
@@ -142,10 +142,10 @@ def _log(server: Server) -> Iterator[Sample]:
     ):
         yield _sample(*row)
     roles = dict.fromkeys(_ROLES, 0.0) | {"leader" if log.leads else "follower": 1.0}
-    followers = {server.cluster.name(one.member) or "": one for one in log.followers()}
-    behind = {name: one.behind for name, one in followers.items()}
-    silent = {name: max(0.0, server.now.monotonic - one.heard) for name, one in followers.items()}
-    for each in (
+    followers = {server.cluster.name(follower.member) or "": follower for follower in log.followers()}
+    behind = {name: follower.behind for name, follower in followers.items()}
+    silent = {name: max(0.0, server.now.monotonic - follower.heard) for name, follower in followers.items()}
+    for row in (
         ("log_role", "role", roles, "1 for the server's current role."),
         ("log_leader", "leader", {server.leader or "": 1.0}, "1 for the current leader."),
         ("log_follower_behind_entries", "follower", behind, "Log entries that it lacks; leader only."),
@@ -157,4 +157,4 @@ def _log(server: Server) -> Iterator[Sample]:
             "Index of the data with this digest.",
         ),
     ):
-        yield from _each(*each)
+        yield from _labelled_samples(*row)

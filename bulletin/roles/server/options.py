@@ -28,32 +28,32 @@ from bulletin.runtime.options import (
     endpoints,
     integer,
     listening,
-    needs_code,
     with_scheme_and_port,
+    write_execute_error_message,
 )
 from bulletin.storage.data_pool import Place, take_place
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
-DATA: Final = "bulletin-server-data"
+DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
 
 ETCD_PORT: Final = 2379
 
-_ETCD: Final = re.compile(
+_ETCD_URL: Final = re.compile(
     r"etcd(?P<tls>s?)://((?P<user>[^:@/?#]+):(?P<password>[^:@/?#]+)@)?(?P<hosts>[^@/?#]+)(/(?P<name>[\w./-]*))?(\?(?P<files>[^@#]*))?"
 )
 
 
 @attrs.frozen
 class EtcdAddress:
-    """The value of ``--log``: an etcd that has the board's log.
+    """The parsed value of ``--log``: the etcd cluster that stores the board's log.
 
     ::
 
         etcd://HOST:2379,HOST:2379,HOST:2379/NAME
         etcds://USER:PASSWORD@HOST:2379/NAME?ca=FILE&cert=FILE&key=FILE
 
-    The name is the prefix of the board's keys.  ``ca`` has the certificates to trust, instead of the system's; ``cert`` and ``key``
-    identify this server.
+    ``NAME`` is the prefix of the board's keys. ``ca`` holds the certificates to trust instead of the
+    system's. ``cert`` and ``key`` are this server's client certificate.
     """
 
     url: str = attrs.field(repr=False)
@@ -65,55 +65,57 @@ class EtcdAddress:
     files: dict[str, Path] = attrs.Factory(dict)
 
 
-def _etcd_address(text: str) -> EtcdAddress:
-    found = _ETCD.fullmatch(text)
-    files = {key: Path(path).expanduser() for key, path in parse_qsl((found and found["files"]) or "")}
-    if not found or set(files) - ({"ca", "cert", "key"} if found["tls"] else set()):
-        raise Mistake(  # without the text, which may have a password
+def _parse_etcd_address(text: str) -> EtcdAddress:
+    match = _ETCD_URL.fullmatch(text)
+    files = {key: Path(path).expanduser() for key, path in parse_qsl((match and match["files"]) or "")}
+    if not match or set(files) - ({"ca", "cert", "key"} if match["tls"] else set()):
+        raise Mistake(  # do not echo the text: it may contain a password
             f"it must have the form etcd://HOST:{ETCD_PORT},HOST:{ETCD_PORT}/NAME or"
             f" etcds://USER:PASSWORD@HOST:{ETCD_PORT}/NAME?ca=FILE&cert=FILE&key=FILE, with %40 for @, %2F for / and %3A for :"
         )
     if ("cert" in files) != ("key" in files):
         raise Mistake("use cert and key together")
     members = []
-    for host in found["hosts"].split(","):
-        whole = f"{host}:{ETCD_PORT}" if host.endswith("]") or ":" not in host else host
-        members.append(":".join(map(str, parse_host_port(whole, listen=False))))
-    name = (found["name"] or "").strip("/") or "bulletin"
-    user, password = unquote(found["user"] or ""), unquote(found["password"] or "")
-    return EtcdAddress(text, tuple(members), name, bool(found["tls"]), user, password, files)
+    for host in match["hosts"].split(","):
+        host_port = f"{host}:{ETCD_PORT}" if host.endswith("]") or ":" not in host else host
+        members.append(":".join(map(str, parse_host_port(host_port, listen=False))))
+    name = (match["name"] or "").strip("/") or "bulletin"
+    user, password = unquote(match["user"] or ""), unquote(match["password"] or "")
+    return EtcdAddress(text, tuple(members), name, bool(match["tls"]), user, password, files)
 
 
-LOG: Final = Kind(_etcd_address)
+LOG: Final = Kind(_parse_etcd_address)
 
 
 def tls_options(address: EtcdAddress) -> Any:
-    """TLS for connections to etcd: a function from a host's name to Twisted's options.
+    """Return a function that creates Twisted's TLS client options for an etcd host name.
 
-    OpenSSL's binding is loaded here, since :class:`bulletin.runtime.options.RoleOptions` keeps it out afterwards.
+    pyOpenSSL must be imported here, because :class:`bulletin.runtime.options.RoleOptions` blocks its import
+    after parsing.
     """
     try:
-        from OpenSSL import SSL, crypto  # noqa: PLC0415 - only for those who use it
-        from twisted.internet import ssl  # noqa: PLC0415 - the same
+        from OpenSSL import SSL, crypto  # noqa: PLC0415 - optional dependency
+        from twisted.internet import ssl  # noqa: PLC0415 - optional dependency
     except ImportError:
         raise Mistake("etcds:// needs more packages. Install them: pip install 'twisted[tls]'") from None
-    files, begin = address.files, b"-----BEGIN CERTIFICATE-----"
+    files, pem_header = address.files, b"-----BEGIN CERTIFICATE-----"
     trust = identity = None
     try:
-        # Each connection needs such a callback.  If the first one failed, the log would only say that etcd doesn't answer.
+        # Every connection needs a callback like this one. If the system forbids callbacks, fail now: later
+        # the log would only say that etcd does not answer.
         SSL.Context(SSL.TLS_METHOD).set_verify(SSL.VERIFY_PEER, lambda *_: True)
         if "ca" in files:
-            blocks = files["ca"].read_bytes().split(begin)[1:]
+            blocks = files["ca"].read_bytes().split(pem_header)[1:]
             if not blocks:
                 raise ValueError("no certificate in ca")
             trust = ssl.trustRootFromCertificates(
-                [ssl.Certificate.loadPEM(begin + block) for block in blocks]
+                [ssl.Certificate.loadPEM(pem_header + block) for block in blocks]
             )
         if "cert" in files:
-            both = files["cert"].read_bytes() + b"\n" + files["key"].read_bytes()
-            identity = ssl.PrivateCertificate.loadPEM(both)
+            pem = files["cert"].read_bytes() + b"\n" + files["key"].read_bytes()
+            identity = ssl.PrivateCertificate.loadPEM(pem)
     except MemoryError:
-        raise Mistake(needs_code("etcds://", "bulletin-server@")) from None
+        raise Mistake(write_execute_error_message("etcds://", "bulletin-server@")) from None
     except OSError as error:
         raise Mistake(f"cannot read {error.filename}: {error.strerror}") from None
     except (VerifyError, crypto.Error, SSL.Error, ValueError) as error:
@@ -121,17 +123,18 @@ def tls_options(address: EtcdAddress) -> Any:
     return lambda host: ssl.optionsForClientTLS(host, trustRoot=trust, clientCertificate=identity)
 
 
-def own_endpoint(listen: str) -> str:
-    """The value of ``--advertise auto``: the IPv4 address of this machine's host name, which Docker writes into ``/etc/hosts``.
+def detect_advertised_endpoint(listen: str) -> str:
+    """Resolve ``--advertise auto`` to the IPv4 address of the host name, which Docker puts in ``/etc/hosts``.
 
-    :param listen: a checked endpoint.  If it has a host, it is the result.
+    :param listen: the validated ``--listen`` endpoint. Unless its host is a wildcard, it is returned
+        unchanged.
     """
     if not is_wildcard(listen):
         return listen
     name = socket.gethostname()
     with suppress(OSError):
         address = socket.gethostbyname(name)
-        if not address.startswith("127."):  # as in a fresh Debian
+        if not address.startswith("127."):  # Debian maps the host name to a loopback address by default
             return f"{TCP}{address}:{listen.rpartition(':')[2]}"
     advice = "Give one, such as --advertise tcp://10.0.0.2:5561"
     raise Mistake(
@@ -139,11 +142,11 @@ def own_endpoint(listen: str) -> str:
     )
 
 
-def _advertised(text: str) -> str:
-    """Check an endpoint.  Port 0 stands for the port of ``--listen``."""
+def _parse_advertised(text: str) -> str:
+    """Parse the value of ``--advertise``. A missing port becomes 0, which means the port of ``--listen``."""
     if text == "auto":
         return text
-    parse_endpoint(with_scheme_and_port(text, 1), listen=False)  # refuses port 0
+    parse_endpoint(with_scheme_and_port(text, 1), listen=False)  # rejects an explicit port 0
     return parse_endpoint(with_scheme_and_port(text, 0), listen=True)
 
 
@@ -152,14 +155,18 @@ class Options(RoleOptions):
 
     etcd_tls: Any = None
     place: Place | None = None
-    """The place in ``--data-pool``, which is locked until the process ends."""
+    """The slot taken in ``--data-pool``. It stays locked until the process exits."""
 
     table: ClassVar = (
         Option("name", NAME, "the server's name; each server needs a name of its own"),
         listening("listen", "the other servers", 5561),
-        Option("advertise", Kind(_advertised), "its address for the other servers, if not --listen, or auto"),
+        Option(
+            "advertise",
+            Kind(_parse_advertised),
+            "its address for the other servers, if not --listen, or auto",
+        ),
         Option("publications", choice("full", "flat"), "flat: publish no copy of posts in 'data'", "full"),
-        Option("data", DIRECTORY, f"its data directory, {DATA} if not given"),
+        Option("data", DIRECTORY, f"its data directory, {DEFAULT_DATA_DIRECTORY} if not given"),
         Option("data-pool", DIRECTORY, "instead of --name and --data: where each server takes a free name"),
         Option("broker", endpoints(listen=False), "the brokers' --servers", f"{TCP}127.0.0.1:5556"),
         Option("proxy", endpoints(listen=False), "the proxies' --publishers", f"{TCP}127.0.0.1:5557"),
@@ -188,20 +195,20 @@ class Options(RoleOptions):
     )
 
     def check(self) -> None:
-        """Choose the endpoint for other servers, and the data directory."""
+        """Determine the advertised endpoint, the server's name and its data directory."""
         listen = self["listen"][0]
         if self["advertise"] is None and is_wildcard(listen):
             raise Mistake(
                 f"other servers cannot connect to --listen {listen}. Tell them where, such as --advertise tcp://10.0.0.2:5561"
             )
         if self["advertise"] in {None, "auto"}:
-            self["advertise"] = own_endpoint(listen)
+            self["advertise"] = detect_advertised_endpoint(listen)
         if self["log"] is not None and self["log"].encrypted:
             self.etcd_tls = tls_options(self["log"])
         if self["data-pool"] is None:
             if self["name"] is None:
                 raise Mistake("--name is required (or set BULLETIN_NAME)")
-            self["data"] = self["data"] or DIRECTORY.parse(DATA)
+            self["data"] = self["data"] or DIRECTORY.parse(DEFAULT_DATA_DIRECTORY)
             return
         if self["name"] is not None or self["data"] is not None:
             raise Mistake("use either --data-pool, or --name and --data")

@@ -1,4 +1,4 @@
-"""The service of one server."""
+"""The Twisted service that runs one server."""
 
 import hashlib
 import shutil
@@ -25,8 +25,8 @@ from bulletin.core.wire.replies import refuse
 from bulletin.core.wire.requests import read
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
-from bulletin.roles.server.links import Links
-from bulletin.roles.server.metrics import disk_full, samples_of
+from bulletin.roles.server.links import ServerSockets
+from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import harmless
@@ -40,17 +40,20 @@ if TYPE_CHECKING:
 
     from bulletin.roles.server.etcd import EtcdClient
 
-MEASURE_SECONDS: Final = 5.0
-"""How often free space is measured, and how often a server looks for room if its disk is too full for a start."""
+DISK_CHECK_INTERVAL_SECONDS: Final = 5.0
+"""How often free disk space is measured, and how often startup is retried while the disk is full."""
 
-ROOM: Final = 8
-"""A server takes no writes if its disk has less room than this, in times of ``--ballast``."""
+FREE_SPACE_BALLAST_FACTOR: Final = 8
+"""A server refuses writes while its free disk space is below this multiple of ``--ballast``."""
 
 _log = Logger()
 
 
-def key_of(password: bytes, salt: bytes) -> bytes:
-    """Derive a key from a password.  It takes a tenth of a second and 32 MiB.  Stored passwords depend on these numbers."""
+def derive_key(password: bytes, salt: bytes) -> bytes:
+    """Derive a key from a password with scrypt, which takes about 0.1 s and 32 MiB.
+
+    Changing the parameters would invalidate all stored passwords.
+    """
     return hashlib.scrypt(password, salt=salt, n=2**15, r=8, p=1, maxmem=64 * MIB, dklen=64)
 
 
@@ -58,13 +61,13 @@ def _warn(note: str) -> None:
     _log.warn("{note}", note=note)
 
 
-class Server(Role):
-    """A server of the board: creates its store, core, sockets and timers, and closes them again.
+class ServerRole(Role):
+    """Creates a server's store, core, sockets and timers, and closes them at shutdown.
 
-    It is also the :class:`bulletin.core.server.outlets.Voice` of its core.
+    It also implements :class:`bulletin.core.server.outlets.Voice` for the core.
 
-    :param rng: replaces the system's generator in tests.
-    :param make_store: replaces the disk in tests.
+    :param rng: replaces the system's random generator in tests.
+    :param make_store: replaces the disk store in tests.
     """
 
     label = "server"
@@ -80,88 +83,88 @@ class Server(Role):
         super().__init__(http=options["http"], keys=options["keys"], **arguments)
         self.options = options
         self._rng = rng or SystemRandom()
-        self._make_store = make_store or self._disk
-        self._passwords = ThreadPoolExecutor(2, "passwords")
+        self._make_store = make_store or self._make_disk_store
+        self._password_pool = ThreadPoolExecutor(2, "passwords")
         self._drained: Deferred[None] | None = None
-        self._ticked = 0.0
-        self._gap = RecentMaximum()
+        self._last_tick = 0.0
+        self._tick_gap = RecentMaximum()
         self._store: Store | None = None
         self.core: core.Server | None = None
-        self.links: Links | None = None
+        self.links: ServerSockets | None = None
         self._etcd_client: EtcdClient | None = None
-        self._full: str | None = None
-        """Why the full disk prevents the start, or None."""
-        self._looks: Any = None
-        """The next look for room on it."""
+        self._disk_full_reason: str | None = None
+        """The error message while a full disk prevents startup, otherwise None."""
+        self._open_retry: Any = None
+        """The timer for the next attempt to open the store on a full disk."""
 
-    # For administrators
+    # Requests from the control socket
 
-    def administer(self, question: Question, done: Callable[[Answer], object]) -> None:
+    def administer(self, request: Question, done: Callable[[Answer], object]) -> None:
         if self.core is None:
             done(VoteSet(Outcome.NO_LEADER))
         else:
-            self.core.administer(question, done)
+            self.core.administer(request, done)
 
-    def ask(self, body: bytes, done: Callable[[bytes], object]) -> None:
+    def handle_request(self, body: bytes, done: Callable[[bytes], object]) -> None:
         if self.core is None or self.core.is_stopped:
-            refusal = Refusal(Code.NO_SERVERS if self._full is None else Code.DISK_FULL)
+            refusal = Refusal(Code.NO_SERVERS if self._disk_full_reason is None else Code.DISK_FULL)
             done(refuse(read(body).heading, refusal, 0, self.now().wall))
         else:
             self.core.ask(body, done)
 
-    # From start to stop
+    # Startup and shutdown
 
     def open(self) -> None:
-        """Open the disk, then the sockets.  If the disk is too full for that, wait for room."""
-        store = self._make_store(self._from_thread, self._disk_failed)
+        """Open the store, then the sockets. If the disk is too full for that, retry periodically."""
+        store = self._make_store(self._call_from_thread, self._disk_failed)
         try:
             opened = store.open()
         except StoreFull as error:
-            self._be_full(str(error))
-            self._look_later()
+            self._report_disk_full(str(error))
+            self._schedule_open_retry()
             return
         except StoreError as error:
             raise StartError(str(error)) from None
         for note in opened.notes:
             _warn(note)
-        self._full = None
+        self._disk_full_reason = None
         try:
-            self._begin(store, opened)
+            self._start_core(store, opened)
         except BaseException:
             store.close(lambda: None)
             raise
         self._store = store
 
-    def _be_full(self, full: str) -> None:
-        if full != self._full:
-            self._full = full
-            _warn(full)
+    def _report_disk_full(self, reason: str) -> None:
+        if reason != self._disk_full_reason:
+            self._disk_full_reason = reason
+            _warn(reason)
 
-    def _look_later(self) -> None:
-        if self._full is not None:  # else the service was stopped before the store was closed
-            self._looks = self.reactor.callLater(MEASURE_SECONDS, self._open_late)
+    def _schedule_open_retry(self) -> None:
+        if self._disk_full_reason is not None:  # None: the service was stopped in the meantime
+            self._open_retry = self.reactor.callLater(DISK_CHECK_INTERVAL_SECONDS, self._retry_open)
 
-    def _open_late(self) -> None:
-        self._looks = None
+    def _retry_open(self) -> None:
+        self._open_retry = None
         try:
             self.open()
         except (StartError, EndpointError) as error:
             self.stop(f"{str(error).rstrip('.')}.")
-        except Exception:  # noqa: BLE001 - logged; nobody would look for room any more
+        except Exception:  # noqa: BLE001 - logged; stop, since no further retry is scheduled
             self.broken()
             self.stop(BROKEN)
 
-    def _begin(self, store: Store, opened: Opened) -> None:
+    def _start_core(self, store: Store, opened: Opened) -> None:
         options, address = self.options, self.options["log"]
-        foreign = identity_refusal(opened, options["name"], etcd=address is not None)
-        if foreign is not None:
-            raise StartError(foreign)
+        mismatch = identity_refusal(opened, options["name"], etcd=address is not None)
+        if mismatch is not None:
+            raise StartError(mismatch)
         etcd = None
         if address is not None:
-            from bulletin.roles.server.etcd import EtcdClient  # noqa: PLC0415 - Twisted's client is large
+            from bulletin.roles.server.etcd import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
 
             self._etcd_client = EtcdClient(self.reactor, address, options.etcd_tls)
-            etcd = Etcd(address.name, address.members, self._rng, self._etcd_client.ask)
+            etcd = Etcd(address.name, address.members, self._rng, self._etcd_client.send)
         settings = ServerSettings(
             name=options["name"],
             endpoint=options["advertise"],
@@ -172,7 +175,7 @@ class Server(Role):
             clock_drift_ppm=options["clock-drift"],
             retained=options["retain"],
             retain_seconds=options["retain-seconds"],
-            low_room=ROOM * options["ballast"] * MIB,
+            low_room=FREE_SPACE_BALLAST_FACTOR * options["ballast"] * MIB,
             version=version(),
         )
         self.core = server = core.Server(
@@ -183,20 +186,20 @@ class Server(Role):
             soon=self._soon,
             now=self.now,
             voice=self,
-            derive=self._derive,
+            derive=self._derive_in_thread,
             etcd=etcd,
         )
         if self._etcd_client is not None:
             self._etcd_client.answered = server.from_etcd
-        server.links = self.links = links = Links(self, options, server)
+        server.links = self.links = links = ServerSockets(self, options, server)
         server.formation.endpoint = with_port(options["advertise"], links.router.endpoint)
         _log.info("The name of this server is {name}.", name=options["name"])
-        self._ticked = self.now().monotonic
-        self.every(MEASURE_SECONDS, self._measure)
+        self._last_tick = self.now().monotonic
+        self.every(DISK_CHECK_INTERVAL_SECONDS, self._measure_disk)
         self.every(TICK_SECONDS, self._tick)
 
     def drain(self) -> Deferred[None] | None:
-        """Hand over leadership, and answer the requests in progress."""
+        """Transfer leadership and finish the requests in progress."""
         if self.core is None or self.core.is_stopped:
             return None
         self.core.drain()
@@ -204,12 +207,12 @@ class Server(Role):
         return self._drained
 
     def close(self) -> Deferred[None] | None:
-        self._full = None
-        if self._looks is not None:
-            self._looks.cancel()
+        self._disk_full_reason = None
+        if self._open_retry is not None:
+            self._open_retry.cancel()
         if self.core is not None:
             self.core.close()
-        self._passwords.shutdown(wait=False, cancel_futures=True)
+        self._password_pool.shutdown(wait=False, cancel_futures=True)
         if self._etcd_client is not None:
             self._etcd_client.close()
         store, self._store = self._store, None
@@ -220,35 +223,35 @@ class Server(Role):
         return closed
 
     def health(self) -> Health:
-        """Ready if requests from a broker would succeed, both reads and writes."""
-        if self._full is not None:
-            return Health(ready=False, reason=self._full)
+        """Report ready if both reads and writes from a broker would succeed."""
+        if self._disk_full_reason is not None:
+            return Health(ready=False, reason=self._disk_full_reason)
         if self.core is None or self.core.is_stopped:
             return Health(ready=False, reason="The server is not running.")
-        why_not = self.core.unready()
-        if why_not is not None:
-            return Health(ready=False, reason=why_not)
+        reason = self.core.unready()
+        if reason is not None:
+            return Health(ready=False, reason=reason)
         return Health(True, f"Ready; {self.core.leader} leads.", leads=self.core.log.leads)
 
     def samples(self) -> Iterable[Sample]:
         now = self.now()
         if self.core is None or self._store is None:
-            yield disk_full(full=self._full is not None)
+            yield disk_full_sample(full=self._disk_full_reason is not None)
             return
-        yield from samples_of(self.core, self._store)
+        yield from server_samples(self.core, self._store)
         blocked = "Longest time in the last 1 to 2 minutes for which the process was blocked."
-        yield gauge("server_tick_gap_seconds", blocked, self._gap.at(now.monotonic))
+        yield gauge("server_tick_gap_seconds", blocked, self._tick_gap.at(now.monotonic))
 
-    # What the core says to the operator
+    # Messages from the core to the operator
 
     def say(self, text: str, *, urgent: bool) -> None:
         (_log.warn if urgent else _log.info)("{text}", text=harmless(text))
 
     def malformed(self, whose: str) -> None:
-        sentence = (
+        message = (
             "Dropped a message from {whose} that this version cannot read. Run the same version everywhere."
         )
-        self.quiet.warn(f"malformed {whose}", sentence, whose=whose)
+        self.quiet.warn(f"malformed {whose}", message, whose=whose)
 
     def broken(self) -> None:
         _log.failure("Internal error")
@@ -260,26 +263,26 @@ class Server(Role):
 
     def _tick(self) -> None:
         now = self.now().monotonic
-        self._gap.add(now - self._ticked, now)
-        self._ticked = now
+        self._tick_gap.add(now - self._last_tick, now)
+        self._last_tick = now
         assert self.core is not None
         self.core.tick()
         if self._drained is not None and self.core.is_drained(self.now()):
             drained, self._drained = self._drained, None
-            # The last answers leave in this turn of the reactor and the next.
+            # The last replies are sent in this reactor turn and the next.
             self.reactor.callLater(2 * TICK_SECONDS, drained.callback, None)
 
-    def _measure(self) -> None:
+    def _measure_disk(self) -> None:
         assert self.core is not None
         data = self.options["data"]
         try:
             used = sum(path.stat().st_size for path in data.iterdir())
             self.core.measured(shutil.disk_usage(data).free, used)
-        except OSError:  # a file that was there a moment ago
+        except OSError:  # a file was removed while the directory was being listed
             return
 
-    def _derive(self, password: bytes, salt: bytes, done: Callable[[bytes | None], object]) -> None:
-        def ended(key: Future[bytes]) -> None:
+    def _derive_in_thread(self, password: bytes, salt: bytes, done: Callable[[bytes | None], object]) -> None:
+        def finished(key: Future[bytes]) -> None:
             if key.cancelled():
                 return
             error = key.exception()
@@ -287,9 +290,11 @@ class Server(Role):
                 self.reactor.callFromThread(_log.failure, "A password can't be checked", Failure(error))
             self.reactor.callFromThread(done, None if error else key.result())
 
-        self._passwords.submit(key_of, password, salt).add_done_callback(ended)
+        self._password_pool.submit(derive_key, password, salt).add_done_callback(finished)
 
-    def _disk(self, call_from_thread: Callable[..., object], failed: Callable[[StoreError], object]) -> Store:
+    def _make_disk_store(
+        self, call_from_thread: Callable[..., object], failed: Callable[[StoreError], object]
+    ) -> Store:
         options = self.options
         return Disk(
             options["data"],
@@ -302,10 +307,10 @@ class Server(Role):
         )
 
     def _disk_failed(self, error: StoreError) -> None:
-        if self.core is not None:  # else the store is being closed, and there is nothing to lose
+        if self.core is not None:  # without a core, the store is being closed and no data is at risk
             self.core.disk_failed(error)
 
-    def _from_thread(self, function: Callable[..., object], *arguments: object) -> None:
+    def _call_from_thread(self, function: Callable[..., object], *arguments: object) -> None:
         self.reactor.callFromThread(self.transport.turn, partial(function, *arguments))
 
     def _soon(self, turn: Callable[[], None]) -> Callable[[], object]:

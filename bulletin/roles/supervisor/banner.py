@@ -1,4 +1,4 @@
-"""The text that the supervisor prints: the roles, the link to the page with its QR code, and the first commands to type."""
+"""The supervisor's startup banner: the link to the web page, its QR code and the first commands to type."""
 
 import codecs
 import fcntl
@@ -15,20 +15,23 @@ from select import select
 from typing import Any, Final
 
 from bulletin.core import invocation
-from bulletin.roles.supervisor.layout import BASE_PORT, HOST
+from bulletin.roles.supervisor.layout import DEFAULT_BASE_PORT, HOST
 
 QR_BORDER: Final = 2
-"""Light modules around the QR code.  The standard wants four, but scanners need fewer."""
+"""The width of the QR code's quiet zone, in modules. The standard asks for four, but scanners need fewer."""
 
 _QR_COLOURS: Final = "\x1b[38;5;231;48;5;16m"
-"""White on black.  Unlike the first 16 colours, these are the same in every theme."""
+"""White on black from the 256-colour palette, since terminal themes change the first 16 colours."""
 
 _SIOCGIFADDR: Final = 0x8915
-"""See netdevice(7)."""
+"""The ioctl that returns an interface's address; see netdevice(7)."""
 
 
 def write(text: str) -> None:
-    """Print a text.  A terminal that takes nothing now, as after Ctrl-S, gets none: the board must go on, and the log has everything."""
+    """Print a line, or drop it if the terminal is blocked, as after Ctrl-S.
+
+    The supervisor must not block, and its messages are also in the log.
+    """
     stdout = sys.__stdout__
     if stdout is not None:
         with suppress(OSError):  # the terminal is gone
@@ -37,13 +40,13 @@ def write(text: str) -> None:
 
 
 def next_steps(options: Mapping[str, Any], link: str, addresses: Sequence[str]) -> str:
-    """The link, and what to type in another terminal.
+    """Return the link to the web page and the commands to type in another terminal.
 
-    With the QR code before them, these lines fit a terminal of 24 lines.
+    Together with the QR code, the text fits in a terminal of 24 lines.
 
-    :param addresses: this machine's, if other machines may connect.
+    :param addresses: this machine's addresses, or empty if other machines cannot connect.
     """
-    port = "" if options["base-port"] == BASE_PORT else f":{options['base-port']}"
+    port = "" if options["base-port"] == DEFAULT_BASE_PORT else f":{options['base-port']}"
     key = "" if options["keys"] is None else f" --board-key {options['keys'].public.decode()}"
     bulletin = shlex.quote(invocation.here(invocation.SHORT))
     return "\n".join(
@@ -59,7 +62,7 @@ def next_steps(options: Mapping[str, Any], link: str, addresses: Sequence[str]) 
 
 
 def qr_code(link: str) -> str:
-    """The QR code of a link; empty if the terminal can't show it."""
+    """Return a link's QR code as terminal text, or an empty string if the terminal cannot show it."""
     terminal = sys.__stdout__
     if terminal is None or not terminal.isatty() or os.environ.get("TERM", "dumb") == "dumb":
         return ""
@@ -74,18 +77,21 @@ def qr_code(link: str) -> str:
     return "\n".join(f"{_QR_COLOURS}{line}\x1b[0m" for line in lines)
 
 
-def addresses() -> list[str]:
-    """This machine's IPv4 addresses for other machines, that of the default route first."""
+def external_addresses() -> list[str]:
+    """Return this machine's non-loopback IPv4 addresses, starting with that of the default route."""
     routes = [line.split() for line in Path("/proc/net/route").read_text().splitlines()[1:]]
     defaults = [(int(route[6]), route[0]) for route in routes if route[1] == route[7] == "00000000"]
-    names = [name for _, name in sorted(defaults)]  # by their metric
+    names = [name for _, name in sorted(defaults)]  # lowest metric first
     for _, name in socket.if_nameindex():
-        # A bridge without the default route connects containers or virtual machines of this machine.
+        # A bridge without the default route only serves local containers or virtual machines.
         if name not in names and not Path("/sys/class/net", name, "bridge").exists():
             names.append(name)
-    found = []
+    addresses = []
     for name in names:
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as asking, suppress(OSError):  # some have none
-            answer = fcntl.ioctl(asking, _SIOCGIFADDR, struct.pack("256s", name.encode()))
-            found.append(socket.inet_ntoa(answer[20:24]))
-    return [address for address in dict.fromkeys(found) if not address.startswith("127.")]
+        with (
+            socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe,
+            suppress(OSError),
+        ):  # some have no address
+            ifreq = fcntl.ioctl(probe, _SIOCGIFADDR, struct.pack("256s", name.encode()))
+            addresses.append(socket.inet_ntoa(ifreq[20:24]))
+    return [address for address in dict.fromkeys(addresses) if not address.startswith("127.")]

@@ -1,4 +1,7 @@
-"""Roles as forks of the supervisor, which has imported the modules of all: they share its memory, and start without imports."""
+"""Runs roles as forks of the supervisor.
+
+The supervisor imports the modules of all roles first, so the children share that memory and start quickly.
+"""
 
 import ctypes
 import gc
@@ -28,43 +31,44 @@ MODULES: Final = (
 
 
 def import_all() -> None:
-    """Import what the roles need."""
+    """Import the modules of all roles before forking."""
     for module in MODULES:
         import_module(module)
-    gc.freeze()  # a collection writes to all objects, and what is written to is not shared any more
+    gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 
 
-def run(release: Callable[[], object], reactor: Any, name: str, words: Sequence[str], log: Path) -> None:
-    """Run a role in a new process, as twistd does.
+def run_role(release: Callable[[], object], reactor: Any, name: str, argv: Sequence[str], log: Path) -> None:
+    """Run a role in a freshly forked child process, the way twistd would.
 
-    :param release: closes what only the supervisor may have open.
-    :param reactor: the supervisor's.
-    :param name: for ps and top.
-    :param words: the role's command and options.
+    :param release: closes the locks and sockets that only the supervisor may hold.
+    :param reactor: the reactor inherited from the supervisor.
+    :param name: the process name to show in ps and top.
+    :param argv: the role's command followed by its options.
     """
-    os.setpgid(0, 0)  # Ctrl-C is for the supervisor, which then stops the roles
-    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until the role has a handler of its own
+    os.setpgid(0, 0)  # only the supervisor gets Ctrl-C, and then stops the roles
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until the role installs its own handler
     libc = ctypes.CDLL(None)  # see prctl(2)
-    libc.prctl(1, signal.SIGTERM)  # PR_SET_PDEATHSIG: this signal comes if the supervisor is killed
+    libc.prctl(1, signal.SIGTERM)  # PR_SET_PDEATHSIG: receive SIGTERM if the supervisor dies
     libc.prctl(15, f"board-{name}".encode())  # PR_SET_NAME
     release()
-    # Without options: BULLETIN_ADVERTISE, for example, would be the same for every server.
+    # Do not inherit options from the environment: every server would get the same BULLETIN_ADVERTISE, for
+    # example.
     for variable in [name for name in os.environ if name.startswith("BULLETIN_")]:
         del os.environ[variable]
-    os.environ[logs.VARIABLE] = str(log)
+    os.environ[logs.PATH_VARIABLE] = str(log)
     log.parent.mkdir(exist_ok=True)
     with log.open("ab") as file:
         os.dup2(file.fileno(), 1)
         os.dup2(file.fileno(), 2)
     sys.stdout, sys.stderr = sys.__stdout__, sys.__stderr__
-    # All modules know the supervisor's reactor and log, so these objects begin anew.
+    # Imported modules hold references to the reactor and the log publisher, so reset both in place.
     vars(reactor).clear()
     reactor.__init__()
     publisher: Any = globalLogPublisher
     publisher.__init__(logs.observer())
-    command, *given = words
+    command, *arguments = argv
     role = import_module(command.replace("bulletin-", "bulletin.roles."))
     options = role.Options(called=f"twistd {command}")
-    options.parseOptions(given)
+    options.parseOptions(arguments)
     startApplication(role.makeService(options), save=False)
     reactor.run()

@@ -1,4 +1,7 @@
-"""The log files of the supervisor and its roles: ``twistd --logger=bulletin.roles.supervisor.logs.observer``."""
+"""Rotating log files for the supervisor and its roles.
+
+twistd uses them with ``--logger=bulletin.roles.supervisor.logs.observer``.
+"""
 
 import os
 from pathlib import Path
@@ -7,24 +10,26 @@ from typing import Final, cast
 from twisted.logger import ILogObserver, LogEvent, formatEventAsClassicLogText
 from zope.interface import provider
 
-VARIABLE: Final = "BULLETIN_LOG_FILE"
-"""The environment variable with the path of this process's log."""
+PATH_VARIABLE: Final = "BULLETIN_LOG_FILE"
+"""The environment variable that holds the path of this process's log file."""
 
 FILE_BYTES_MAX: Final = 4 * 1024 * 1024
 
 OLD_FILES_MAX: Final = 4
-"""Number of older files; ``NAME.log.1`` is the newest of them."""
+"""The number of rotated files to keep. ``NAME.log.1`` is the newest."""
 
 
-def path_of(directory: Path, name: str) -> Path:
-    """The log file of a role, or of the supervisor (``board``), in a board's data directory."""
+def log_path(directory: Path, name: str) -> Path:
+    """Return the path of a role's log file in a data directory. The supervisor's own name is ``board``."""
     return directory / "logs" / f"{name}.log"
 
 
 def append(path: Path, text: str) -> None:
-    """Append to a log.  The file is opened each time, so that it may be moved or removed at any time.
+    """Append to a log file and rotate it when it is full.
 
-    :raises OSError: it cannot be written.
+    The file is reopened for each write, so it can be moved or removed at any time.
+
+    :raises OSError: the file cannot be written.
     """
     path.parent.mkdir(exist_ok=True)
     with path.open("a", encoding="utf-8", errors="backslashreplace") as file:
@@ -38,8 +43,8 @@ def append(path: Path, text: str) -> None:
 
 
 def observer() -> ILogObserver:
-    """The log observer for twistd."""
-    path = Path(os.environ[VARIABLE])
+    """Return the log observer for twistd's ``--logger``."""
+    path = Path(os.environ[PATH_VARIABLE])
 
     @provider(ILogObserver)
     def observe(event: LogEvent) -> None:

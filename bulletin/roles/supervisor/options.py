@@ -11,8 +11,15 @@ from bulletin.core import invocation
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.roles.server.options import LOG, tls_options
 from bulletin.roles.supervisor import layout, logs
-from bulletin.roles.supervisor.layout import BASE_PORT, SERVERS, SERVERS_MAX, claim, is_free, ports
-from bulletin.roles.web import Options as PageOptions
+from bulletin.roles.supervisor.layout import (
+    DEFAULT_BASE_PORT,
+    DEFAULT_SERVERS,
+    SERVERS_MAX,
+    is_port_free,
+    required_ports,
+    reserve_port,
+)
+from bulletin.roles.web import Options as WebOptions
 from bulletin.runtime import shutdown
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read
 from bulletin.runtime.options import (
@@ -29,8 +36,8 @@ from bulletin.runtime.options import (
 from bulletin.storage.directory import DirectoryLock, lock_file
 
 
-def _each_server(kind: Kind) -> Kind:
-    """A value for each of some servers, such as ``2=5,3=-3``: a mapping from the servers' numbers."""
+def _per_server(kind: Kind) -> Kind:
+    """Return an option type that parses per-server values such as ``2=5,3=-3`` into a dict by server number."""
 
     def parse(text: str) -> dict[int, object]:
         pairs = [part.partition("=") for part in text.split(",")]
@@ -47,12 +54,12 @@ class Options(RoleOptions):
         Option(
             "servers",
             integer(1, SERVERS_MAX),
-            f"the number of servers, {SERVERS} for a new board; it cannot be changed later",
+            f"the number of servers, {DEFAULT_SERVERS} for a new board; it cannot be changed later",
         ),
         Option(
             "base-port",
             integer(1, 65_535),
-            f"the broker's port, {BASE_PORT} for a new board; the other roles use the ports after it",
+            f"the broker's port, {DEFAULT_BASE_PORT} for a new board; the other roles use the ports after it",
         ),
         Option(
             "http-base-port",
@@ -64,7 +71,7 @@ class Options(RoleOptions):
             integer(1, 65_535),
             f"the port of the page in the browser; the broker's port + {layout.WEB_PORT_ON} if not given",
         ),
-        *(option for option in PageOptions.table if option.name in {"hostnames", "origins"}),
+        *(option for option in WebOptions.table if option.name in {"hostnames", "origins"}),
         Option("open", FLAG, "accept browsers and clients from other machines; there is no password"),
         attrs.evolve(
             KEYS, doc=f"the board's key file; if not given, the file {layout.KEYS} in --data, if it exists"
@@ -73,28 +80,28 @@ class Options(RoleOptions):
         Option("log", LOG, "have the board's log in an etcd that runs already: etcd://HOST:2379,HOST:2379"),
         Option(
             "clock-offset",
-            _each_server(CLOCK_OFFSET),
+            _per_server(CLOCK_OFFSET),
             "for experiments: how many seconds the clocks of some servers are wrong, such as 2=5,3=-3",
         ),
         Option(
             "clock-drift",
-            _each_server(CLOCK_DRIFT),
+            _per_server(CLOCK_DRIFT),
             "for experiments: how many microseconds a second the clocks of some servers gain, such as 2=200",
         ),
     )
 
     lock: DirectoryLock | None = None
-    claims: tuple[socket.socket, ...] = ()
-    """The data directory and the reserved ports, held until the process ends."""
+    reservations: tuple[socket.socket, ...] = ()
+    """The sockets that reserve the board's ports. Like the lock, they are held until the process exits."""
 
     def check(self) -> None:
-        """Lock the data directory, compare its board with the options, and reserve the ports."""
+        """Lock the data directory, check the options against the stored layout and reserve the ports."""
         if self["log"] is not None and self["log"].encrypted:
-            tls_options(
-                self["log"]
-            )  # now, because `RoleOptions` keeps OpenSSL out afterwards, also of all roles
+            # Import pyOpenSSL now: after parsing, `RoleOptions` blocks it here and in all forked roles.
+            tls_options(self["log"])
+
         directory = self["data"]
-        is_new = self._take_directory()
+        is_new = self._lock_directory()
         if self["keys"] is None and (directory / layout.KEYS).exists():
             self["keys"] = read(directory / layout.KEYS)
         if self["encrypted-only"] and self["keys"] is None:
@@ -104,48 +111,48 @@ class Options(RoleOptions):
             if number > self["servers"]:
                 raise Mistake(f"there is no server {number}; this board has {self['servers']}")
         if not is_new:
-            self._wait_for_roles()
-        self._claim_ports(is_new=is_new)
-        if is_new:  # an existing board must start on a full disk, too
+            self._wait_for_old_roles()
+        self._reserve_ports(is_new=is_new)
+        if is_new:  # write nothing for an existing board, which must also start on a full disk
             layout.remember(directory, (self["servers"], self["base-port"]))
         twistd = self.parent
         if twistd is not None and not (twistd["logger"] or twistd["logfile"] or twistd["syslog"]):
-            # The terminal is for messages to the user.
-            os.environ[logs.VARIABLE] = str(logs.path_of(directory, "board"))
+            # Log to a file, to keep the terminal for messages to the user.
+            os.environ[logs.PATH_VARIABLE] = str(logs.log_path(directory, "board"))
             twistd["logger"] = f"{logs.__name__}.{logs.observer.__name__}"
 
     def release(self) -> None:
-        """Release the directory and the ports."""
+        """Release the directory lock and the port reservations."""
         if self.lock is not None:
             self.lock.release()
-        for held in self.claims:
-            held.close()
+        for reservation in self.reservations:
+            reservation.close()
 
-    def _take_directory(self) -> bool:
-        """Lock the data directory, and find out whether the board is new."""
+    def _lock_directory(self) -> bool:
+        """Lock the data directory, apply its stored layout, and return whether the board is new."""
         directory = self["data"]
         self.lock = DirectoryLock(directory)
         try:
             self.lock.acquire()
-            before = layout.recall(directory)
+            stored = layout.recall(directory)
         except StoreBusy:
             raise Mistake(
                 f"a board already runs with the data in {directory}; use that one, or stop it first"
             ) from None
         except StoreError as error:
             raise Mistake(str(error).rstrip(".")) from None
-        servers, base_port = before or (SERVERS, BASE_PORT)
+        servers, base_port = stored or (DEFAULT_SERVERS, DEFAULT_BASE_PORT)
         self["servers"], self["base-port"] = self["servers"] or servers, self["base-port"] or base_port
-        if before not in {None, (self["servers"], self["base-port"])}:
+        if stored not in {None, (self["servers"], self["base-port"])}:
             raise Mistake(
                 f"the board in {directory} was created with --servers {servers} --base-port {base_port}, and neither can be "
                 "changed; leave them out, or choose another --data for a new board"
             )
-        return before is None
+        return stored is None
 
-    def _wait_for_roles(self) -> None:
-        """Wait until the roles of a supervisor that was killed have ended: they still use the ports."""
-        path = self["data"] / layout.REMEMBERED  # which each of them has locked
+    def _wait_for_old_roles(self) -> None:
+        """Wait until the roles left behind by a killed supervisor have exited, since they still hold the ports."""
+        path = self["data"] / layout.REMEMBERED  # every role holds an inherited lock on this file
         try:
             os.close(lock_file(path))
         except StoreBusy:
@@ -153,27 +160,33 @@ class Options(RoleOptions):
             shutdown.say(f"The roles of the last start are still stopping. To end them at once: {kill}")
             os.close(lock_file(path, wait=True))
 
-    def _claim_ports(self, *, is_new: bool) -> None:
+    def _reserve_ports(self, *, is_new: bool) -> None:
         servers, base = self["servers"], self["base-port"]
         web, http = self["web-port"], self["http-base-port"]
-        wanted = [("base", port) for port in ports(servers, base, with_keys=self["keys"] is not None)]
+        wanted = [
+            ("base", port) for port in required_ports(servers, base, with_keys=self["keys"] is not None)
+        ]
         wanted += [] if web is None else [("web", web)]
         wanted += [] if http is None else [("http-base", port) for port in range(http, http + 4 + servers)]
         for option, port in wanted:
-            held = claim(port)
-            if held is not None:
-                self.claims += (held,)
+            reservation = reserve_port(port)
+            if reservation is not None:
+                self.reservations += (reservation,)
                 continue
-            why = f"port {port} is in use (ss -ltnp 'sport = {port}' shows by whom)"
+            reason = f"port {port} is in use (ss -ltnp 'sport = {port}' shows by whom)"
             if port > 65_535:
-                why = f"the board would need port {port}, but the last one is 65535"
+                reason = f"the board would need port {port}, but the last one is 65535"
             advice = f"choose another --{option}-port"
             if option == "base" and is_new:
-                free = (base for base in range(6555, 65_000, 1000) if all(map(is_free, ports(servers, base))))
+                free = (
+                    base
+                    for base in range(6555, 65_000, 1000)
+                    if all(map(is_port_free, required_ports(servers, base)))
+                )
                 advice = f"choose another port: --base-port {next(free)}"
             elif option == "base":
                 advice = "stop that program, since a board cannot change its ports"
-            raise Mistake(f"{why}; {advice}")
+            raise Mistake(f"{reason}; {advice}")
         if web is None:
-            usual = base + layout.WEB_PORT_ON
-            self["web-port"] = usual if is_free(usual) else layout.free_port()
+            default = base + layout.WEB_PORT_ON
+            self["web-port"] = default if is_port_free(default) else layout.free_port()

@@ -1,4 +1,4 @@
-"""``bulletin-board``: starts all roles of a board, restarts those that end, and tells the user."""
+"""The supervisor: starts all roles of a board, restarts those that exit and reports changes to the user."""
 
 import json
 import math
@@ -13,7 +13,7 @@ from typing import Any, Final
 from urllib.parse import urlsplit
 
 from twisted.application.service import Service
-from twisted.internet.defer import Deferred, TimeoutError as LateError, gatherResults
+from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutError, gatherResults
 from twisted.internet.error import ConnectError, ConnectionClosed, ConnectionDone
 from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
@@ -26,65 +26,73 @@ from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, read
 from bulletin.core.wire.requests import Query, ReadLevel, Set, ShowSettings, Write, write
 from bulletin.monitoring import http_client
-from bulletin.monitoring.health import LEADS, Health
+from bulletin.monitoring.health import LEADER_HEADER, Health
 from bulletin.roles.supervisor import banner, logs
-from bulletin.roles.supervisor.fork import import_all, run
-from bulletin.roles.supervisor.layout import HOST, PAGES, REMEMBERED, Role, free_port, is_free, lay_out
+from bulletin.roles.supervisor.fork import import_all, run_role
+from bulletin.roles.supervisor.layout import (
+    HOST,
+    PAGES,
+    REMEMBERED,
+    RoleSpec,
+    free_port,
+    is_port_free,
+    plan_roles,
+)
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime.escape import harmless
 from bulletin.runtime.options import version
-from bulletin.runtime.process import Process, in_process
+from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import take_reactor
 from bulletin.storage.directory import lock_file
 from bulletin.storage.server_directory import DAMAGED
 
-__all__ = ["Board", "Options", "makeService"]
+__all__ = ["Options", "Supervisor", "makeService"]
 
-FIRST_DELAY: Final = 0.25
-"""Seconds until a role that ended is restarted; doubled each time that it was not ready meanwhile."""
+RESTART_DELAY_MIN_SECONDS: Final = 0.25
+"""The delay before an exited role is restarted. It doubles each time the role exits without being ready."""
 
-DELAY_MAX: Final = 30.0
+RESTART_DELAY_MAX_SECONDS: Final = 30.0
 
-LOOK_OFTEN: Final = 0.125
-"""Seconds between two health checks until the screen is shown."""
+STARTUP_CHECK_INTERVAL_SECONDS: Final = 0.125
+"""The interval between health checks until the banner is shown."""
 
-LOOK_SELDOM: Final = 2.0
+CHECK_INTERVAL_SECONDS: Final = 2.0
 
-SCREEN_AFTER: Final = 7.0
-"""Seconds after which the screen is shown even if some roles are not ready."""
+BANNER_TIMEOUT_SECONDS: Final = 7.0
+"""The banner is shown after this time even if some roles are not ready."""
 
-UNREADY_AFTER: Final = 15.0
-"""Seconds until the user hears that a role is not ready; an election takes less."""
+UNREADY_WARNING_SECONDS: Final = 15.0
+"""A role is reported after being unready for this long. An election takes less time."""
 
-KILL_AFTER: Final = 4.5
-"""Seconds that a clean stop may take; then the remaining roles are killed."""
+SHUTDOWN_TIMEOUT_SECONDS: Final = 4.5
+"""Roles that are still running this long after SIGTERM are killed."""
 
-ANSWER_SECONDS: Final = 2.0
+REQUEST_TIMEOUT_SECONDS: Final = 2.0
 
 _log = Logger()
 
 
 class Child:
-    """A role and its process.  The reactor watches for the process's end.
+    """A supervised role and its process. The reactor polls it as a reader to detect the process's exit.
 
-    :param http_port: the port of its health page.
-    :param ended: called with this object when the process has ended.
+    :param http_port: the port of the role's health endpoints.
+    :param on_exit: called with this object when the process has exited.
     """
 
     process: Any = None
-    """See `multiprocessing.Process`; None while there is none."""
+    """The role's `multiprocessing.Process`, or None while it is not running."""
     health = Health(ready=False)
-    last_well = 0.0
-    """When it was last ready, or started; infinite if the user has heard since that it is not ready."""
-    missed = False
-    """Whether the user has heard that it ended, or is not ready."""
-    delay = 0.0
-    """Seconds until the latest restart."""
+    last_ready = 0.0
+    """When the role was last ready or started. Infinity once it has been reported as not ready."""
+    reported_down = False
+    """Whether the user was told that the role exited or is not ready."""
+    restart_delay = 0.0
+    """The delay in seconds before the most recent restart."""
 
-    def __init__(self, role: Role, http_port: int, ended: Callable[["Child"], object]) -> None:
+    def __init__(self, role: RoleSpec, http_port: int, on_exit: Callable[["Child"], object]) -> None:
         self.role = role
         self.http_port = http_port
-        self.connectionLost = lambda _: ended(self)
+        self.connectionLost = lambda _: on_exit(self)
 
     def __str__(self) -> str:
         return self.role.name if self.process is None else f"{self.role.name} (pid {self.process.pid})"
@@ -98,20 +106,24 @@ class Child:
     def doRead(self) -> ConnectionDone:
         return ConnectionDone()
 
-    async def look(self, reactor: Any) -> None:
-        """Ask the process for its health."""
+    async def check_health(self, reactor: Any) -> None:
+        """Update `health` from the role's ``/readyz``, unless the process is replaced in the meantime."""
         process = self.process
         try:
-            answer = await http_client.ask(reactor, (HOST, self.http_port), "GET /readyz", ANSWER_SECONDS)
-            health = Health(answer.status == 200, harmless(answer.body.strip()), LEADS in answer.headers)
-        except (ConnectError, ConnectionClosed, LateError):
+            response = await http_client.ask(
+                reactor, (HOST, self.http_port), "GET /readyz", REQUEST_TIMEOUT_SECONDS
+            )
+            health = Health(
+                response.status == 200, harmless(response.body.strip()), LEADER_HEADER in response.headers
+            )
+        except (ConnectError, ConnectionClosed, DeferredTimeoutError):
             health = Health(ready=False, reason="It does not answer.")
         if self.process is process:
             self.health = health
 
 
-def table(children: Iterable[Child]) -> list[str]:
-    """The lines of the table of roles."""
+def format_role_table(children: Iterable[Child]) -> list[str]:
+    """Return the lines of a table with each role's pid, health port and endpoints."""
     rows = [("role", "pid", "http", "endpoint", "")]
     for child in children:
         first = (child.role.name, str(child.process.pid if child.process else "-"), str(child.http_port))
@@ -123,11 +135,11 @@ def table(children: Iterable[Child]) -> list[str]:
     return ["  " + "  ".join(map(str.ljust, row, widths)).rstrip() for row in rows]
 
 
-class Board(Service):
-    """All roles of a board.
+class Supervisor(Service):
+    """Runs all roles of a board as child processes, and restarts those that exit.
 
-    :param options: those of ``bulletin-board``.
-    :param make_process: makes a `multiprocessing.Process` from ``args``, those of `run`.
+    :param options: the parsed options of ``bulletin-board``.
+    :param make_process: creates a `multiprocessing.Process`, given the ``args`` for `run_role`.
     :param reactor: replaces the global reactor in tests.
     :param write: replaces the terminal in tests.
     """
@@ -145,58 +157,58 @@ class Board(Service):
         self._reactor = reactor
         self._write = write
         self._leader: str | None = None
-        self._shown: bool | None = None
-        """Whether all roles were ready when the screen was shown; None: it was not shown yet."""
+        self._ready_at_banner: bool | None = None
+        """Whether all roles were ready when the banner was last shown, or None if it has not been shown yet."""
 
     def startService(self) -> None:
         """Start all roles."""
         super().startService()
         self._reactor = self._reactor or take_reactor()
-        self._began = self._reactor.seconds()
+        self._started_at = self._reactor.seconds()
         # Every role inherits this lock.  If this process is killed, the next start waits until all roles have released it.
         lock_file(self._data / REMEMBERED)
-        self.say(f"Starting BulletInBoard {version()}. Its data is in {self._data}.")
-        roles, first = lay_out(self._options), self._options["http-base-port"]
+        self.report(f"Starting BulletInBoard {version()}. Its data is in {self._data}.")
+        roles, first = plan_roles(self._options), self._options["http-base-port"]
         self._children = [
-            Child(role, free_port() if first is None else first + number, self._ended)
+            Child(role, free_port() if first is None else first + number, self._child_exited)
             for number, role in enumerate(roles)
         ]
         for child in self._children:
             self._start(child)
-        self._looking = LoopingCall(lambda: Deferred.fromCoroutine(self._look()))
-        self._looking.clock = self._reactor
-        self._looking.start(LOOK_OFTEN, now=False).addErrback(
+        self._health_loop = LoopingCall(lambda: Deferred.fromCoroutine(self._check_health()))
+        self._health_loop.clock = self._reactor
+        self._health_loop.start(STARTUP_CHECK_INTERVAL_SECONDS, now=False).addErrback(
             partial(_log.failure, "The health checks ended")
         )
 
     def stopService(self) -> Deferred[None]:
-        """Stop all roles; fires when all have ended."""
+        """Terminate all roles, and return a Deferred that fires when all have exited."""
         super().stopService()
-        self.say("Stopping the board …")
-        if self._looking.running:
-            self._looking.stop()
+        self.report("Stopping the board …")
+        if self._health_loop.running:
+            self._health_loop.stop()
         for child in self._children:
             if child.process is not None:
                 child.process.terminate()
-        self._reactor.callLater(KILL_AFTER, self._kill)
+        self._reactor.callLater(SHUTDOWN_TIMEOUT_SECONDS, self._kill_remaining)
         self._stopped: Deferred[None] = Deferred()
-        self._finish()
+        self._finish_if_stopped()
         return self._stopped
 
-    def _kill(self) -> None:
+    def _kill_remaining(self) -> None:
         for child in self._children:
             if child.process is not None:
-                self.say(f"{child} did not stop in time, so it is killed.")
+                self.report(f"{child} did not stop in time, so it is killed.")
                 child.process.kill()
 
-    def _finish(self) -> None:
-        """End the stop if no role runs."""
+    def _finish_if_stopped(self) -> None:
+        """Complete the shutdown if all roles have exited."""
         if all(child.process is None for child in self._children):
-            self.say("The board has stopped.")
+            self.report("The board has stopped.")
             self._stopped.callback(None)
 
     def health(self) -> Health:
-        """The state of all roles in one sentence."""
+        """Report ready if all roles are ready and there is a leader."""
         ready, roles = sum(child.health.ready for child in self._children), len(self._children)
         leader = next((child.role.name for child in self._children if child.health.leads), None)
         leads = "There is no leader yet." if leader is None else f"{leader} is the leader."
@@ -204,20 +216,20 @@ class Board(Service):
             return Health(True, f"{leads} All roles are ready now.")
         return Health(False, f"{ready} of {roles} roles are ready. {leads}")
 
-    def say(self, text: str) -> None:
-        """Print a text, and log it."""
+    def report(self, text: str) -> None:
+        """Print a message and log it."""
         _log.info("{text}", text=text)
         self._write(text)
 
     def _start(self, child: Child) -> None:
         if not self.running:
             return
-        if self._options["http-base-port"] is None and not is_free(child.http_port):
+        if self._options["http-base-port"] is None and not is_port_free(child.http_port):
             child.http_port = free_port()
-        child.last_well = self._reactor.seconds()
-        words = *child.role.words(), f"--http={HOST}:{child.http_port}"
-        log = logs.path_of(self._data, child.role.name)
-        process = self._make_process(args=(self._reactor, child.role.name, words, log))
+        child.last_ready = self._reactor.seconds()
+        argv = *child.role.argv(), f"--http={HOST}:{child.http_port}"
+        log = logs.log_path(self._data, child.role.name)
+        process = self._make_process(args=(self._reactor, child.role.name, argv, log))
         try:
             process.start()
         except OSError as error:  # such as too many processes
@@ -226,107 +238,127 @@ class Board(Service):
         child.process = process
         self._reactor.addReader(child)
         _log.info("{name} runs as pid {pid}", name=child.role.name, pid=child.process.pid)
-        pages = {child.role.name: child.http_port for child in self._children}
-        with suppress(OSError):  # the board runs without it
-            (self._data / PAGES).write_text(json.dumps(pages))
+        health_ports = {child.role.name: child.http_port for child in self._children}
+        with suppress(OSError):  # the board works without this file
+            (self._data / PAGES).write_text(json.dumps(health_ports))
 
-    def _ended(self, child: Child) -> None:
+    def _child_exited(self, child: Child) -> None:
         child.process.join()
         status = child.process.exitcode
         reason = f"exited with status {status}"
         if status < 0:
             reason = f"was ended by signal {-status} ({signal.strsignal(-status)})"
         elif status > 0:
-            with suppress(OSError, IndexError):  # somebody has moved the log
-                text = logs.path_of(self._data, child.role.name).read_text(errors="replace")
+            with suppress(OSError, IndexError):  # the log may have been moved
+                text = logs.log_path(self._data, child.role.name).read_text(errors="replace")
                 reason += f": {harmless(text.splitlines()[-1].strip())}"
         self._restart(child, reason)
 
     def _restart(self, child: Child, reason: str) -> None:
-        """Restart a role that has ended."""
-        who = str(child)
-        child.delay = FIRST_DELAY if child.health.ready else min(max(2 * child.delay, FIRST_DELAY), DELAY_MAX)
-        child.process, child.health, child.missed = None, Health(ready=False), True
+        """Schedule the restart of an exited role with exponential backoff, unless the board is stopping."""
+        name = str(child)
+        child.restart_delay = (
+            RESTART_DELAY_MIN_SECONDS
+            if child.health.ready
+            else min(max(2 * child.restart_delay, RESTART_DELAY_MIN_SECONDS), RESTART_DELAY_MAX_SECONDS)
+        )
+        child.process, child.health, child.reported_down = None, Health(ready=False), True
         if not self.running:
-            self._finish()
+            self._finish_if_stopped()
             return
-        if child.delay < DELAY_MAX:  # else the user has heard it often enough
-            self.say(f"{who} {reason.removesuffix('.')}. It is restarted in {child.delay:g} s.")
-        self._reactor.callLater(child.delay, self._start, child)
+        if (
+            child.restart_delay < RESTART_DELAY_MAX_SECONDS
+        ):  # stop reporting once the backoff is at its maximum
+            self.report(f"{name} {reason.removesuffix('.')}. It is restarted in {child.restart_delay:g} s.")
+        self._reactor.callLater(child.restart_delay, self._start, child)
 
-    async def _look(self) -> None:
-        """Ask all roles for their health, and tell the user what has changed."""
+    async def _check_health(self) -> None:
+        """Check the health of all roles and report changes to the user."""
         running = [child for child in self._children if child.process is not None]
-        await gatherResults([Deferred.fromCoroutine(child.look(self._reactor)) for child in running])
+        await gatherResults([Deferred.fromCoroutine(child.check_health(self._reactor)) for child in running])
         now, health = self._reactor.seconds(), self.health()
         if not self.running:
             return
         for child in self._children:
             if child.health.ready:
-                if child.missed:
-                    self.say(f"{child.role.name} is ready again (pid {child.process.pid}).")
-                child.missed, child.last_well = False, now
-            elif child.process is not None and now - child.last_well >= UNREADY_AFTER:
-                self.say(f"{child} is not ready: {child.health.reason}")
-                child.missed, child.last_well = True, math.inf
-        # After an election there may be two for a moment.
+                if child.reported_down:
+                    self.report(f"{child.role.name} is ready again (pid {child.process.pid}).")
+                child.reported_down, child.last_ready = False, now
+            elif child.process is not None and now - child.last_ready >= UNREADY_WARNING_SECONDS:
+                self.report(f"{child} is not ready: {child.health.reason}")
+                child.reported_down, child.last_ready = True, math.inf
+        # Right after an election, two servers may briefly claim to be the leader.
         leading = [child.role.name for child in self._children if child.health.leads]
         if len(leading) == 1 and leading[0] != self._leader:
             self._leader = leading[0]
-            if self._shown is not None:
-                self.say(f"{self._leader} is the leader now.")
-        if (health.ready and not self._shown) or (self._shown is None and now - self._began >= SCREEN_AFTER):
-            self._shown = health.ready
-            self._looking.interval = LOOK_SELDOM
-            self._show(health)
+            if self._ready_at_banner is not None:
+                self.report(f"{self._leader} is the leader now.")
+        if (health.ready and not self._ready_at_banner) or (
+            self._ready_at_banner is None and now - self._started_at >= BANNER_TIMEOUT_SECONDS
+        ):
+            self._ready_at_banner = health.ready
+            self._health_loop.interval = CHECK_INTERVAL_SECONDS
+            self._show_banner(health)
 
-    def _show(self, health: Health) -> None:
-        addresses = banner.addresses() if self._options["open"] else []
+    def _show_banner(self, health: Health) -> None:
+        addresses = banner.external_addresses() if self._options["open"] else []
         link = f"http://{(*addresses, HOST)[0]}:{self._options['web-port']}/"
-        self.say("\n".join(["", *table(self._children), health.reason, f"Data and logs: {self._data}", ""]))
+        self.report(
+            "\n".join(
+                ["", *format_role_table(self._children), health.reason, f"Data and logs: {self._data}", ""]
+            )
+        )
         for child in self._children:
             damaged = self._data / child.role.name / DAMAGED
             if damaged.exists():
                 doctor = invocation.command(invocation.ADMIN, "doctor", data=self._data)
-                self.say(
+                self.report(
                     f"The data of {child.role.name} was damaged, and is in {damaged} now. See whether it needs a vote: {doctor}\n"
                 )
-        if addresses:  # else phones can't reach the board
+        if addresses:  # a QR code is only useful if phones can reach the board
             self._write(banner.qr_code(link))
-        self.say(banner.next_steps(self._options, link, addresses))
+        self.report(banner.next_steps(self._options, link, addresses))
         if health.ready:
             failed = partial(_log.failure, "The board does not know the address of its page")
-            Deferred.fromCoroutine(self._tell_page(link.rstrip("/"))).addErrback(failed)
+            Deferred.fromCoroutine(self._update_page_setting(link.rstrip("/"))).addErrback(failed)
 
-    async def _tell_page(self, link: str) -> None:
-        """Have links to files begin with the address of this page, unless an administrator has chosen one with a name."""
-        shown = await self._request(ShowSettings(ReadLevel.LINEARIZABLE, "", ""))
-        assert isinstance(shown, SettingsShown)
-        host = urlsplit(shown.settings[PAGE]).hostname or "localhost"
+    async def _update_page_setting(self, link: str) -> None:
+        """Store the web page's URL in the board's settings, where it is the base of attachment links.
+
+        A URL with a host name other than ``localhost`` was chosen by an administrator, and is kept.
+        """
+        current = await self._request(ShowSettings(ReadLevel.LINEARIZABLE, "", ""))
+        assert isinstance(current, SettingsShown)
+        host = urlsplit(current.settings[PAGE]).hostname or "localhost"
         is_address = ":" in host or host.replace(".", "").isdecimal()
-        if shown.settings[PAGE] != link and (is_address or host == "localhost"):
+        if current.settings[PAGE] != link and (is_address or host == "localhost"):
             await self._request(Set("", PAGE, "", "", link))
 
     async def _request(self, request: Query | Write) -> Result:
-        """Have the leader do something as an administrator.
+        """Send a request to the leader's control socket, which runs it with all permissions.
 
-        :raises Refusal: it does not.
+        :raises Refusal: the leader refuses the request.
         """
         body = write(request, clock=0, timestamp=time.time(), id=token_hex(16), encoding=Encoding.JSON)
-        place = self._data / str(self._leader)
-        answer = await http_client.ask(
-            self._reactor, place, "POST /request", ANSWER_SECONDS, body=body, bytes_max=FRAME_BYTES_MAX
+        directory = self._data / str(self._leader)
+        response = await http_client.ask(
+            self._reactor,
+            directory,
+            "POST /request",
+            REQUEST_TIMEOUT_SECONDS,
+            body=body,
+            bytes_max=FRAME_BYTES_MAX,
         )
-        result = read(answer.body.encode()).result
+        result = read(response.body.encode()).result
         if isinstance(result, Refusal):
             raise result
         return result
 
 
 def makeService(options: Options) -> Process:
-    """The service of one board."""
+    """Create the twistd service for ``bulletin-board``."""
     import_all()
-    target = partial(run, options.release)
-    return in_process(
-        Board(options, partial(get_context("fork").Process, target=target, daemon=True)), options
+    target = partial(run_role, options.release)
+    return make_process_service(
+        Supervisor(options, partial(get_context("fork").Process, target=target, daemon=True)), options
     )

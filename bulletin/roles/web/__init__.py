@@ -1,13 +1,17 @@
-"""``bulletin-web``: the board in a browser, and for scripts that use HTTP.
+"""``bulletin-web``: serves the board to browsers, and to scripts over HTTP.
 
-It keeps no data.  Several may run, and each may end at any moment: browsers connect again, and read from the history what they missed.
+The role is stateless. Several instances can run, and each can stop at any time: browsers reconnect and read
+what they missed from the history.
 
-- ``pages.py`` has the table of paths, and ``api.py`` the operations of the board.
-- ``channel.py`` reads requests, and ``body.py`` streams their bodies.  ``files.py`` has downloads, and ``uploads.py`` uploads.
-- ``hooks.py`` takes webhooks, whose messages ``slack`` converts.
-- ``live.py`` tells browsers what happens.
-- ``door.py`` decides who may use it, and ``refusals.py`` has the words and statuses for what can't be done.
-- ``page`` has the files that run in browsers.
+- ``service.py`` starts the server, ``options.py`` has its options, and ``tls.py`` loads the certificate.
+- ``routes.py`` maps paths to handlers, and ``api.py`` forwards operations to the board.
+- ``http_channel.py`` parses requests, and ``body.py`` streams their bodies.
+- ``uploads.py`` and ``downloads.py`` transfer attachments.
+- ``webhooks.py`` accepts incoming webhooks, and ``slack`` converts their messages.
+- ``events.py`` pushes server-sent events to browsers.
+- ``origins.py`` checks ``Host`` and ``Origin`` (CORS), and ``cookies.py`` handles tokens and cookies.
+- ``errors.py`` turns errors into HTTP responses.
+- ``page`` contains the files that run in browsers.
 """
 
 import re
@@ -34,10 +38,10 @@ if TYPE_CHECKING:
 
 __all__ = ["Options", "makeService"]
 
-_SITE: Final = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?")
+_ORIGIN: Final = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?")
 
 
-def _names(text: str) -> tuple[str, ...]:
+def _parse_hostnames(text: str) -> tuple[str, ...]:
     names = tuple(name.strip() for name in text.split(","))
     for name in names:
         if not name or set(name) & set("/:@ *"):
@@ -45,31 +49,31 @@ def _names(text: str) -> tuple[str, ...]:
     return names
 
 
-def _origins(text: str) -> tuple[str, ...]:
-    """Sites, as browsers write them in the header ``Origin``: without a path, and without the usual port."""
+def _parse_origins(text: str) -> tuple[str, ...]:
+    """Parse comma-separated origins into the form of the ``Origin`` header: no path and no default port."""
     origins = []
-    for given in text.split(","):
-        site = given.strip().lower().removesuffix("/")
-        if not _SITE.fullmatch(site):
+    for part in text.split(","):
+        origin = part.strip().lower().removesuffix("/")
+        if not _ORIGIN.fullmatch(origin):
             raise Mistake(
-                f"{shown(given.strip())} is not the address of a web site, such as https://class.example.org"
+                f"{shown(part.strip())} is not the address of a web site, such as https://class.example.org"
             )
-        origins.append(site.removesuffix(":443" if site.startswith("https") else ":80"))
+        origins.append(origin.removesuffix(":443" if origin.startswith("https") else ":80"))
     return tuple(origins)
 
 
 HOSTNAMES: Final = Option(
     "hostnames",
-    Kind(_names),
+    Kind(_parse_hostnames),
     "names under which browsers reach the page, such as board.example.org. Not needed for IP addresses, localhost, "
     "and this machine's own name",
 )
 ORIGINS: Final = Option(
     "origins",
-    Kind(_origins),
+    Kind(_parse_origins),
     "other web sites whose pages may use this board, such as https://class.example.org",
 )
-"""These two are for all commands that start the page."""
+"""``--hostnames`` and ``--origins`` are shared by all commands that serve the web page."""
 
 
 class Options(RoleOptions):
@@ -99,39 +103,42 @@ class Options(RoleOptions):
     )
 
     tls: Any = None
-    """Encrypts connections; None: they are not encrypted."""
+    """The TLS context factory, or None to serve plain HTTP."""
 
     def check(self) -> None:
         if self["proxy"] is None:
             self["proxy"] = proxies_beside(self["broker"])
         self["board-key"] = self["keys"]
         self["hostnames"] = self["hostnames"] or ()
-        # A reverse proxy that doesn't pass on ``Host`` makes the page's own address look like another site's.
+        # Also allow the page's own origins: behind a reverse proxy that rewrites ``Host``, they look like
+        # another site.
         own = (f"{scheme}://{name}" for name in self["hostnames"] for scheme in ("http", "https"))
         self["origins"] = (*(self["origins"] or ()), *own)
         if (self["certificate"] is None) != (self["key"] is None):
             raise Mistake("--certificate and --key need each other")
         if self["certificate"] is not None:
-            from bulletin.roles.web.tls import context_factory  # noqa: PLC0415 - only for those who use it
+            from bulletin.roles.web.tls import context_factory  # noqa: PLC0415 - only needed for HTTPS
 
             self.tls = context_factory(self["certificate"], self["key"])
 
 
 def makeService(options: Options) -> "Process":
-    """The service of one web role."""
-    from bulletin.client.connection import reach_of  # noqa: PLC0415 - names only until it is run
-    from bulletin.roles.web.origins import Door, names_of  # noqa: PLC0415 - names only until it is run
-    from bulletin.roles.web.service import CALL_SECONDS, Web  # noqa: PLC0415 - names only until it is run
-    from bulletin.runtime.process import in_process  # noqa: PLC0415 - names only until it is run
+    """Create the twistd service for ``bulletin-web``."""
+    from bulletin.client.connection import reach_of  # noqa: PLC0415 - not needed to parse options
+    from bulletin.roles.web.origins import OriginCheck, local_hostnames  # noqa: PLC0415 - not needed to parse options
+    from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, Web  # noqa: PLC0415 - not needed to parse options
+    from bulletin.runtime.process import make_process_service  # noqa: PLC0415 - not needed to parse options
 
-    door = Door((*options["hostnames"], *names_of(socket.gethostname())), options["origins"])
+    origin_check = OriginCheck(
+        (*options["hostnames"], *local_hostnames(socket.gethostname())), options["origins"]
+    )
     web = Web(
-        reach_of(options, CALL_SECONDS),
+        reach_of(options, REQUEST_TIMEOUT_SECONDS),
         options["listen"],
-        door,
+        origin_check,
         tls=options.tls,
         reference=options["reference"],
         keys=options["keys"],
         http=options["http"],
     )
-    return in_process(web, options)
+    return make_process_service(web, options)

@@ -1,4 +1,4 @@
-"""The board's operations over HTTP.  Names and fields are those of the service envelope."""
+"""The board's operations over HTTP, with the same operation and field names as the service envelope."""
 
 import re
 from codecs import BOM_UTF16_LE
@@ -12,47 +12,50 @@ from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.requests import BY_NAME, Write
-from bulletin.roles.web.errors import Reply, refused
-from bulletin.roles.web.origins import given_token, keep, kept_token
+from bulletin.roles.web.errors import HttpResponse, refusal_response
+from bulletin.roles.web.origins import bearer_token, cookie_token, set_token_cookie
 from bulletin.runtime.text_input import decode
 
-_FORM: Final = re.compile(r"[\w.-]+=")
-"""How a form begins."""
+_FORM_START: Final = re.compile(r"[\w.-]+=")
+"""Matches the start of a URL-encoded form."""
 
 _ANY_RESULT: Final[Any] = replies.Result
 
-SECRETS: Final = frozenset({"ficha", "token"})
-"""Fields that don't count in a query string: it gets into logs and histories."""
+SECRET_FIELDS: Final = frozenset({"ficha", "token"})
+"""These fields are ignored in a query string, because URLs end up in logs and browser histories."""
 
 
-def _text(raw: bytes) -> str:
-    """A text in UTF-8, or in what programs on Windows send.
+def _decode_text(raw: bytes) -> str:
+    """Decode UTF-8, or one of the encodings that Windows programs send.
 
-    :raises Refusal: it has another encoding.
+    :raises Refusal: the bytes are in another encoding.
     """
     if b"\0" not in raw:
-        raw = raw.removeprefix(BOM_UTF16_LE)  # ``curl -d @FILE`` removes the zeros of a file in UTF-16
+        raw = raw.removeprefix(BOM_UTF16_LE)  # ``curl -d @FILE`` strips the NUL bytes from a UTF-16 file
     try:
         return decode(raw)
     except UnicodeDecodeError:
         raise Refusal(Code.MALFORMED, reason=Reason.NOT_UNICODE) from None
 
 
-def form(text: str) -> list[tuple[str, str]]:
-    """The fields of a form or a query string."""
+def parse_form(text: str) -> list[tuple[str, str]]:
+    """Parse a URL-encoded form or query string into name-value pairs."""
     if text.count("&") >= ITEMS_MAX:
         raise Refusal(Code.MALFORMED, reason=Reason.TOO_MANY_ITEMS)
     pairs = (pair.replace("+", " ").partition("=") for pair in text.split("&") if pair)
-    return [(_text(unquote_to_bytes(name)), _text(unquote_to_bytes(value))) for name, _, value in pairs]
+    return [
+        (_decode_text(unquote_to_bytes(name)), _decode_text(unquote_to_bytes(value)))
+        for name, _, value in pairs
+    ]
 
 
-def query(request: Any) -> list[tuple[str, str]]:
-    """The fields in a request's address."""
-    return form(request.uri.partition(b"?")[2].decode())
+def query_fields(request: Any) -> list[tuple[str, str]]:
+    """Return the name-value pairs in a request's query string."""
+    return parse_form(request.uri.partition(b"?")[2].decode())
 
 
-def _with_numbers(name: str, fields: list[tuple[str, str]]) -> dict[str, Any]:
-    """Fields of a form, in which everything is a text."""
+def _convert_numbers(name: str, fields: list[tuple[str, str]]) -> dict[str, Any]:
+    """Convert the form fields that the operation declares as numeric from text to integers."""
     numbers = BY_NAME[name].numbers
     return {
         field: int(text) if field in numbers and text.isdecimal() and len(text) < 17 else text
@@ -60,16 +63,18 @@ def _with_numbers(name: str, fields: list[tuple[str, str]]) -> dict[str, Any]:
     }
 
 
-def _fields(request: Any, name: str) -> dict[str, Any]:
-    """The fields of a request for an operation.
+def _request_fields(request: Any, name: str) -> dict[str, Any]:
+    """Return an operation's fields, from the body of a POST or else from the query string.
 
-    :raises Refusal: they are too large, or neither JSON nor a form.
+    :raises Refusal: the body is too large, or neither a JSON object nor a form.
     """
     if request.method != b"POST":
-        return _with_numbers(name, [pair for pair in query(request) if pair[0] not in SECRETS])
-    text = _text(request.content.read()).strip()
-    if _FORM.match(text):
-        return _with_numbers(name, form(text))
+        return _convert_numbers(
+            name, [pair for pair in query_fields(request) if pair[0] not in SECRET_FIELDS]
+        )
+    text = _decode_text(request.content.read()).strip()
+    if _FORM_START.match(text):
+        return _convert_numbers(name, parse_form(text))
     fields = unpack_json(
         text.encode() or b"{}", bytes_max=REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
     )
@@ -78,30 +83,34 @@ def _fields(request: Any, name: str) -> dict[str, Any]:
     return fields
 
 
-async def operation(link: Link, name: str, request: Any, fields: dict[str, Any] | None = None) -> Reply:
-    """Make a request of the board for the user whom it names.  The browser keeps the token.
+async def call_operation(
+    link: Link, name: str, request: Any, fields: dict[str, Any] | None = None
+) -> HttpResponse:
+    """Send an operation to the board on behalf of the user it names, and return the HTTP response.
 
-    :param fields: in place of those in the HTTP request.
+    A token that the board issues is stored in a cookie.
+
+    :param fields: used instead of the fields in the HTTP request.
     """
-    fields = _fields(request, name) if fields is None else fields
+    fields = _request_fields(request, name) if fields is None else fields
     incoming = requests.read_envelope(Envelope(Dialect.SERVICE, Encoding.JSON, name, fields, {}))
-    asked, heading = incoming.request, incoming.heading
-    if isinstance(asked, Refusal):
-        return refused(request, asked, heading.id)
-    id_ = heading.id if isinstance(asked, Write) else None
+    board_request, heading = incoming.request, incoming.heading
+    if isinstance(board_request, Refusal):
+        return refusal_response(request, board_request, heading.id)
+    id_ = heading.id if isinstance(board_request, Write) else None
     user = str(fields.get("user") or fields.get("src") or "")
-    kept = kept_token(request, user)
+    from_cookie = cookie_token(request, user)
     try:
         try:
-            token = incoming.token or kept or given_token(request)
-            result = await link.ask(asked, _ANY_RESULT, id=id_, token=token)
+            token = incoming.token or from_cookie or bearer_token(request)
+            result = await link.ask(board_request, _ANY_RESULT, id=id_, token=token)
         except Refused as error:
-            if kept is None or error.refusal.code is not Code.NOT_AUTHORIZED:
+            if from_cookie is None or error.refusal.code is not Code.NOT_AUTHORIZED:
                 raise
-            keep(request, user, "")  # it has ended; perhaps the name has no password any more
-            result = await link.ask(asked, _ANY_RESULT, id=id_, token=incoming.token)
+            set_token_cookie(request, user, "")  # the token is stale; the user may no longer have a password
+            result = await link.ask(board_request, _ANY_RESULT, id=id_, token=incoming.token)
     except (Refused, NoAnswer) as error:
-        return refused(request, error, heading.id)
+        return refusal_response(request, error, heading.id)
     if isinstance(result, replies.LoggedIn) and result.token:
-        keep(request, user, result.token)
-    return Reply(200, pack_json(replies.fields_of_result(heading, result)) + b"\n")
+        set_token_cookie(request, user, result.token)
+    return HttpResponse(200, pack_json(replies.fields_of_result(heading, result)) + b"\n")

@@ -1,4 +1,4 @@
-"""A request's body as a stream, so that a request can be refused before its body is read."""
+"""Streams a request's body, so that a request can be refused before its body is read."""
 
 from collections.abc import Callable
 from typing import Final
@@ -9,19 +9,19 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 
 BUFFER_BYTES: Final = 256 * KIB
-"""The connection is paused while this much has arrived that nobody has asked for."""
+"""Reading from the connection pauses while this much is buffered and no handler is waiting for it."""
 
 
 class Disconnected(Exception):
-    """The client left before its body was complete."""
+    """The client disconnected before sending the whole body."""
 
 
 class Body:
-    """The bytes of a body that have arrived and are not read yet.
+    """Buffers the part of a request body that has arrived but has not been read yet.
 
-    :param length: as the headers declare it; None for a chunked body.
-    :param resume: asks the connection for more bytes.
-    :param pause: stops reading from the connection.
+    :param length: the ``Content-Length``, or None for a chunked body.
+    :param resume: resumes reading from the connection.
+    :param pause: pauses reading from the connection.
     """
 
     def __init__(self, length: int | None, resume: Callable[[], None], pause: Callable[[], None]) -> None:
@@ -35,9 +35,9 @@ class Body:
         self._arrival: Deferred[None] | None = None
 
     async def read(self, size: int) -> bytes:
-        """The next ``size`` bytes; fewer only at the end.
+        """Return the next ``size`` bytes, or fewer at the end of the body.
 
-        :raises Disconnected: they will never come.
+        :raises Disconnected: the client disconnected first.
         """
         while len(self._buffer) < size and not self.complete:
             if self._disconnected:
@@ -50,9 +50,10 @@ class Body:
         return data
 
     async def read_all(self, limit: int) -> bytes:
-        """The whole body.
+        """Return the whole body.
 
-        :raises Refusal: it has more than ``limit`` bytes.  No more than that is read, and nothing if the headers say so.
+        :raises Refusal: the body exceeds ``limit`` bytes. Reading stops at the limit, and does not start if
+            ``Content-Length`` exceeds it.
         """
         if (self.length or 0) <= limit:
             data = await self.read(limit + 1)
@@ -61,18 +62,18 @@ class Body:
         raise Refusal(Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES)
 
     def feed(self, data: bytes) -> None:
-        """Add bytes from the connection."""
+        """Buffer bytes received from the connection."""
         self._buffer += data
         if self._arrival is None and len(self._buffer) >= BUFFER_BYTES:
             self._pause()
 
     def disconnect(self) -> None:
-        """Note that the connection has ended."""
+        """Record that the connection was lost, which makes a waiting `read` fail."""
         self._disconnected = True
         self.wake_reader()
 
     def wake_reader(self) -> None:
-        """Let a waiting `read` look at what has arrived."""
+        """Wake a waiting `read`, so that it checks the buffer again."""
         arrival, self._arrival = self._arrival, None
         if arrival is not None:
             arrival.callback(None)

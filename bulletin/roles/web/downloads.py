@@ -1,7 +1,7 @@
-"""Downloads over HTTP: ``GET /api/file/ID/NAME``, with ranges.
+"""Attachment downloads: ``GET /api/file/ID/NAME``, with support for range requests.
 
-Nothing that somebody uploads may run in another person's browser.  So the browser is told to show only pictures, sounds and videos, to believe
-the type that it is told, and to run no scripts.
+Uploaded content must never run in another user's browser. The response headers therefore allow only images,
+audio and video to be shown inline, and forbid content sniffing and scripts.
 """
 
 import re
@@ -19,50 +19,53 @@ from bulletin.client.connection import Link, NoAnswer, Refused
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Download, ReadLevel
-from bulletin.roles.web.api import query
-from bulletin.roles.web.errors import Reply, header, refused
-from bulletin.roles.web.origins import given_token, kept_token
+from bulletin.roles.web.api import query_fields
+from bulletin.roles.web.errors import HttpResponse, header, refusal_response
+from bulletin.roles.web.origins import bearer_token, cookie_token
 
-SHOWN: Final = frozenset(
+INLINE_TYPES: Final = frozenset(
     (
         *(f"image/{kind}" for kind in ("jpeg", "png", "gif", "webp", "avif")),
         *(f"audio/{kind}" for kind in ("mpeg", "mp4", "ogg", "webm", "wav", "x-wav", "aac", "x-m4a", "flac")),
         *(f"video/{kind}" for kind in ("mp4", "webm", "ogg", "quicktime")),
     )
 )
-"""Types that browsers show.  An SVG could run scripts, so it is saved like any other file."""
+"""Media types that browsers may show inline. SVG is excluded because it can contain scripts."""
 
 _RANGE: Final = re.compile(r"bytes=(\d*)-(\d*)")
 
 
 @implementer(IPushProducer)
-class _Flow:
-    """Has a coroutine write no faster than the browser reads."""
+class _FlowControl:
+    """Applies backpressure, so that a coroutine writes no faster than the client reads."""
 
     def __init__(self, request: Any) -> None:
-        self._full: Deferred[None] | None = None
+        self._resumed: Deferred[None] | None = None
         request.registerProducer(self, True)
 
     def pauseProducing(self) -> None:
-        self._full = self._full or Deferred()
+        self._resumed = self._resumed or Deferred()
 
     def resumeProducing(self) -> None:
-        full, self._full = self._full, None
-        if full is not None:
-            full.callback(None)
+        resumed, self._resumed = self._resumed, None
+        if resumed is not None:
+            resumed.callback(None)
 
     def stopProducing(self) -> None:
         self.resumeProducing()
 
-    async def room(self) -> None:
-        """Wait until the connection takes more."""
-        if self._full is not None:
-            await self._full
+    async def wait_until_writable(self) -> None:
+        """Wait until the connection accepts more data."""
+        if self._resumed is not None:
+            await self._resumed
 
 
-def _span(asked: str | None, size: int) -> tuple[int, int] | None:
-    """The first byte and the end of what ``Range`` asks for; None: it is not there."""
-    match = _RANGE.fullmatch(asked or "")
+def _parse_range(range_header: str | None, size: int) -> tuple[int, int] | None:
+    """Return the half-open byte range that a ``Range`` header selects, or None if it is unsatisfiable.
+
+    A missing or unsupported header selects the whole file.
+    """
+    match = _RANGE.fullmatch(range_header or "")
     if match is None or match[0] == "bytes=-":
         return 0, size
     if not match[1]:
@@ -71,15 +74,15 @@ def _span(asked: str | None, size: int) -> tuple[int, int] | None:
     return (first, end) if first < end else None
 
 
-def caller_of(request: Any) -> tuple[str, str | None]:
-    """Who asks, with the token for that."""
-    user = dict(query(request)).get("user", "")
-    return user, kept_token(request, user) or given_token(request)
+def user_and_token(request: Any) -> tuple[str, str | None]:
+    """Return the user named in the query string, and that user's token if the request has one."""
+    user = dict(query_fields(request)).get("user", "")
+    return user, cookie_token(request, user) or bearer_token(request)
 
 
-async def download(link: Link, request: Any) -> Reply | None:
-    """A file, or the part of it that was asked for; piece by piece, so that its size costs no memory."""
-    user, token = caller_of(request)
+async def download(link: Link, request: Any) -> HttpResponse | None:
+    """Stream a file, or the requested range of it, one piece at a time to keep memory use constant."""
+    user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]
 
     async def read(since: int) -> FileRead:
@@ -87,61 +90,61 @@ async def download(link: Link, request: Any) -> Reply | None:
 
     try:
         file = await read(0)
-        span = _span(header(request, "range"), file.size)
-        reply = _described(file, span)
-        known = span is not None and request.setETag(f'"{id_}"'.encode())
-        if span is None or known:
-            return attrs.evolve(reply, status=304 if known else 416)
-        place = span[0] // PIECE_BYTES
-        if place:
-            file = await read(place)
+        span = _parse_range(header(request, "range"), file.size)
+        response = _response_head(file, span)
+        not_modified = span is not None and request.setETag(f'"{id_}"'.encode())
+        if span is None or not_modified:
+            return attrs.evolve(response, status=304 if not_modified else 416)
+        index = span[0] // PIECE_BYTES
+        if index:
+            file = await read(index)
     except (Refused, NoAnswer) as error:
-        return refused(request, error)
+        return refusal_response(request, error)
     length = str(span[1] - span[0])
-    for name, text in {**reply.headers, "Content-Type": reply.type, "Content-Length": length}.items():
+    for name, text in {**response.headers, "Content-Type": response.type, "Content-Length": length}.items():
         request.setHeader(name, text)
-    request.setResponseCode(reply.status)
-    if request.method == b"HEAD" or await _send(request, file.pieces, span, read):
+    request.setResponseCode(response.status)
+    if request.method == b"HEAD" or await _send_range(request, file.pieces, span, read):
         request.finish()
     return None
 
 
-async def _send(
+async def _send_range(
     request: Any, pieces: tuple[str, ...], span: tuple[int, int], read: Callable[[int], Awaitable[FileRead]]
 ) -> bool:
-    """Send some bytes of a file, as fast as they are read; whether the client has stayed.
+    """Write a byte range of a file at the client's pace, and return whether all of it was sent.
 
-    :param pieces: from the one on that has the first byte.
-    :param read: gets the pieces after a number.
+    :param pieces: the pieces already fetched, starting with the one that contains the first byte.
+    :param read: fetches further pieces, starting at the given index.
     """
     first, end = span
-    place = first // PIECE_BYTES
-    flow = _Flow(request)
+    index = first // PIECE_BYTES
+    flow = _FlowControl(request)
     while request.channel is not None:
         for piece in pieces:
-            at = place * PIECE_BYTES
-            request.write(b64decode(piece)[max(0, first - at) : max(0, end - at)])
-            place += 1
-            await flow.room()
-        if request.channel is not None and place * PIECE_BYTES >= end:
+            offset = index * PIECE_BYTES
+            request.write(b64decode(piece)[max(0, first - offset) : max(0, end - offset)])
+            index += 1
+            await flow.wait_until_writable()
+        if request.channel is not None and index * PIECE_BYTES >= end:
             request.unregisterProducer()
             return True
         try:
-            pieces = (await read(place)).pieces
-        except (Refused, NoAnswer):  # the client sees that it is not whole, and can ask for the rest
+            pieces = (await read(index)).pieces
+        except (Refused, NoAnswer):  # abort, so that the client notices and can resume
             if request.channel is not None:
                 request.channel.transport.abortConnection()
     return False
 
 
-def _described(file: FileRead, span: tuple[int, int] | None) -> Reply:
-    """A response without its body."""
-    shown = file.type in SHOWN
-    plain = re.sub(r'[^ -~]|["\\]', "_", file.name)
+def _response_head(file: FileRead, span: tuple[int, int] | None) -> HttpResponse:
+    """Return the status and headers for a download, without the body."""
+    is_inline = file.type in INLINE_TYPES
+    ascii_name = re.sub(r'[^ -~]|["\\]', "_", file.name)
     headers = {
         "Accept-Ranges": "bytes",
         "Cache-Control": "private, no-cache",  # a deleted file is gone at once
-        "Content-Disposition": f"{'inline' if shown else 'attachment'}; filename=\"{plain}\"; filename*=UTF-8''{quote(file.name)}",
+        "Content-Disposition": f"{'inline' if is_inline else 'attachment'}; filename=\"{ascii_name}\"; filename*=UTF-8''{quote(file.name)}",
         "Content-Security-Policy": "default-src 'none'; sandbox",
     }
     if span is None:
@@ -149,4 +152,4 @@ def _described(file: FileRead, span: tuple[int, int] | None) -> Reply:
     elif span != (0, file.size):
         headers["Content-Range"] = f"bytes {span[0]}-{span[1] - 1}/{file.size}"
     status = 206 if "Content-Range" in headers else 200
-    return Reply(status, type=file.type if shown else UNKNOWN_TYPE, headers=headers)
+    return HttpResponse(status, type=file.type if is_inline else UNKNOWN_TYPE, headers=headers)

@@ -1,4 +1,4 @@
-"""Refusals over HTTP: a status, a code for programs, and a sentence for people."""
+"""HTTP error responses. Each has a status, an error code for programs and a translated message for people."""
 
 from html import escape
 from typing import Any, Final
@@ -12,7 +12,7 @@ from bulletin.core.wire import replies
 from bulletin.core.wire.envelope import UNREADABLE, Dialect, Encoding, Heading
 from bulletin.language import N_, Language
 
-_STATUS: Final = {
+_STATUS_BY_CODE: Final = {
     Code.NO_SUCH_CHANNEL: 404,
     Code.NO_SUCH_USER: 404,
     Code.NO_SUCH_POST: 404,
@@ -35,25 +35,25 @@ _STATUS: Final = {
     Code.MUTED: 403,
     Code.TOO_MANY_TRIES: 429,
 }
-"""The board's refusals.  Others have 503 if the request may be sent again, else 400."""
+"""HTTP statuses by refusal code. Other refusals get 503 if they can be retried, and 400 otherwise."""
 
-_NO_FIELDS: Final = N_(
+_UNPARSABLE_BODY: Final = N_(
     'The body is neither a JSON object, such as {"user": "ana"}, nor a form, such as user=ana. '
     "If the command line removes the quotes, put the JSON into a file: curl -d @FILE"
 )
-_ABOUT_BODIES: Final = {
-    Reason.NOT_DECODABLE: _NO_FIELDS,
-    Reason.NOT_A_MAP: _NO_FIELDS,
+_BODY_ERROR_MESSAGES: Final = {
+    Reason.NOT_DECODABLE: _UNPARSABLE_BODY,
+    Reason.NOT_A_MAP: _UNPARSABLE_BODY,
     Reason.NOT_UNICODE: N_(
         "The request is not in UTF-8. Save the JSON in a file as UTF-8, and send that: curl -d @FILE"
     ),
 }
-_FIELDS: Final = {"canal": "channel", "receptor": "dst", "ajuste": "setting", "texto": "text"}
-"""Names of fields in ``docs/http.md``, where a refusal has another one."""
+_DOCUMENTED_FIELD_NAMES: Final = {"canal": "channel", "receptor": "dst", "ajuste": "setting", "texto": "text"}
+"""Maps the field names used in refusals to the names that the HTTP API documents."""
 
 
 @attrs.frozen
-class Reply:
+class HttpResponse:
     """An HTTP response."""
 
     status: int
@@ -63,41 +63,41 @@ class Reply:
 
 
 @attrs.frozen
-class Problem:
-    """A request that never reaches the board.
+class HttpError:
+    """An error that the web role reports itself, without contacting the board.
 
-    :param sentence: what happened, then what to do; marked for translation.
+    :param template: the message, marked for translation: what happened, then what to do.
     """
 
     status: int
     code: Code
-    sentence: str
+    template: str
 
 
-UNREADABLE_REQUEST: Final = Problem(
+BAD_REQUEST: Final = HttpError(
     400,
     Code.MALFORMED,
     N_("This is not a valid HTTP request. If there is a blank in the address, write %20 for it."),
 )
-TOO_LONG: Final = Problem(
+HEADERS_TOO_LARGE: Final = HttpError(
     431,
     Code.TOO_LARGE,
     N_("The address and the headers are longer than 16 KiB. In a browser, delete the cookies of this site."),
 )
-NOT_FOUND: Final = Problem(
+NOT_FOUND: Final = HttpError(
     404,
     Code.UNKNOWN_OPERATION,
     N_("There is nothing at this address. The page is at /. Programs use addresses such as /api/history."),
 )
-WRONG_METHOD: Final = Problem(
+WRONG_METHOD: Final = HttpError(
     405, Code.UNKNOWN_OPERATION, N_("This address needs another method: {methods}.")
 )
-NO_HOST: Final = Problem(
+NO_HOST: Final = HttpError(
     421,
     Code.FORBIDDEN,
     N_("The request has no valid Host header. If there is a reverse proxy, it must pass this header on."),
 )
-UNKNOWN_HOST: Final = Problem(
+UNKNOWN_HOST: Final = HttpError(
     421,
     Code.FORBIDDEN,
     N_(
@@ -105,7 +105,7 @@ UNKNOWN_HOST: Final = Problem(
         "with this option: --hostnames {name}"
     ),
 )
-OTHER_SITE: Final = Problem(
+FORBIDDEN_ORIGIN: Final = HttpError(
     403,
     Code.FORBIDDEN,
     N_(
@@ -114,7 +114,7 @@ OTHER_SITE: Final = Problem(
         "option: --origins {origin}"
     ),
 )
-PAGE_IN_A_FILE: Final = Problem(
+FILE_ORIGIN: Final = HttpError(
     403,
     Code.FORBIDDEN,
     N_(
@@ -122,13 +122,13 @@ PAGE_IN_A_FILE: Final = Problem(
         "start the board with this option: --origins http://localhost:8000"
     ),
 )
-FAILED: Final = Problem(
+INTERNAL_ERROR: Final = HttpError(
     500,
     Code.UNSPECIFIED,
     N_("The web server has failed. Its log says why. Please report that to the person who runs the board."),
 )
 
-_PAGE: Final = """<!doctype html>
+_ERROR_PAGE: Final = """<!doctype html>
 <html lang="{language}">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
@@ -136,18 +136,18 @@ _PAGE: Final = """<!doctype html>
 <title>BulletInBoard</title>
 <style>body {{ font: 1.1rem/1.5 system-ui, sans-serif; max-width: 36rem; margin: 15vh auto; padding: 0 1rem; overflow-wrap: anywhere }}</style>
 <h1>BulletInBoard</h1>
-<p>{sentence}</p>
+<p>{message}</p>
 """
 
 
 def header(request: Any, name: str) -> str | None:
-    """A header's value, or None."""
+    """Return the value of a request header, or None if it is missing."""
     value = request.getHeader(name)
     return value.decode("latin-1") if isinstance(value, bytes) else value
 
 
-def language_of(request: Any) -> str:
-    """The first of our languages in ``Accept-Language``."""
+def preferred_language(request: Any) -> str:
+    """Return the first supported language in ``Accept-Language``, or English."""
     for part in (header(request, "accept-language") or "").lower().split(","):
         code = part.partition(";")[0].strip().partition("-")[0]
         if code in {ENGLISH, PORTUGUESE}:
@@ -155,52 +155,54 @@ def language_of(request: Any) -> str:
     return ENGLISH
 
 
-def _json(refusal: Refusal, sentence: str, id_: str | None = None) -> bytes:
+def _error_json(refusal: Refusal, message: str, id_: str | None = None) -> bytes:
     heading = Heading(Dialect.SERVICE, Encoding.JSON, UNREADABLE, id_)
-    return pack_json(replies.fields_of_refusal(heading, refusal, sentence)) + b"\n"
+    return pack_json(replies.fields_of_refusal(heading, refusal, message)) + b"\n"
 
 
-def refuse(request: Any, problem: Problem, **values: str) -> Reply:
-    """The response to a request that never reaches the board: a page for browsers, else JSON.
+def error_response(request: Any, error: HttpError, **values: str) -> HttpResponse:
+    """Return the response for one of the web role's own errors: HTML for browsers, JSON for other clients.
 
-    :param values: for the places in the problem's sentence.
+    :param values: fill the placeholders in the error's message.
     """
-    language = language_of(request)
-    sentence = Language(language).say(problem.sentence, **values)
-    headers = {"Allow": values["methods"]} if problem is WRONG_METHOD else {}
+    language = preferred_language(request)
+    message = Language(language).say(error.template, **values)
+    headers = {"Allow": values["methods"]} if error is WRONG_METHOD else {}
     if "text/html" not in (header(request, "accept") or ""):
-        return Reply(problem.status, _json(Refusal(problem.code), sentence), headers=headers)
+        return HttpResponse(error.status, _error_json(Refusal(error.code), message), headers=headers)
     headers["Content-Security-Policy"] = "default-src 'none'; style-src 'unsafe-inline'"
-    page = _PAGE.format(language=language, sentence=escape(sentence))
-    return Reply(problem.status, page.encode(), "text/html; charset=utf-8", headers)
+    page = _ERROR_PAGE.format(language=language, message=escape(message))
+    return HttpResponse(error.status, page.encode(), "text/html; charset=utf-8", headers)
 
 
-def refuse_unread(problem: Problem) -> bytes:
-    """The body of the response to a request that could not be read."""
-    return _json(Refusal(problem.code), problem.sentence)
+def unparsable_request_body(error: HttpError) -> bytes:
+    """Return the JSON error body for a request that could not be parsed."""
+    return _error_json(Refusal(error.code), error.template)
 
 
-def refused(request: Any, error: Refusal | Refused | NoAnswer, id_: str | None = None) -> Reply:
-    """The response to a request that the board has refused or not answered.
+def refusal_response(
+    request: Any, error: Refusal | Refused | NoAnswer, id_: str | None = None
+) -> HttpResponse:
+    """Return the response for a request that the board refused or did not answer.
 
-    :param id_: the request's, if it has one.
+    :param id_: the request's id, if it has one.
     """
-    language, sentence = language_of(request), ""
+    language, message = preferred_language(request), ""
     if isinstance(error, NoAnswer):
         refusal = Refusal(Code.TIMED_OUT)
         if not error.write:
             refusal = without_effect(refusal)
     elif isinstance(error, Refused):
-        refusal, sentence = error.refusal, error.sentence
+        refusal, message = error.refusal, error.sentence
     else:
         refusal = error.as_value()
-    if refusal.code is Code.MALFORMED and refusal.reason in _ABOUT_BODIES:
-        sentence = Language(language).say(_ABOUT_BODIES[refusal.reason])
-    elif refusal.code is not Code.UNSPECIFIED or not sentence:  # else the sentence of a newer board
-        field = _FIELDS.get(refusal.field or "", refusal.field)
-        sentence = attrs.evolve(refusal, field=field).sentence(language)
-    status = _STATUS.get(refusal.code, 400 if refusal.retry_after is None else 503)
+    if refusal.code is Code.MALFORMED and refusal.reason in _BODY_ERROR_MESSAGES:
+        message = Language(language).say(_BODY_ERROR_MESSAGES[refusal.reason])
+    elif refusal.code is not Code.UNSPECIFIED or not message:  # otherwise keep a newer server's message
+        field = _DOCUMENTED_FIELD_NAMES.get(refusal.field or "", refusal.field)
+        message = attrs.evolve(refusal, field=field).sentence(language)
+    status = _STATUS_BY_CODE.get(refusal.code, 400 if refusal.retry_after is None else 503)
     headers = {"WWW-Authenticate": "Bearer"} if status == 401 else {}
     if refusal.retry_after is not None:
         headers["Retry-After"] = str(max(1, round(refusal.retry_after)))
-    return Reply(status, _json(refusal, sentence, id_), headers=headers)
+    return HttpResponse(status, _error_json(refusal, message, id_), headers=headers)

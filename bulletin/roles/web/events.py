@@ -1,8 +1,8 @@
-"""New posts for everybody who has the page open.
+"""Pushes new posts and other changes to browsers as server-sent events.
 
-One subscription brings the publications of all channels.  The board's list of channels tells which ones there are, and where each begins.
-This process has no password: of a private channel or inbox it gets only numbers.  It passes these on, and each listener fetches the posts
-with a token.
+A single subscription receives the publications of all channels. The board's channel list says which channels
+exist and where each one currently ends. The web role has no credentials, so for private channels and inboxes
+it receives only sequence numbers. It forwards those, and each listener fetches the posts with its own token.
 """
 
 from collections.abc import Callable
@@ -24,266 +24,277 @@ from bulletin.core.wire.publications import Changes, Heads, Presence, Published,
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import PRESENT_SECONDS, ListChannels, ReadLevel
 
-EVERYTHING: Final = b""
-"""The topic with which all others begin."""
+ALL_TOPICS: Final = b""
+"""The empty prefix, which subscribes to every topic."""
 
-ABSENT_SECONDS: Final = 3 * PRESENT_SECONDS
-"""Users are shown as away after this many seconds of silence."""
+PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENT_SECONDS
+"""A user is shown as away after this long without a presence announcement."""
 
 _log = Logger()
 
 
-def event(name: str, data: object) -> bytes:
-    """A server-sent event."""
+def encode_event(name: str, data: object) -> bytes:
+    """Encode a server-sent event with JSON data."""
     return b"event: %s\ndata: %s\n\n" % (name.encode(), pack_json(data))
 
 
 @attrs.define(eq=False)
 class Listener:
-    """A connection that gets events.
+    """A client connection that receives server-sent events.
 
-    :param user: gets the private messages to this user; None: gets none.
-    :param channels: gets the posts of these; empty: of all.
-    :param close: ends the connection.  Browsers connect again.
-    :param begun: the first event was sent: the numbers of the last posts.
+    :param user: the user whose inbox it follows, or None.
+    :param channels: the channels that it follows. Empty means all channels.
+    :param close: closes the connection. Browsers then reconnect.
+    :param has_heads: whether it was sent the initial ``heads`` event with the latest sequence numbers.
     """
 
     user: str | None
     channels: frozenset[str]
     write: Callable[[bytes], object]
     close: Callable[[], object]
-    begun: bool = False
+    has_heads: bool = False
 
     @property
     def inbox(self) -> Stream:
         return Stream(StreamKind.INBOX, self.user or "")
 
-    def wants(self, stream: Stream) -> bool:
-        """Whether it gets the posts of a stream."""
+    def is_following(self, stream: Stream) -> bool:
+        """Return whether this listener receives the posts of a stream."""
         if stream.kind is StreamKind.INBOX:
             return stream.name == self.user
         return not self.channels or stream.name in self.channels
 
 
-class Live:
-    """Tells the listeners what happens on the board.
+class EventHub:
+    """Follows the board's streams and fans their events out to the listeners.
 
-    :param seconds: the time.
+    :param seconds: returns the monotonic time.
     """
 
     subscriber: Any
-    """The socket that brings publications to :meth:`published`."""
+    """The subscriber socket, which delivers publications to :meth:`publication_received`."""
 
     def __init__(self, link: Link, seconds: Callable[[], float]) -> None:
-        self.closed = True
-        """Only users with a password may read anything, or the board has not answered yet."""
-        self.answered = False
-        """The board answered the last request for its channels."""
+        self.requires_login = True
+        """Whether reading requires authentication. It is assumed to until the board has answered."""
+        self.board_reachable = False
+        """Whether the board answered the latest request for its channel list."""
         self._link = link
         self._reader = link.reader
         self._seconds = seconds
         self._listeners: dict[Listener, None] = {}
-        self._secret: dict[Stream, int] = {}
-        """Streams that not everybody may read, each with the number of the last post that was told."""
+        self._private: dict[Stream, int] = {}
+        """The last announced sequence number of each stream that requires authentication to read."""
         self._present: dict[str, float] = {}
-        """When each user who is here was heard last."""
-        self._came: set[str] = set()
-        """Those of them whom the listeners don't know yet."""
-        self._comparing = self._compare_again = False
+        """The time of each online user's latest presence announcement."""
+        self._newly_present: set[str] = set()
+        """The online users who have not been announced to the listeners yet."""
+        self._refreshing = self._refresh_again = False
 
     def __len__(self) -> int:
         return len(self._listeners)
 
     def add(self, listener: Listener) -> None:
-        """Tell a listener the numbers of the last posts, then everything that happens."""
-        self.subscriber.subscribe(EVERYTHING)
+        """Add a listener. It first receives the latest sequence numbers, then every new event."""
+        self.subscriber.subscribe(ALL_TOPICS)
         self._listeners[listener] = None
-        self._greet(listener)
+        self._initialize(listener)
 
     def remove(self, listener: Listener) -> None:
-        """Forget a listener.  Without any, there is no subscription, and the board need not publish all posts."""
+        """Remove a listener. Unsubscribe after the last one, so that the servers can stop publishing."""
         self._listeners.pop(listener, None)
         if all(other.user != listener.user for other in self._listeners):
             self._forget(listener.inbox)
         if not self._listeners:
-            self.subscriber.unsubscribe(EVERYTHING)
-            for stream in (*self._reader.streams, *self._secret):
+            self.subscriber.unsubscribe(ALL_TOPICS)
+            for stream in (*self._reader.streams, *self._private):
                 self._forget(stream)
 
     def close(self) -> None:
-        """End all connections."""
+        """Close the connections of all listeners."""
         for listener in tuple(self._listeners):
             self.remove(listener)
             listener.close()
 
-    def linked(self, connected: bool) -> None:
-        """The proxies are connected again, or no longer.  Publications were lost, so all listeners get the numbers again."""
+    def proxy_connection_changed(self, connected: bool) -> None:
+        """Resend the latest sequence numbers after reconnecting to a proxy, since publications were lost."""
         if connected:
             for listener in self._listeners:
                 self._forget(listener.inbox)
-                self._greet(listener)
+                self._initialize(listener)
 
-    def tell(self, data: bytes) -> None:
-        """Send an event to everybody."""
+    def broadcast(self, data: bytes) -> None:
+        """Send an encoded event to all listeners."""
         for listener in tuple(self._listeners):
             listener.write(data)
 
-    def tell_presence(self) -> None:
-        """Tell who came and who left since the last time."""
-        gone = [user for user, heard in self._present.items() if heard < self._seconds() - ABSENT_SECONDS]
+    def broadcast_presence(self) -> None:
+        """Send a ``present`` event with the users who came online or went away since the last call."""
+        gone = [
+            user
+            for user, last_seen in self._present.items()
+            if last_seen < self._seconds() - PRESENCE_TIMEOUT_SECONDS
+        ]
         for user in gone:
             del self._present[user]
-        if self._came or gone:
-            self._tell(None, "present", {"here": sorted(self._came), "gone": gone})
-            self._came.clear()
+        if self._newly_present or gone:
+            self._send_event(None, "present", {"here": sorted(self._newly_present), "gone": gone})
+            self._newly_present.clear()
 
-    # Greeting: first the number of the inbox, then those of the channels, all asked for after the listener came
+    # Initializing a listener: fetch the head of its inbox, then the heads of the channels. Both are requested
+    # after the listener has connected, so neither is stale.
 
-    def _greet(self, listener: Listener) -> None:
-        listener.begun = False
-        if self._knows(listener):
-            self.compare()
+    def _initialize(self, listener: Listener) -> None:
+        listener.has_heads = False
+        if self._has_inbox_head(listener):
+            self.refresh_channels()
         elif listener.inbox not in self._reader.streams:
             self._reader.follow(listener.inbox)
 
-    def _knows(self, listener: Listener) -> bool:
+    def _has_inbox_head(self, listener: Listener) -> bool:
         inbox = listener.inbox
-        return listener.user is None or inbox in self._secret or self._reader.last(inbox) is not None
+        return listener.user is None or inbox in self._private or self._reader.last(inbox) is not None
 
-    def compare(self) -> None:
-        """Compare with the board's list of channels: publications get lost, and nobody announces a channel without posts."""
-        self._compare_again = self._comparing
-        if not self._comparing:
-            self._comparing = True
-            waiting = [each for each in self._listeners if not each.begun and self._knows(each)]
-            self._link.call(ListChannels(ReadLevel.LINEARIZABLE), partial(self._compared, waiting))
+    def refresh_channels(self) -> None:
+        """Fetch the channel list, to detect lost publications and new channels that have no posts yet."""
+        self._refresh_again = self._refreshing
+        if not self._refreshing:
+            self._refreshing = True
+            waiting = [
+                listener
+                for listener in self._listeners
+                if not listener.has_heads and self._has_inbox_head(listener)
+            ]
+            self._link.call(ListChannels(ReadLevel.LINEARIZABLE), partial(self._channels_received, waiting))
 
-    def _compared(self, waiting: list[Listener], finished: Finished) -> None:
-        self._comparing = False
+    def _channels_received(self, waiting: list[Listener], finished: Finished) -> None:
+        self._refreshing = False
         listed = finished.outcome
-        closed = isinstance(listed, Refusal) and listed.code is Code.NOT_AUTHORIZED
+        requires_login = isinstance(listed, Refusal) and listed.code is Code.NOT_AUTHORIZED
         seqs: dict[str, int | None] = {}
         if isinstance(listed, ChannelNames):
             seqs = dict(zip(listed.names, listed.seqs, strict=False))
-        # An earlier version sends no numbers.  During an upgrade, listeners wait for the new one.
-        self.answered = closed or (isinstance(listed, ChannelNames) and len(seqs) == len(listed.names))
-        if self.answered:
-            if closed and not self.closed:
-                self.close()  # browsers come back, and show who they are
-            self.closed = closed
+        # Older servers send no sequence numbers. During an upgrade, listeners wait for a server that does.
+        self.board_reachable = requires_login or (
+            isinstance(listed, ChannelNames) and len(seqs) == len(listed.names)
+        )
+        if self.board_reachable:
+            if requires_login and not self.requires_login:
+                self.close()  # browsers reconnect and authenticate
+            self.requires_login = requires_login
             if self._listeners:
                 for name, seq in seqs.items():
-                    self._listed(Stream(StreamKind.CHANNEL, name), seq)
+                    self._update_channel(Stream(StreamKind.CHANNEL, name), seq)
             for listener in waiting:
                 if listener in self._listeners:
-                    self._begin(listener)
-        if self._compare_again:
-            self.compare()
+                    self._send_heads(listener)
+        if self._refresh_again:
+            self.refresh_channels()
 
-    def _listed(self, channel: Stream, seq: int | None) -> None:
-        """A channel has a last post; None: not everybody may read it."""
+    def _update_channel(self, channel: Stream, seq: int | None) -> None:
+        """Apply one entry of the channel list. ``seq`` is the channel's head, or None if it is private."""
         if seq is None:
-            self._hide(channel)
+            self._mark_private(channel)
         elif channel in self._reader.streams:
             self._reader.exists(channel, seq)
         else:
             self._forget(channel)
             self._reader.follow(channel, since=seq, newest=True)
-            self._tell(channel, "channel", {"channel": channel.name, "seq": seq})
+            self._send_event(channel, "channel", {"channel": channel.name, "seq": seq})
 
-    def _begin(self, listener: Listener) -> None:
-        """Send the numbers of the last posts."""
+    def _send_heads(self, listener: Listener) -> None:
+        """Send a listener the latest sequence numbers and the users who are online."""
         channels = {
             stream.name: self._reader.last(stream)
             for stream in self._reader.streams
-            if stream.kind is StreamKind.CHANNEL and listener.wants(stream)
+            if stream.kind is StreamKind.CHANNEL and listener.is_following(stream)
         }
         last = None if listener.user is None else self._reader.last(listener.inbox)
         inbox = {} if last is None else {"user": last}
-        listener.write(event("heads", {"channels": channels, **inbox}))
-        listener.begun = True
-        if here := sorted(self._present.keys() - self._came):  # the others are told to everybody soon
-            listener.write(event("present", {"here": here, "gone": []}))
+        listener.write(encode_event("heads", {"channels": channels, **inbox}))
+        listener.has_heads = True
+        if here := sorted(self._present.keys() - self._newly_present):  # the rest are broadcast soon
+            listener.write(encode_event("present", {"here": here, "gone": []}))
 
-    # What happens
+    # Events from the board
 
-    def heard(self, happened: Event) -> None:
-        """Something happened in a stream that everybody may read."""
-        stream = happened.stream
-        match happened:
+    def stream_event_received(self, event: Event) -> None:
+        """Handle an event from the reader, which follows the publicly readable streams."""
+        stream = event.stream
+        match event:
             case Delivered(_, post):
-                self._tell(stream, "post", flat(post))
+                self._send_event(stream, "post", flat(post))
             case Revised(_, post):
-                self._tell(stream, "changed", flat(post))
+                self._send_event(stream, "changed", flat(post))
             case Caught():
-                self.compare()  # somebody waits for the number of an inbox
+                self.refresh_channels()  # a listener is waiting for the head of its inbox
             case Failed(_, Refusal(code=Code.NOT_AUTHORIZED)):
-                self._hide(stream)
-                self.compare()
+                self._mark_private(stream)
+                self.refresh_channels()
             case Failed(_, Refusal(code=Code.NO_SUCH_USER)) if self._reader.last(stream) is None:
                 self._reader.leave(stream)
-                self._reader.follow(stream, since=0)  # until there is one
-                self.compare()
+                self._reader.follow(stream, since=0)  # keep trying until the user exists
+                self.refresh_channels()
             case WasReset() | Failed(_, Refusal(code=Code.NO_SUCH_CHANNEL)):
                 _log.info("A channel is gone, or this is another board: browsers connect again")
                 self.close()
 
-    def published(self, topic: bytes, body: bytes) -> None:
-        """A publication came."""
+    def publication_received(self, topic: bytes, body: bytes) -> None:
+        """Handle a publication from the proxy."""
         try:
             publication = publications.read(topic, body)
         except Refusal:
-            return  # it is not for this version
+            return  # a format that this version does not know
         self._link.clock.receive(publication.clock)
         match publication:
             case Published(kind, name, seq):
-                self._exists(Stream(kind, name), seq)
+                self._note_head(Stream(kind, name), seq)
             case Heads(heads):
                 for head in heads:
-                    self._exists(Stream(head.kind, head.stream), head.seq)
+                    self._note_head(Stream(head.kind, head.stream), head.seq)
             case Changes(heads, settings=channels):
                 for head in heads:
-                    self._announce(Stream(head.kind, head.stream), head.seq)
+                    self._send_fetch(Stream(head.kind, head.stream), head.seq)
                 for name in channels:
-                    self._tell(Stream(StreamKind.CHANNEL, name), "settings", {"channel": name})
-                    self.compare()  # perhaps everybody may read it now
+                    self._send_event(Stream(StreamKind.CHANNEL, name), "settings", {"channel": name})
+                    self.refresh_channels()  # the channel may have become public
             case Presence(user):
                 if user not in self._present:
-                    self._came.add(user)
+                    self._newly_present.add(user)
                 self._present[user] = self._seconds()
         self._reader.take(publication)
 
-    def _exists(self, stream: Stream, seq: int) -> None:
-        """A stream has a post with this number."""
-        if self.closed and stream.kind is StreamKind.CHANNEL:
-            self._secret.setdefault(stream, 0)
-        if stream in self._secret:
-            if seq > self._secret[stream]:
-                self._secret[stream] = seq
-                self._announce(stream, seq)
+    def _note_head(self, stream: Stream, seq: int) -> None:
+        """Record that a stream has a post with this sequence number."""
+        if self.requires_login and stream.kind is StreamKind.CHANNEL:
+            self._private.setdefault(stream, 0)
+        if stream in self._private:
+            if seq > self._private[stream]:
+                self._private[stream] = seq
+                self._send_fetch(stream, seq)
         elif stream.kind is StreamKind.CHANNEL and stream not in self._reader.streams:
-            self.compare()  # it is new
+            self.refresh_channels()  # a new channel
 
-    def _announce(self, stream: Stream, seq: int) -> None:
-        """Have the readers of a secret stream fetch a post."""
-        if stream in self._secret:
-            place = "channel" if stream.kind is StreamKind.CHANNEL else "user"
-            self._tell(stream, "fetch", {place: stream.name, "seq": seq})
+    def _send_fetch(self, stream: Stream, seq: int) -> None:
+        """Tell the listeners of a private stream to fetch a post themselves."""
+        if stream in self._private:
+            key = "channel" if stream.kind is StreamKind.CHANNEL else "user"
+            self._send_event(stream, "fetch", {key: stream.name, "seq": seq})
 
-    def _hide(self, stream: Stream) -> None:
-        """Not everybody may read a stream, or no longer."""
+    def _mark_private(self, stream: Stream) -> None:
+        """Stop reading a stream that requires authentication, and forward only its sequence numbers."""
         if stream in self._reader.streams:
             self._reader.leave(stream)
-        self._secret.setdefault(stream, 0)
+        self._private.setdefault(stream, 0)
 
     def _forget(self, stream: Stream) -> None:
         if stream in self._reader.streams:
             self._reader.leave(stream)
-        self._secret.pop(stream, None)
+        self._private.pop(stream, None)
 
-    def _tell(self, stream: Stream | None, name: str, fields: dict[str, Any]) -> None:
-        """Send an event to those who get the posts of a stream, or to everybody."""
-        data = event(name, fields)
+    def _send_event(self, stream: Stream | None, name: str, fields: dict[str, Any]) -> None:
+        """Send an event to the listeners that follow a stream, or to all of them if ``stream`` is None."""
+        data = encode_event(name, fields)
         for listener in tuple(self._listeners):
-            if listener.begun and (stream is None or listener.wants(stream)):
+            if listener.has_heads and (stream is None or listener.is_following(stream)):
                 listener.write(data)

@@ -1,9 +1,11 @@
-"""Reads requests from a connection.
+"""An HTTP channel that streams request bodies.
 
-Twisted stores a whole body before it dispatches the request.  Here a request is dispatched after its headers, and its handler reads the body
-as a stream, or refuses it unread.  Twisted has no public interface for that, so this module overrides some of its private methods.
+Twisted buffers a whole body before it dispatches the request. This channel dispatches a request right after
+its headers, so the handler can stream the body or refuse it unread. Twisted has no public interface for that,
+so this module overrides some of its private methods.
 
-Addresses may have accents as people type them, and unreadable requests get an explanation.
+The channel also accepts unescaped non-ASCII characters in URLs, and answers unparsable requests with an
+explanation.
 """
 
 from http import HTTPStatus
@@ -13,24 +15,33 @@ from urllib.parse import quote_from_bytes
 from twisted.web.http import HTTPChannel, _MalformedChunkedDataError
 
 from bulletin.core.limits import MIB
-from bulletin.monitoring.site import IDLE_SECONDS, BoundedRequest
+from bulletin.monitoring.site import IDLE_TIMEOUT_SECONDS, BoundedRequest
 from bulletin.roles.web.body import Body
-from bulletin.roles.web.errors import TOO_LONG, UNREADABLE_REQUEST, Problem, header, refuse_unread
+from bulletin.roles.web.errors import (
+    BAD_REQUEST,
+    HEADERS_TOO_LARGE,
+    HttpError,
+    header,
+    unparsable_request_body,
+)
 
 LINGER_SECONDS: Final = 2.0
-"""How long a connection stays open after a refusal of its unread body.  Closing it at once would reset it, and the client could lose the response."""
+"""How long a connection stays open after a request is refused with its body unread.
+
+Closing it immediately would reset it, and the client could lose the response.
+"""
 
 LINGER_BYTES: Final = 8 * MIB
-"""How much of a refused body is discarded meanwhile, for clients that read the response only after they have sent everything."""
+"""How much of a refused body is read and discarded, for clients that read only after sending everything."""
 
-_TLS: Final = b"\x16"
-"""The first byte of an encrypted connection."""
+_TLS_HANDSHAKE: Final = b"\x16"
+"""The first byte of a TLS handshake."""
 
 _ASCII: Final = bytes(range(32, 127))
 
 
 class StreamingRequest(BoundedRequest):
-    """A request whose body may still be on its way."""
+    """A request that is dispatched while its body may still be arriving."""
 
     body: Body
     content_type = ""
@@ -48,34 +59,34 @@ class StreamingRequest(BoundedRequest):
         super().write(data)
 
 
-class Channel(HTTPChannel):
-    """A browser's or a program's connection."""
+class StreamingChannel(HTTPChannel):
+    """An HTTP connection that dispatches each request as soon as its headers are complete."""
 
     _head_bytes = 0
     _body: Body | None = None
-    """The body that is arriving."""
+    """The body that is currently being received."""
     _body_decoder: Any = None
     _owes_continue = False
-    _lingering: Any = None
-    """The timer that closes the connection after a refusal, then the one that aborts it."""
+    _linger_timer: Any = None
+    """After a refusal, the timer that closes the connection, and then the one that aborts it."""
     _discarded_bytes = 0
 
     def dataReceived(self, data: bytes) -> None:
-        if self._lingering is not None:
+        if self._linger_timer is not None:
             self._discarded_bytes += len(data)
             if self._discarded_bytes > LINGER_BYTES:
                 self._pause_reading()
-        elif not self._head_bytes and self._body is None and data.startswith(_TLS):
-            self.loseConnection()  # at once, because the browser then tries http://
+        elif not self._head_bytes and self._body is None and data.startswith(_TLS_HANDSHAKE):
+            self.loseConnection()  # close immediately, so that the browser falls back to http://
         else:
             super().dataReceived(data)
 
     def lineReceived(self, line: bytes) -> None:
-        if not self._head_bytes:  # the line with the address
+        if not self._head_bytes:  # the request line
             line = quote_from_bytes(line, safe=_ASCII).encode()
         self._head_bytes += len(line)
         if self._head_bytes > self.totalHeadersSize:
-            self._refuse(TOO_LONG)
+            self._refuse(HEADERS_TOO_LARGE)
         else:
             super().lineReceived(line)
 
@@ -83,11 +94,11 @@ class Channel(HTTPChannel):
         try:
             return bool(super().headerReceived(line))
         except ValueError:  # a Content-Length with more digits than Python converts
-            self._refuse(UNREADABLE_REQUEST)
+            self._refuse(BAD_REQUEST)
             return False
 
     def lineLengthExceeded(self, _line: bytes) -> None:
-        self._refuse(TOO_LONG)
+        self._refuse(HEADERS_TOO_LARGE)
 
     def allHeadersReceived(self) -> None:
         self._owes_continue = False
@@ -100,20 +111,20 @@ class Channel(HTTPChannel):
     def allContentReceived(self) -> None:
         self._head_bytes = 0
         super().allContentReceived()
-        if self._body is not None and self._lingering is None:
-            self.setTimeout(IDLE_SECONDS)  # Twisted has turned it off, taking the request for complete
+        if self._body is not None and self._linger_timer is None:
+            self.setTimeout(IDLE_TIMEOUT_SECONDS)  # Twisted disabled the timeout, assuming a complete request
 
     def rawDataReceived(self, data: bytes) -> None:
         body = self._body
         if body is None:
             super().rawDataReceived(data)
             return
-        if self._lingering is not None:
+        if self._linger_timer is not None:
             return
         try:
             self._body_decoder.dataReceived(data)
         except _MalformedChunkedDataError:
-            self._refuse(UNREADABLE_REQUEST)
+            self._refuse(BAD_REQUEST)
         else:
             body.wake_reader()
 
@@ -122,19 +133,20 @@ class Channel(HTTPChannel):
             super().requestDone(request)
             return
         self.requests.remove(request)
-        self._lingering = self.callLater(LINGER_SECONDS, self._stop_lingering)
+        self._linger_timer = self.callLater(LINGER_SECONDS, self._stop_lingering)
         self._networkProducer.resumeProducing()
 
     def _stop_lingering(self) -> None:
-        # TLS keeps a connection open until the client confirms the close, which one that is still sending never does.
+        # A TLS connection stays open until the client confirms the close, which it never does while still
+        # sending.
         transport: Any = self.transport
-        self._lingering = self.callLater(LINGER_SECONDS, transport.abortConnection)
+        self._linger_timer = self.callLater(LINGER_SECONDS, transport.abortConnection)
         self.loseConnection()
 
     def connectionLost(self, reason: Any = None) -> None:
         super().connectionLost(reason)
-        if self._lingering is not None and self._lingering.active():
-            self._lingering.cancel()
+        if self._linger_timer is not None and self._linger_timer.active():
+            self._linger_timer.cancel()
         if self._body is not None:
             self._body.disconnect()
 
@@ -143,10 +155,10 @@ class Channel(HTTPChannel):
         self._body.complete = True
         self._body = self._body_decoder = None
         self.setTimeout(None)
-        super().rawDataReceived(data)  # the next request waits until this one is answered
+        super().rawDataReceived(data)  # a pipelined request waits until this one is answered
 
     def _send100Continue(self) -> None:
-        """Wait until the handler asks for the body."""
+        """Defer ``100 Continue`` until the handler reads the body."""
         self._owes_continue = True
 
     def _resume_reading(self) -> None:
@@ -158,13 +170,13 @@ class Channel(HTTPChannel):
     def _pause_reading(self) -> None:
         self._networkProducer.pauseProducing()
 
-    def _respondToBadRequestAndDisconnect(self) -> None:  # Twisted has no public way to change this response
-        self._refuse(UNREADABLE_REQUEST)
+    def _respondToBadRequestAndDisconnect(self) -> None:  # Twisted has no public hook for this response
+        self._refuse(BAD_REQUEST)
 
-    def _refuse(self, problem: Problem) -> None:
-        body = refuse_unread(problem)
+    def _refuse(self, error: HttpError) -> None:
+        body = unparsable_request_body(error)
         head = (
-            f"HTTP/1.1 {problem.status} {HTTPStatus(problem.status).phrase}\r\nContent-Type: application/json\r\n"
+            f"HTTP/1.1 {error.status} {HTTPStatus(error.status).phrase}\r\nContent-Type: application/json\r\n"
             f"Content-Length: {len(body)}\r\nConnection: close\r\n\r\n"
         )
         transport: Any = self.transport

@@ -1,11 +1,9 @@
-"""Who may use the board over HTTP: names of this machine, other web sites, and tokens.
+"""Checks the ``Host`` and ``Origin`` headers of requests, and answers CORS preflights.
 
-- ``Host``: another site's name may lead to this machine (DNS rebinding), but a browser still sends that name.  An IP address can't be
-  changed like that, so each one is good.
-- ``Origin``: browsers send it with everything that a page of another site posts or reads here.  Programs such as curl send none.
-- Tokens are in a header, or in a cookie that scripts of the page can't read.  There is one cookie for each user, because each tab may have
-  its own; and for each board, because browsers send cookies to all ports of a host.  Behind a proxy, boards may differ in their paths only:
-  the cookie has the path of the request, such as ``/class-a/api``.
+- ``Host`` protects against DNS rebinding: another site's name may resolve to this machine, but the browser
+  still sends that name. IP addresses cannot be rebound, so all of them are allowed.
+- ``Origin`` protects against cross-site requests: browsers send it when a page of another site posts or reads
+  here. Programs such as curl do not send it.
 """
 
 import ipaddress
@@ -17,42 +15,42 @@ from urllib.parse import urlsplit
 
 from bulletin.core.limits import TOKEN_DAYS
 from bulletin.roles.web.errors import (
+    FILE_ORIGIN,
+    FORBIDDEN_ORIGIN,
     NO_HOST,
-    OTHER_SITE,
-    PAGE_IN_A_FILE,
     UNKNOWN_HOST,
-    Reply,
+    HttpResponse,
+    error_response,
     header,
-    refuse,
 )
 
-_ENDINGS: Final = ("local", "lan", "home", "home.arpa", "internal", "localdomain", "fritz.box")
-"""What routers add to the names of the machines in their network.  No other site can have a name that ends like this."""
+_LAN_SUFFIXES: Final = ("local", "lan", "home", "home.arpa", "internal", "localdomain", "fritz.box")
+"""Domain suffixes that routers give to local machines. No outside site can have such a name."""
 
-_SHARED: Final = {
+_CORS_HEADERS: Final = {
     "Access-Control-Allow-Methods": "GET, POST",
     "Access-Control-Allow-Headers": "Authorization, Content-Type",
     "Access-Control-Expose-Headers": "Retry-After",
     "Access-Control-Max-Age": "3600",
 }
-"""What browsers ask before a page of another site may use the board.  Cookies are for the board's own page alone."""
+"""The CORS headers for allowed origins. Credentials are not allowed: only the board's own page uses cookies."""
 
-_READ: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")
+_READ_POSITIONS_COOKIE: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")
 _BEARER: Final = "bearer "
-_DAY: Final = 86_400
+_SECONDS_PER_DAY: Final = 86_400
 
 
-def names_of(machine: str) -> tuple[str, ...]:
-    """The names under which others in the local network reach a machine."""
+def local_hostnames(machine: str) -> tuple[str, ...]:
+    """Return the names under which a machine is reachable in the local network."""
     short = machine.partition(".")[0]
-    return tuple(dict.fromkeys((machine, short, *(f"{short}.{ending}" for ending in _ENDINGS))))
+    return tuple(dict.fromkeys((machine, short, *(f"{short}.{suffix}" for suffix in _LAN_SUFFIXES))))
 
 
-def name_in(host: str) -> str | None:
-    """The name or address in ``HOST`` or ``HOST:PORT``; None if it is neither."""
+def parse_hostname(host: str) -> str | None:
+    """Return the host part of ``HOST`` or ``HOST:PORT``, or None if the value is malformed."""
     try:
         parts = urlsplit(f"//{host}")
-        _ = parts.port  # raises if it is no number
+        _ = parts.port  # raises if the port is not a number
     except ValueError:
         return None
     if parts.netloc != host or "@" in host or not parts.hostname:
@@ -60,10 +58,10 @@ def name_in(host: str) -> str | None:
     return parts.hostname.removesuffix(".")
 
 
-class Door:
-    """Judges requests by their headers.
+class OriginCheck:
+    """Allows or rejects requests by their ``Host`` and ``Origin`` headers.
 
-    :param names: host names of the page, besides ``localhost`` and every IP address.
+    :param names: the allowed host names, in addition to ``localhost`` and all IP addresses.
     :param origins: other sites whose pages may use the board, such as ``https://class.example.org``.
     """
 
@@ -71,35 +69,35 @@ class Door:
         self._names = {"localhost", *(name.lower().removesuffix(".") for name in names)}
         self._origins = frozenset(origins)
 
-    def admit(self, request: Any, *, shared: bool) -> Reply | None:
-        """Let a request in, or return the response with which it ends.
+    def check(self, request: Any, *, public: bool) -> HttpResponse | None:
+        """Return None if the request may proceed, or else the error or preflight response to send.
 
-        :param shared: the answer is the same for everybody, so any page may have it.
+        :param public: whether the resource is the same for all users, so that any origin may load it.
         """
         host, origin = header(request, "host") or "", header(request, "origin")
-        name = name_in(host)
+        name = parse_hostname(host)
         if name is None:
-            return refuse(request, NO_HOST)
-        if not (name in self._names or name.endswith(".localhost") or _is_address(name)):
-            return refuse(request, UNKNOWN_HOST, name=name)
+            return error_response(request, NO_HOST)
+        if not (name in self._names or name.endswith(".localhost") or _is_ip_address(name)):
+            return error_response(request, UNKNOWN_HOST, name=name)
         request.setHeader("vary", "Origin")
         if origin in self._origins:
             request.setHeader("access-control-allow-origin", origin)
-            for field, text in _SHARED.items():
+            for field, text in _CORS_HEADERS.items():
                 request.setHeader(field, text)
-            return Reply(204) if request.method == b"OPTIONS" else None
+            return HttpResponse(204) if request.method == b"OPTIONS" else None
         if (
-            shared
+            public
             or origin is None
             or origin.lower() in {f"http://{host}".lower(), f"https://{host}".lower()}
         ):
             return None
         if origin == "null":
-            return refuse(request, PAGE_IN_A_FILE)
-        return refuse(request, OTHER_SITE, origin=origin)
+            return error_response(request, FILE_ORIGIN)
+        return error_response(request, FORBIDDEN_ORIGIN, origin=origin)
 
 
-def _is_address(name: str) -> bool:
+def _is_ip_address(name: str) -> bool:
     try:
         ipaddress.ip_address(name)
     except ValueError:
@@ -107,49 +105,52 @@ def _is_address(name: str) -> bool:
     return True
 
 
-def _cookie(request: Any, user: str) -> str:
-    place = f"{header(request, 'host')} {user}".encode(errors="backslashreplace")
-    return f"bulletin-{blake2b(place, digest_size=12).hexdigest()}"
+def _token_cookie_name(request: Any, user: str) -> str:
+    scope = f"{header(request, 'host')} {user}".encode(errors="backslashreplace")
+    return f"bulletin-{blake2b(scope, digest_size=12).hexdigest()}"
 
 
-def given_token(request: Any) -> str | None:
-    """The token in ``Authorization``, or None."""
-    given = header(request, "authorization") or ""
-    return given[len(_BEARER) :].strip() if given.lower().startswith(_BEARER) else None
+def bearer_token(request: Any) -> str | None:
+    """Return the bearer token in the ``Authorization`` header, or None."""
+    authorization = header(request, "authorization") or ""
+    return authorization[len(_BEARER) :].strip() if authorization.lower().startswith(_BEARER) else None
 
 
-def kept_token(request: Any, user: str) -> str | None:
-    """The token that the browser keeps for a user, or None.  One in ``Authorization`` takes its place."""
-    if given_token(request):
+def cookie_token(request: Any, user: str) -> str | None:
+    """Return the token in a user's cookie, or None if there is none or a bearer token overrides it."""
+    if bearer_token(request):
         return None
-    beginning = _cookie(request, user) + "="
-    sent = (part.strip() for part in (header(request, "cookie") or "").split(";"))
-    # The first one has the longest path.  Earlier versions gave all cookies the path "/".
-    return next((part.removeprefix(beginning) for part in sent if part.startswith(beginning)), None)
+    prefix = _token_cookie_name(request, user) + "="
+    cookies = (part.strip() for part in (header(request, "cookie") or "").split(";"))
+    # Browsers send the cookie with the longest path first. Earlier versions set all cookies with the path
+    # "/".
+    return next((part.removeprefix(prefix) for part in cookies if part.startswith(prefix)), None)
 
 
-def keep(request: Any, user: str, token: str) -> None:
-    """Have the browser send a token with all further requests of this user; an empty one: none any more."""
-    _set(request, _cookie(request, user), token, httpOnly=True)
+def set_token_cookie(request: Any, user: str, token: str) -> None:
+    """Store a user's token in an HttpOnly cookie, or delete the cookie if the token is empty."""
+    _set_cookie(request, _token_cookie_name(request, user), token, httpOnly=True)
     if not token:
-        _set(request, _cookie(request, user), "", path="/", httpOnly=True)  # see kept_token
+        _set_cookie(
+            request, _token_cookie_name(request, user), "", path="/", httpOnly=True
+        )  # as set by earlier versions
 
 
-def remember(request: Any, cookie: bytes) -> bool:
-    """Have the browser keep what somebody without a password has read there.
+def set_read_positions_cookie(request: Any, cookie: bytes) -> bool:
+    """Store the read positions of a user without a password in a cookie.
 
-    Safari deletes what scripts keep after seven days without a visit, but not a cookie from the server.
+    The server sets the cookie because Safari deletes whatever scripts store after seven days without a visit.
 
-    :param cookie: ``NAME=VALUE``.
-    :returns: whether it is a cookie for this.
+    :param cookie: the cookie as ``NAME=VALUE``.
+    :returns: whether it was a valid read-positions cookie. Anything else is not set.
     """
-    match = _READ.fullmatch(cookie)
+    match = _READ_POSITIONS_COOKIE.fullmatch(cookie)
     if match:
-        _set(request, match[1].decode(), match[2].decode())
+        _set_cookie(request, match[1].decode(), match[2].decode())
     return match is not None
 
 
-def _set(request: Any, name: str, value: str, **attributes: Any) -> None:
+def _set_cookie(request: Any, name: str, value: str, **attributes: Any) -> None:
     secure = request.isSecure() or (header(request, "origin") or "").startswith("https:")
-    age = TOKEN_DAYS * _DAY if value else 0
+    age = TOKEN_DAYS * _SECONDS_PER_DAY if value else 0
     request.addCookie(name, value, max_age=str(age), secure=secure, sameSite="strict", **attributes)

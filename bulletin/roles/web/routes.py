@@ -1,4 +1,4 @@
-"""The table of paths: the page's files, the board's operations, and the stream of events."""
+"""Maps URL paths to handlers: static files, the board's operations and the event stream."""
 
 import hashlib
 import mimetypes
@@ -23,25 +23,32 @@ from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire.requests import BY_NAME, PublishByWebhook
-from bulletin.roles.web.api import operation, query
+from bulletin.roles.web.api import call_operation, query_fields
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.downloads import download
-from bulletin.roles.web.errors import FAILED, NOT_FOUND, WRONG_METHOD, Reply, refuse, refused
-from bulletin.roles.web.events import Listener, Live
-from bulletin.roles.web.origins import Door, remember
+from bulletin.roles.web.errors import (
+    INTERNAL_ERROR,
+    NOT_FOUND,
+    WRONG_METHOD,
+    HttpResponse,
+    error_response,
+    refusal_response,
+)
+from bulletin.roles.web.events import EventHub, Listener
+from bulletin.roles.web.origins import OriginCheck, set_read_positions_cookie
 from bulletin.roles.web.uploads import Uploads
-from bulletin.roles.web.webhooks import hook
+from bulletin.roles.web.webhooks import handle_webhook
 
 LISTENERS_MAX: Final = 2000
-"""Limit of connections that get events."""
+"""The maximum number of concurrent event stream connections."""
 
 UNREAD_BYTES_MAX: Final = 256 * 1024
-"""A reader that is further behind is disconnected.  It comes back, and reads the rest from the history."""
+"""A listener that falls further behind is disconnected. It reconnects and catches up from the history."""
 
-RETRY: Final = b"retry: 500\n\n"
-"""Milliseconds after which a browser connects again."""
+RETRY_FIELD: Final = b"retry: 500\n\n"
+"""The server-sent events field that tells browsers to reconnect after 500 ms."""
 
-HEADERS: Final = {
+SECURITY_HEADERS: Final = {
     "Content-Security-Policy": "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; media-src 'self'; "
     "connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
     "Cross-Origin-Opener-Policy": "same-origin",
@@ -50,60 +57,62 @@ HEADERS: Final = {
     "X-Content-Type-Options": "nosniff",
     "Cache-Control": "no-store",
 }
-"""Of every response: scripts and styles come from here alone, and no other site may show or read the page."""
+"""Headers for every response: only our own scripts and styles load, and no other site may embed the page."""
 
 _log = Logger()
 
 
 @attrs.frozen
 class Route:
-    """What is at a path.
+    """The handler of a path, and the rules for calling it.
 
-    :param answer: gives the response, or None if it has taken over the connection.  A `Refusal` that it raises is sent.
-    :param shared: the response is the same for everybody, so that pages of other sites may have it.
-    :param programs: only programs come here, by whatever name they know this machine.
-    :param streams: ``answer`` reads ``request.body`` itself.  Other routes find the body in ``request.content``.
+    :param handler: returns the response, or None if it has taken over the connection. A `Refusal` that it
+        raises becomes an error response.
+    :param public: whether the response is the same for all users, so that any origin may load it.
+    :param skip_origin_check: whether ``Host`` and ``Origin`` are ignored, for paths that only programs use.
+    :param streams_body: whether the handler reads ``request.body`` itself. Other handlers find the whole body
+        in ``request.content``.
     """
 
     methods: tuple[str, ...]
-    answer: Callable[[Any], Awaitable[Reply | None]]
-    shared: bool = False
-    programs: bool = False
-    streams: bool = False
+    handler: Callable[[Any], Awaitable[HttpResponse | None]]
+    public: bool = False
+    skip_origin_check: bool = False
+    streams_body: bool = False
 
 
-READ: Final = ("GET", "HEAD")
-WRITE: Final = ("POST",)
+READ_METHODS: Final = ("GET", "HEAD")
+WRITE_METHODS: Final = ("POST",)
 
 
-def files(directory: Path) -> dict[str, Route]:
-    """The page's files, including those in subfolders.  A page is reached without ``.html``, too."""
+def static_routes(directory: Path) -> dict[str, Route]:
+    """Return a route for each file in a directory tree. HTML files are also served without ``.html``."""
     routes = {}
     for path in directory.rglob("*"):
         if not path.is_file() or path.name.endswith(".d.ts"):
             continue
-        address = "/" + path.relative_to(directory).as_posix()
+        url_path = "/" + path.relative_to(directory).as_posix()
         content = path.read_bytes()
-        kind = mimetypes.guess_type(path.name)[0] or "application/octet-stream"
-        if kind.startswith("text/") or path.suffix in {".js", ".svg"}:
-            kind += "; charset=utf-8"
-        tag = f'"{hashlib.sha256(content).hexdigest()[:32]}"'.encode()
-        file = Reply(200, content, kind, {"Cache-Control": "no-cache"})
-        routes[address] = Route(READ, partial(_file, file, tag), shared=True)
+        content_type = mimetypes.guess_type(path.name)[0] or "application/octet-stream"
+        if content_type.startswith("text/") or path.suffix in {".js", ".svg"}:
+            content_type += "; charset=utf-8"
+        etag = f'"{hashlib.sha256(content).hexdigest()[:32]}"'.encode()
+        file = HttpResponse(200, content, content_type, {"Cache-Control": "no-cache"})
+        routes[url_path] = Route(READ_METHODS, partial(_serve_file, file, etag), public=True)
         if path.suffix == ".html":
-            routes[address.removesuffix(".html")] = routes[address]
+            routes[url_path.removesuffix(".html")] = routes[url_path]
     if "/index" in routes:
         routes["/"] = routes.pop("/index")
     return routes
 
 
-async def _file(file: Reply, tag: bytes, request: Any) -> Reply:
-    return attrs.evolve(file, status=304, body=b"") if request.setETag(tag) else file
+async def _serve_file(file: HttpResponse, etag: bytes, request: Any) -> HttpResponse:
+    return attrs.evolve(file, status=304, body=b"") if request.setETag(etag) else file
 
 
 @implementer(IPushProducer)
-class Outlet:
-    """The connection of a listener.  It is cut when too much is unread, so that slow readers cost no memory."""
+class EventStream:
+    """Writes events to a listener's connection, and aborts it if the client falls too far behind."""
 
     def __init__(self, request: Any) -> None:
         self._request = request
@@ -115,12 +124,12 @@ class Outlet:
         if self._paused:
             self._unread += len(data)
             if self._unread > UNREAD_BYTES_MAX:
-                self.cut()
+                self.abort()
                 return
         self._request.write(data)
 
-    def cut(self) -> None:
-        """End the connection."""
+    def abort(self) -> None:
+        """Abort the connection."""
         if self._request.channel is not None:
             self._request.channel.transport.abortConnection()
 
@@ -132,117 +141,126 @@ class Outlet:
         self._unread = 0
 
     def stopProducing(self) -> None:
-        """Nothing: the request's end says so, too."""
+        """Do nothing: the listener is removed when its request finishes."""
 
 
-class Pages(Resource):
-    """All paths.
+class RootResource(Resource):
+    """Dispatches every request to the route for its path.
 
-    :param page: the directory with the page's files.
-    :param now: gives the time in seconds since the epoch.
+    :param page: the directory with the web page's static files.
+    :param now: returns the time in seconds since the epoch.
     """
 
     isLeaf = True
 
     def __init__(
-        self, door: Door, link: Link, live: Live, cluster: Cluster, page: Path, *, now: Callable[[], float]
+        self,
+        origin_check: OriginCheck,
+        link: Link,
+        events: EventHub,
+        cluster: Cluster,
+        page: Path,
+        *,
+        now: Callable[[], float],
     ) -> None:
         super().__init__()
-        self._door = door
+        self._origin_check = origin_check
         self._link = link
-        self._live = live
+        self._events = events
         self._cluster = cluster
         self._routes = {
-            **files(page),
-            # Not below /api/, because browsers give the cookie the path of the request.
-            "/remember": Route(WRITE, self._remember),
-            "/api/events": Route(("GET",), self._events),
-            "/api/cluster": Route(READ + WRITE, self._state),
+            **static_routes(page),
+            # Not under /api/, because browsers scope the cookie to the request's path.
+            "/remember": Route(WRITE_METHODS, self._store_read_positions),
+            "/api/events": Route(("GET",), self._open_event_stream),
+            "/api/cluster": Route(READ_METHODS + WRITE_METHODS, self._cluster_state),
         }
         for name, row in BY_NAME.items():
             if row is PublishByWebhook.operation:
                 continue  # a webhook's token works at /hooks/ only
-            methods = READ + WRITE if row.safe else WRITE
-            self._routes[f"/api/{name}"] = Route(methods, partial(operation, link, name))
-        self._below = {
-            "/api/file/": Route(READ, partial(download, link)),
-            "/api/files/": Route(("PUT",), Uploads(link, now).put, streams=True),
-            "/hooks/": Route(WRITE, partial(hook, link), programs=True),
+            methods = READ_METHODS + WRITE_METHODS if row.safe else WRITE_METHODS
+            self._routes[f"/api/{name}"] = Route(methods, partial(call_operation, link, name))
+        self._prefix_routes = {
+            "/api/file/": Route(READ_METHODS, partial(download, link)),
+            "/api/files/": Route(("PUT",), Uploads(link, now).put, streams_body=True),
+            "/hooks/": Route(WRITE_METHODS, partial(handle_webhook, link), skip_origin_check=True),
         }
-        """What is at all paths that begin like this."""
+        """Routes that match every path with the given prefix."""
 
     def render(self, request: Any) -> int:
         Deferred.fromCoroutine(self._respond(request))
         return NOT_DONE_YET
 
     async def _respond(self, request: Any) -> None:
-        for name, text in HEADERS.items():
+        for name, text in SECURITY_HEADERS.items():
             request.setHeader(name, text)
         try:
-            reply = await self._answer(request)
+            response = await self._dispatch(request)
         except Disconnected:
             return
         except Refusal as refusal:
-            reply = refused(request, refusal)
-        except Exception:  # noqa: BLE001 - the client gets an answer, whatever it is
+            response = refusal_response(request, refusal)
+        except Exception:  # noqa: BLE001 - logged; the client must still get a response
             _log.failure("Internal error; please report it")
-            reply = refuse(request, FAILED)
-        if reply is None or request.channel is None:
-            return  # it gets events, or the client has left
-        request.setResponseCode(reply.status)
-        if reply.status not in {204, 304}:
-            request.setHeader("content-type", reply.type)
-            request.setHeader("content-length", str(len(reply.body)))
-        for name, text in reply.headers.items():
+            response = error_response(request, INTERNAL_ERROR)
+        if response is None or request.channel is None:
+            return  # the handler took over the connection, or the client disconnected
+        request.setResponseCode(response.status)
+        if response.status not in {204, 304}:
+            request.setHeader("content-type", response.type)
+            request.setHeader("content-length", str(len(response.body)))
+        for name, text in response.headers.items():
             request.setHeader(name, text)
-        request.write(reply.body)
+        request.write(response.body)
         request.finish()
 
-    async def _answer(self, request: Any) -> Reply | None:
+    async def _dispatch(self, request: Any) -> HttpResponse | None:
         path = request.path.decode("utf-8", "replace")
         route = self._routes.get(path) or next(
-            (route for beginning, route in self._below.items() if path.startswith(beginning)), None
+            (route for prefix, route in self._prefix_routes.items() if path.startswith(prefix)), None
         )
-        if route is None or not route.programs:
-            refusal = self._door.admit(request, shared=route is None or route.shared)
-            if refusal is not None:
-                return refusal
+        if route is None or not route.skip_origin_check:
+            rejection = self._origin_check.check(request, public=route is None or route.public)
+            if rejection is not None:
+                return rejection
         if route is None:
-            return refuse(request, NOT_FOUND)
+            return error_response(request, NOT_FOUND)
         if request.method.decode("latin-1") not in route.methods:
-            return refuse(request, WRONG_METHOD, methods=", ".join(route.methods))
-        if not route.streams:
+            return error_response(request, WRONG_METHOD, methods=", ".join(route.methods))
+        if not route.streams_body:
             request.content = BytesIO(await request.body.read_all(REQUEST_BYTES_MAX))
-        return await route.answer(request)
+        return await route.handler(request)
 
-    async def _remember(self, request: Any) -> Reply:
-        if remember(request, request.content.read()):
-            return Reply(204)
+    async def _store_read_positions(self, request: Any) -> HttpResponse:
+        if set_read_positions_cookie(request, request.content.read()):
+            return HttpResponse(204)
         raise Refusal(Code.MALFORMED)
 
-    async def _state(self, _request: Any) -> Reply:
-        return Reply(200, pack_json(await self._cluster.state()) + b"\n")
+    async def _cluster_state(self, _request: Any) -> HttpResponse:
+        return HttpResponse(200, pack_json(await self._cluster.state()) + b"\n")
 
-    async def _events(self, request: Any) -> Reply | None:
-        fields = query(request)
+    async def _open_event_stream(self, request: Any) -> HttpResponse | None:
+        fields = query_fields(request)
         user = dict(fields).get("user") or None
         if user is not None:
             validation.name(user, "user")
-        if len(self._live) >= LISTENERS_MAX:
+        if len(self._events) >= LISTENERS_MAX:
             raise Refusal(Code.OVERLOADED)
-        if self._live.closed:
-            # Only users with a password may know what happens on this board.
-            reply = await operation(self._link, "channels", request, {"user": user or "", "leitura": "local"})
-            if reply.status != 200:
-                return reply
+        if self._events.requires_login:
+            # Check the caller's token, since only authenticated users may follow this board.
+            response = await call_operation(
+                self._link, "channels", request, {"user": user or "", "leitura": "local"}
+            )
+            if response.status != 200:
+                return response
         if request.channel is None:
             return None
         request.setHeader("content-type", "text/event-stream; charset=utf-8")
-        request.setHeader("x-accel-buffering", "no")  # nginx would collect events, and send them late
-        outlet = Outlet(request)
+        request.setHeader("x-accel-buffering", "no")  # stops nginx from buffering events
+        stream = EventStream(request)
         channels = frozenset(text for name, text in fields if name == "channel")
-        listener = Listener(user, channels, outlet.write, outlet.cut)
-        request.notifyFinish().addBoth(lambda _: self._live.remove(listener))
-        request.write(RETRY)
-        self._live.add(listener)
+        listener = Listener(user, channels, stream.write, stream.abort)
+        request.notifyFinish().addBoth(lambda _: self._events.remove(listener))
+        request.write(RETRY_FIELD)
+        self._events.add(listener)
         return None

@@ -1,4 +1,4 @@
-"""The process of one web role: an ordinary client of the board, with a web server."""
+"""The web role's service: an ordinary client of the board, combined with an HTTP server."""
 
 import socket
 import sys
@@ -13,39 +13,44 @@ from bulletin.client.cluster_status import Cluster
 from bulletin.client.connection import NO_BOARD, Link, Reach
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, gauge
-from bulletin.monitoring.site import bounded
-from bulletin.roles.web.events import Live, event
-from bulletin.roles.web.http_channel import Channel, StreamingRequest
-from bulletin.roles.web.origins import Door
-from bulletin.roles.web.routes import Pages
+from bulletin.monitoring.site import make_bounded_site
+from bulletin.roles.web.events import EventHub, encode_event
+from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
+from bulletin.roles.web.origins import OriginCheck
+from bulletin.roles.web.routes import RootResource
 from bulletin.runtime.options import HostPort
 from bulletin.runtime.service import Role
 
-PAGE: Final = Path(__file__).parent / "page"
-"""The files that browsers load."""
+PAGE_DIRECTORY: Final = Path(__file__).parent / "page"
+"""The directory with the web page's static files."""
 
-CALL_SECONDS: Final = 4.5
-"""Limit for a request, so that the answer is in the browser within 5 s.  The page sends it again with the same id."""
+REQUEST_TIMEOUT_SECONDS: Final = 4.5
+"""The timeout for a request to the board, so that the browser has a response within 5 s.
+
+After a timeout, the page retries with the same request id.
+"""
 
 CONNECTIONS_MAX: Final = 4096
 
-COMPARE_SECONDS: Final = 2.0
-"""How often to look for new channels and lost publications."""
+CHANNEL_REFRESH_INTERVAL_SECONDS: Final = 2.0
+"""How often to check for new channels and lost publications."""
 
-PRESENCE_SECONDS: Final = 1.0
-ALIVE_SECONDS: Final = 10.0
+PRESENCE_INTERVAL_SECONDS: Final = 1.0
+KEEPALIVE_INTERVAL_SECONDS: Final = 10.0
 
-SILENCE_SECONDS: Final = 30.0
-"""A browser that acknowledges nothing for so long is gone.  Linux alone waits a quarter of an hour for a phone that fell asleep, while
-the phone comes back again and again as a further listener."""
+TCP_USER_TIMEOUT_SECONDS: Final = 30.0
+"""A connection is dropped when the client has acknowledged nothing for this long.
+
+By default Linux waits 15 minutes for a sleeping phone, and each reconnect meanwhile adds another listener.
+"""
 
 
 class Web(Role):
-    """Serves the page, and the HTTP interface that it uses.
+    """Serves the web page and the HTTP API.
 
-    :param reach: the board.
-    :param at: where to listen.
-    :param tls: encrypts connections; None: they are not encrypted.
+    :param reach: the endpoints of the board's brokers and proxies.
+    :param listen: the address to listen on.
+    :param tls: the TLS context factory, or None to serve plain HTTP.
     :param reference: the reference's endpoint.
     """
 
@@ -54,65 +59,71 @@ class Web(Role):
     def __init__(
         self,
         reach: Reach,
-        at: HostPort,
-        door: Door,
+        listen: HostPort,
+        origin_check: OriginCheck,
         *,
         tls: Any = None,
         reference: str = "tcp://127.0.0.1:5560",
         **arguments: Any,
     ) -> None:
         super().__init__(**arguments)
-        self._at, self._door, self._tls, self._reference = at, door, tls, reference
+        self._listen, self._origin_check, self._tls, self._reference = listen, origin_check, tls, reference
         self._port: Any = None
         self.link = Link(self, reach)
-        self.live = Live(self.link, lambda: self.now().monotonic)
+        self.events = EventHub(self.link, lambda: self.now().monotonic)
 
     def open(self) -> None:
-        """Connect to the board, and listen."""
-        self.link.open(heard=self.live.heard)
+        """Connect to the board and start listening for HTTP requests."""
+        self.link.open(heard=self.events.stream_event_received)
         subscriber = self.sockets.Subscriber(
             self.transport,
             connect=self.link.reach.proxies,
-            received=self.live.published,
-            linked=self.live.linked,
+            received=self.events.publication_received,
+            linked=self.events.proxy_connection_changed,
         )
-        self.live.subscriber = self.watch("publications", subscriber)
+        self.events.subscriber = self.watch("publications", subscriber)
         cluster = Cluster(self, self._reference, self.link.clock)
-        pages = Pages(self._door, self.link, self.live, cluster, PAGE, now=lambda: self.now().wall)
-        factory = bounded(
-            pages, self.reactor, connections_max=CONNECTIONS_MAX, channel=Channel, request=StreamingRequest
+        root = RootResource(
+            self._origin_check, self.link, self.events, cluster, PAGE_DIRECTORY, now=lambda: self.now().wall
         )
-        options = {"interface": self._at.interface, "backlog": 1024}
+        factory = make_bounded_site(
+            root,
+            self.reactor,
+            connections_max=CONNECTIONS_MAX,
+            channel=StreamingChannel,
+            request=StreamingRequest,
+        )
+        options = {"interface": self._listen.interface, "backlog": 1024}
         if self._tls is None:
-            self._port = self.reactor.listenTCP(self._at.port, factory, **options)
+            self._port = self.reactor.listenTCP(self._listen.port, factory, **options)
         else:
-            self._port = self.reactor.listenSSL(self._at.port, factory, self._tls, **options)
-        if isinstance(self._port, tcp.Port) and sys.platform == "linux":  # its connections inherit this
-            milliseconds = round(1000 * SILENCE_SECONDS)
+            self._port = self.reactor.listenSSL(self._listen.port, factory, self._tls, **options)
+        if isinstance(self._port, tcp.Port) and sys.platform == "linux":  # accepted sockets inherit this
+            milliseconds = round(1000 * TCP_USER_TIMEOUT_SECONDS)
             self._port.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, milliseconds)
-        self.every(COMPARE_SECONDS, self.live.compare)
-        self.every(PRESENCE_SECONDS, self.live.tell_presence)
-        self.every(ALIVE_SECONDS, lambda: self.live.tell(event("alive", {})))
+        self.every(CHANNEL_REFRESH_INTERVAL_SECONDS, self.events.refresh_channels)
+        self.every(PRESENCE_INTERVAL_SECONDS, self.events.broadcast_presence)
+        self.every(KEEPALIVE_INTERVAL_SECONDS, lambda: self.events.broadcast(encode_event("alive", {})))
 
     def endpoints(self) -> Iterator[tuple[str, str]]:
         yield from super().endpoints()
         if self._port is not None:
             scheme = "http" if self._tls is None else "https"
-            yield "page", f"{scheme}://{self._at.host}:{self._port.getHost().port}/"
+            yield "page", f"{scheme}://{self._listen.host}:{self._port.getHost().port}/"
 
     def close(self) -> Deferred[Any] | None:
-        """End all connections. Browsers connect again, to this role's next process or to another one."""
+        """Close all event streams. Browsers reconnect, either after a restart or to another instance."""
         port, self._port = self._port, None
         self.link.close()
-        self.live.close()
+        self.events.close()
         return None if port is None else maybeDeferred(port.stopListening)
 
     def health(self) -> Health:
         if not self.running:
             return Health(False, "The web role is stopping.")
-        if not self.live.answered:
+        if not self.events.board_reachable:
             return Health(False, NO_BOARD)
         return Health(True, "Ready.")
 
     def samples(self) -> Iterable[Sample]:
-        yield gauge("web_listeners", "Connections that get new posts.", len(self.live))
+        yield gauge("web_listeners", "Connections that get new posts.", len(self.events))

@@ -1,6 +1,7 @@
-"""``PUT /api/files/NAME``: uploads for programs.
+"""Attachment uploads for scripts: ``PUT /api/files/NAME``.
 
-What the board would refuse is refused from the headers.  The body then goes to the board piece by piece, as it arrives.
+An upload that the board would refuse is rejected from its headers, before the body is read. Otherwise the
+body is forwarded to the board piece by piece as it arrives.
 """
 
 import mimetypes
@@ -29,19 +30,22 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from bulletin.core.wire.replies import TOKEN_MARK, PieceStored, Posted, SettingsShown
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Attached, Publish, ReadLevel, ShowSettings
-from bulletin.roles.web.api import query
+from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.body import Body, Disconnected
-from bulletin.roles.web.downloads import caller_of
-from bulletin.roles.web.errors import Reply, header, refused
+from bulletin.roles.web.downloads import user_and_token
+from bulletin.roles.web.errors import HttpResponse, header, refusal_response
 
-SPOOLED_MAX: Final = 4
-"""Concurrent uploads without a ``Content-Length``.  The board needs a file's size first, so these wait in temporary files."""
+SPOOLED_UPLOADS_MAX: Final = 4
+"""The maximum number of concurrent uploads without a ``Content-Length``.
+
+The board needs a file's size first, so these uploads are spooled to temporary files.
+"""
 
 
 class Uploads:
-    """Handles the uploads of one web role.
+    """Handles upload requests and limits how many are spooled at once.
 
-    :param now: gives the time in seconds since the epoch.
+    :param now: returns the time in seconds since the epoch.
     """
 
     def __init__(self, link: Link, now: Callable[[], float]) -> None:
@@ -49,71 +53,73 @@ class Uploads:
         self._now = now
         self._spooled = 0
 
-    async def put(self, request: Any) -> Reply:
-        """Upload the body; post it at once, if the address names a channel."""
-        fields = dict(query(request))
-        user, token = caller_of(request)
+    async def put(self, request: Any) -> HttpResponse:
+        """Upload the body as a file, and post it if the query string names a channel."""
+        fields = dict(query_fields(request))
+        user, token = user_and_token(request)
         validation.own_name(user or None, "user")
         channel, name, id_ = fields.get("channel", ""), _file_name(request), os.urandom(16).hex()
-        post = _post(request, user, channel, id_, name) if channel else None
+        post = _build_post(request, user, channel, id_, name) if channel else None
         try:
-            limit = await self._size_limit(user, token, channel)
+            limit = await self._check_permission_and_get_limit(user, token, channel)
             if (request.body.length or 0) > limit:
                 raise _too_large()
-            said: dict[str, Any] = {"status": "sucesso", "id": id_, "nome": name}
+            result: dict[str, Any] = {"status": "sucesso", "id": id_, "nome": name}
             try:
-                said["tamanho"] = await self._store(request.body, user, token, id_, limit)
+                result["tamanho"] = await self._store(request.body, user, token, id_, limit)
                 if post is not None:
-                    said["seq"] = (await self._link.ask(post, Posted, token=token)).seq
+                    result["seq"] = (await self._link.ask(post, Posted, token=token)).seq
             except (Refused, Disconnected) as error:
-                # The client never learns the id, so it cannot resume.  During an outage a cancellation would only delay the response.
+                # The client never learns the id, so it cannot resume: cancel the upload. During an outage,
+                # skip that, since it would only delay the response.
                 if isinstance(error, Disconnected) or error.refusal.retry_after is None:
                     await cancel_uploads(self._link, user, [id_], token)
                 raise
         except (Refused, NoAnswer) as error:
-            return refused(request, error)
-        return Reply(200, pack_json(said) + b"\n")
+            return refusal_response(request, error)
+        return HttpResponse(200, pack_json(result) + b"\n")
 
-    async def _size_limit(self, user: str, token: str | None, channel: str) -> int:
-        """The largest file that the board takes.  This saves the client a useless upload; the board checks each piece again.
+    async def _check_permission_and_get_limit(self, user: str, token: str | None, channel: str) -> int:
+        """Check that the user may upload, and return the board's maximum file size.
 
-        :raises Refusal: the user may not upload, or not post in the channel.
+        This only saves the client a useless upload; the board checks each piece again.
+
+        :raises Refusal: the user may not upload, or may not post in the channel.
         """
 
-        async def settings(place: str) -> dict[str, Any]:
-            request = ShowSettings(ReadLevel.LINEARIZABLE, user, place)
+        async def settings(scope: str) -> dict[str, Any]:
+            request = ShowSettings(ReadLevel.LINEARIZABLE, user, scope)
             return (await self._link.ask(request, SettingsShown, token=token)).settings
 
         board = await settings("")
-        # The board refuses an invalid token, and lists the logins of a name with a password only for that name's token.
+        # The board refuses an invalid token, and lists a user's logins only if the token is that user's.
         logged_in = (token or "").startswith(TOKEN_MARK) and bool(board.get(TOKEN))
         if not logged_in and (board[PASSWORD] or board[POLICY] != OPEN):
             raise Refusal(Code.NOT_AUTHORIZED, "user")
-        places = [board]
+        scopes = [board]
         if channel:
             try:
-                places.append(await settings(channel))
+                scopes.append(await settings(channel))
             except Refused as error:
                 if error.refusal.code not in (Code.NOT_AUTHORIZED, Code.FORBIDDEN):
                     raise
-                if not board[
-                    ADMINISTRATOR
-                ]:  # administrators may post in private channels that they can't read
+                # Administrators may post in private channels that they cannot read.
+                if not board[ADMINISTRATOR]:
                     raise Refusal(Code.FORBIDDEN, "user") from None
-        for place in places:
-            if place[MUTED].get(user, 0) > self._now():
+        for scope in scopes:
+            if scope[MUTED].get(user, 0) > self._now():
                 raise Refusal(Code.MUTED, "user")
-            if place.get(ARCHIVED):
+            if scope.get(ARCHIVED):
                 raise Refusal(Code.FORBIDDEN, "user", Reason.ARCHIVED)
         return int(board[FILE_MAX])
 
     async def _store(self, body: Body, user: str, token: str | None, id_: str, limit: int) -> int:
-        """Send a body to the board, and return its size."""
+        """Upload a request body to the board and return its size."""
         send = partial(upload, partial(self._link.ask, expected=PieceStored, token=token), user, id_)
         if body.length is not None:
             await send(body.read, body.length)
             return body.length
-        if self._spooled >= SPOOLED_MAX:
+        if self._spooled >= SPOOLED_UPLOADS_MAX:
             raise Refusal(Code.OVERLOADED)
         self._spooled += 1
         try:
@@ -136,13 +142,13 @@ def _too_large() -> Refusal:
 
 
 def _file_name(request: Any) -> str:
-    last = unquote_to_bytes(request.path.rpartition(b"/")[2]).decode("utf-8", "replace")
-    return validation.file_name(last, "nome")
+    segment = unquote_to_bytes(request.path.rpartition(b"/")[2]).decode("utf-8", "replace")
+    return validation.file_name(segment, "nome")
 
 
-def _post(request: Any, user: str, channel: str, id_: str, name: str) -> Publish:
+def _build_post(request: Any, user: str, channel: str, id_: str, name: str) -> Publish:
     scheme = "https" if request.isSecure() else "http"
     line = line_of(f"{scheme}://{header(request, 'host')}", id_, name)
-    text = "\n".join(filter(None, (dict(query(request)).get("message"), line)))
-    kind = mimetypes.guess_type(name)[0] or UNKNOWN_TYPE
-    return Publish(user, channel, text, files=(Attached(id_, name, kind),))
+    text = "\n".join(filter(None, (dict(query_fields(request)).get("message"), line)))
+    content_type = mimetypes.guess_type(name)[0] or UNKNOWN_TYPE
+    return Publish(user, channel, text, files=(Attached(id_, name, content_type),))

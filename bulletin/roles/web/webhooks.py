@@ -1,7 +1,8 @@
 """Incoming webhooks in Slack's format: ``POST /hooks/CHANNEL/NAME/TOKEN``.
 
-Alertmanager, Grafana, Uptime Kuma, Gitea and Jenkins send this format, each in its own way.  They take a post for delivered only if the response
-is ``ok``, some of them recognize Slack's words for errors, and they retry only after a status of 500 or more.
+Alertmanager, Grafana, Uptime Kuma, Gitea and Jenkins all send variants of this format. They treat a post as
+delivered only if the response body is ``ok``, some recognize Slack's error strings, and they retry only after
+a 5xx status.
 """
 
 from collections.abc import Iterator
@@ -18,88 +19,91 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.replies import TOKEN_MARK, Posted
 from bulletin.core.wire.requests import PublishByWebhook
-from bulletin.roles.web.errors import Reply, header
-from bulletin.roles.web.slack.message import text_of
-from bulletin.roles.web.slack.payload import message_in
+from bulletin.roles.web.errors import HttpResponse, header
+from bulletin.roles.web.slack.message import message_to_text
+from bulletin.roles.web.slack.payload import parse_payload
 
-_WORDS: Final = {
+_SLACK_ERRORS: Final = {
     Code.NO_SUCH_CHANNEL: (404, "channel_not_found"),
     Code.NOT_AUTHORIZED: (403, "no_service"),
     Code.FORBIDDEN: (403, "channel_is_archived"),
     Code.MUTED: (403, "action_prohibited"),
     Code.TOO_LARGE: (413, "payload_too_large"),
 }
-"""What Slack says."""
+"""Slack's HTTP status and error string for each refusal code."""
 
-_DURING_AN_UPGRADE: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
-"""Refusals of servers that are older or newer than this role."""
+_VERSION_MISMATCH_CODES: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
+"""Refusals from servers that are older or newer than this role. They are temporary during an upgrade."""
 
 _INLINE_BYTES_MAX: Final = 16 * KIB
-"""Larger bodies are converted in a thread: a megabyte of markup takes up to a second, and needs no valid token."""
+"""Larger bodies are converted in a thread: a megabyte takes up to a second, before the token is checked."""
 
 _FENCE: Final = "```"
 
 
-async def hook(link: Link, request: Any) -> Reply:
-    """Post what a program reports."""
+async def handle_webhook(link: Link, request: Any) -> HttpResponse:
+    """Convert a webhook request to one or more posts and publish them."""
     parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
-    if len(parts) != 3:  # a part of the address was not copied
-        return _said(404, "no_service")
+    if len(parts) != 3:  # the URL was not copied correctly
+        return _text_response(404, "no_service")
     channel, name, token = parts
     if not token.startswith(TOKEN_MARK):
-        return _said(*_WORDS[Code.NOT_AUTHORIZED])
+        return _text_response(*_SLACK_ERRORS[Code.NOT_AUTHORIZED])
     try:
         text = await _convert(request.content.read(), request.content_type)
     except Refusal as refusal:
-        return _refused(refusal)
+        return _slack_error_response(refusal)
     if is_blank(text):
-        return _said(400, "no_text")
-    # Gitea and GitHub number their deliveries, so that a repeated one is known.
+        return _text_response(400, "no_text")
+    # Gitea and GitHub send a delivery id, which makes redeliveries idempotent.
     delivery = header(request, "x-github-delivery") or header(request, "x-gitea-delivery")
     try:
         for number, post in enumerate(split_into_posts(text)):
-            # Ids belong to the name, which several webhooks may share.
+            # Request ids are scoped to the name, which several webhooks may share, so include the token.
             id_ = sha256(f"{token} {channel} {delivery} {number}".encode()).hexdigest() if delivery else None
             await link.ask(PublishByWebhook(name, channel, post), Posted, id=id_, token=token)
     except Refused as error:
-        return _refused(error.refusal)
+        return _slack_error_response(error.refusal)
     except NoAnswer:
-        return _refused(Refusal(Code.TIMED_OUT))
-    return _said(200, "ok")
+        return _slack_error_response(Refusal(Code.TIMED_OUT))
+    return _text_response(200, "ok")
 
 
 async def _convert(body: bytes, content_type: str) -> str:
     def convert() -> str:
-        return text_of(message_in(body, content_type))
+        return message_to_text(parse_payload(body, content_type))
 
     return convert() if len(body) <= _INLINE_BYTES_MAX else str(await deferToThread(convert))
 
 
 def split_into_posts(text: str) -> Iterator[str]:
-    """Split a text that is too long for one post, at line ends where possible.  A code block goes on in the next post."""
+    """Split text into posts that fit the size limit, at line breaks where possible.
+
+    A code block that is split is closed at the end of one post and reopened in the next.
+    """
     rest = text.encode()
     while rest:
         post = rest
         if len(rest) > MESSAGE_BYTES_MAX:
             post = rest[: MESSAGE_BYTES_MAX - len(_FENCE) - 1].decode(errors="ignore").encode()
-            # Only in the second half, so that each post gets well ahead.
+            # Split only in the second half, so that no post is much shorter than the limit.
             end = max(post.rfind(b"\n", len(post) // 2), 0) or max(post.rfind(b" ", len(post) // 2), 0)
             post = post[: end or None]
         rest = rest[len(post) :].removeprefix(b"\n")
-        said = post.decode()
-        if rest and said.count(_FENCE) % 2:
-            said, rest = f"{said}\n{_FENCE}", f"{_FENCE}\n".encode() + rest
-        if not is_blank(said):
-            yield said
+        part = post.decode()
+        if rest and part.count(_FENCE) % 2:
+            part, rest = f"{part}\n{_FENCE}", f"{_FENCE}\n".encode() + rest
+        if not is_blank(part):
+            yield part
 
 
-def _refused(refusal: Refusal) -> Reply:
-    if refusal.retry_after is None and refusal.code not in _DURING_AN_UPGRADE:
-        return _said(*_WORDS.get(refusal.code, (400, "invalid_payload")))
-    return Reply(
+def _slack_error_response(refusal: Refusal) -> HttpResponse:
+    if refusal.retry_after is None and refusal.code not in _VERSION_MISMATCH_CODES:
+        return _text_response(*_SLACK_ERRORS.get(refusal.code, (400, "invalid_payload")))
+    return HttpResponse(
         503, b"service_unavailable", "text/plain", {"Retry-After": str(ceil(refusal.retry_after or 1))}
     )
 
 
-def _said(status: int, word: str) -> Reply:
-    return Reply(status, word.encode(), "text/plain")
+def _text_response(status: int, text: str) -> HttpResponse:
+    return HttpResponse(status, text.encode(), "text/plain")

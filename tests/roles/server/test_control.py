@@ -1,4 +1,4 @@
-"""A server's socket for ``bulletin-admin``, and how it is found."""
+"""Tests for a server's control socket, and for how ``bulletin-admin`` finds it."""
 
 import shutil
 import socket
@@ -22,35 +22,35 @@ from bulletin.core.wire.requests import Set, read
 from bulletin.language import Complaint, Language
 from bulletin.monitoring.control_socket import SOCKET
 from bulletin.monitoring.health import Health
-from bulletin.roles.server.control import Control
+from bulletin.roles.server.control import ControlService
 
 UNIX_PATH_MAX = 107
 
 
-def server(name, *, led=True, refusal=None):
-    """A server, as far as the socket sees it.
+def fake_server(name, *, has_leader=True, refusal=None):
+    """Return a fake server with the attributes that the control socket uses.
 
-    :param led: whether a leader answers it.
-    :param refusal: of clients' requests; None: they are done.
+    :param has_leader: whether a leader answers its membership requests.
+    :param refusal: the refusal for client requests, or None if they succeed.
     """
-    (seat,) = members = (Seat(b"m" * 16, name, "", 1),)
+    (peer,) = members = (Seat(b"m" * 16, name, "", 1),)
     core = SimpleNamespace(
         is_empty=False,
         roster=Roster(members),
-        addresses=SimpleNamespace(endpoint={seat.member: "tcp://10.0.0.1:5561"}.get),
+        addresses=SimpleNamespace(endpoint={peer.member: "tcp://10.0.0.1:5561"}.get),
     )
     rows = Servers((ServerRow(b"m" * 16, name, "tcp://10.0.0.1:5561", True, True, 0, 0.0),))
 
-    def administer(question, done):
-        match question:
-            case ListServers() if led:
+    def administer(request, done):
+        match request:
+            case ListServers() if has_leader:
                 done(rows)
-            case SetVote(member, votes) if led:
+            case SetVote(member, votes) if has_leader:
                 done(VoteSet(Outcome.DONE if member == b"m" * 16 and votes else Outcome.UNKNOWN))
             case _:
                 done(VoteSet(Outcome.NO_LEADER))
 
-    def ask_it(body, done):
+    def handle_request(body, done):
         heading = read(body).heading
         done(write(heading, Noted(), 0, 0.0) if refusal is None else refuse(heading, refusal, 0, 0.0))
 
@@ -60,7 +60,7 @@ def server(name, *, led=True, refusal=None):
         health=lambda: Health(True, "Ready."),
         core=core,
         administer=administer,
-        ask=ask_it,
+        handle_request=handle_request,
         links=None,
         keys=None,
     )
@@ -71,9 +71,9 @@ class ControlTests(TestCase):
         self.data = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.data, ignore_errors=True)
 
-    def listen(self, directory, served):
+    def listen(self, directory, server):
         directory.mkdir(exist_ok=True)
-        control = Control(served, directory)
+        control = ControlService(server, directory)
         control.startService()
         self.addCleanup(lambda: control.running and control.stopService())
         return control
@@ -82,34 +82,33 @@ class ControlTests(TestCase):
         admin = SimpleNamespace(reactor=reactor, options={"data": data or self.data, "timeout": seconds})
         return [state["name"] for state in await states_here(admin)]
 
-    async def refused(self, error, **arguments):
+    async def assert_lookup_fails(self, error, **arguments):
         try:
             await self.names(**arguments)
         except error:
             return
         self.fail("somebody answered")
 
-    async def test_a_server_is_found_by_its_directory(self):
-        control = self.listen(self.data, server("alfa"))
+    async def test_running_server_is_found_by_its_data_directory(self):
+        control = self.listen(self.data, fake_server("alfa"))
         self.assertEqual(stat.S_IMODE((self.data / SOCKET).stat().st_mode), 0o600)
         self.assertEqual(await self.names(), ["alfa"])
         await control.stopService()
         self.assertEqual(list(self.data.iterdir()), [])
-        await self.refused(Complaint)
+        await self.assert_lookup_fails(Complaint)
 
-    async def test_of_a_whole_board_one_that_knows_the_leader_comes_first(self):
+    async def test_server_that_knows_the_leader_is_listed_first(self):
         for name in ("alfa", "beta", "caio"):
-            self.listen(self.data / name, server(name, led=name == "beta"))
+            self.listen(self.data / name, fake_server(name, has_leader=name == "beta"))
         self.assertEqual(await self.names(), ["beta", "alfa", "caio"])
 
-    async def test_votes(self):
+    async def test_vote_change_returns_the_outcome(self):
         admin = SimpleNamespace(reactor=reactor, options={"data": self.data, "timeout": 30.0})
-        self.listen(self.data, server("alfa"))
+        self.listen(self.data, fake_server("alfa"))
         self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=True), Outcome.DONE)
         self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=False), Outcome.UNKNOWN)
 
-    async def test_requests(self):
-        """The first server that can does it; what one refuses for good, no other is asked."""
+    async def test_request_moves_to_the_next_server_only_after_a_temporary_refusal(self):
         admin = SimpleNamespace(
             reactor=reactor,
             options={"data": self.data, "timeout": 30.0},
@@ -117,43 +116,43 @@ class ControlTests(TestCase):
             show=SimpleNamespace(language=Language()),
         )
 
-        async def ends():
+        async def outcome_type():
             try:
                 return type(await ask(admin, Set("", TOPIC, "geral", "", "x" * 500)))
-            except Complaint as complaint:
-                return type(complaint)
+            except Complaint as error:
+                return type(error)
 
-        self.assertIs(await ends(), Complaint)
-        self.listen(self.data / "beta", server("beta", refusal=Refusal(Code.NO_LEADER)))
-        self.assertIs(await ends(), NoAnswer)
-        self.listen(self.data / "caio", server("caio"))
-        self.assertIs(await ends(), Noted)
-        self.listen(self.data / "alfa", server("alfa", refusal=Refusal(Code.FULL)))
-        self.assertIs(await ends(), Complaint)
+        self.assertIs(await outcome_type(), Complaint)
+        self.listen(self.data / "beta", fake_server("beta", refusal=Refusal(Code.NO_LEADER)))
+        self.assertIs(await outcome_type(), NoAnswer)
+        self.listen(self.data / "caio", fake_server("caio"))
+        self.assertIs(await outcome_type(), Noted)
+        self.listen(self.data / "alfa", fake_server("alfa", refusal=Refusal(Code.FULL)))
+        self.assertIs(await outcome_type(), Complaint)
 
-    async def test_a_path_that_is_too_long_for_a_socket(self):
+    async def test_socket_works_in_a_directory_whose_path_exceeds_the_unix_limit(self):
         directory = self.data / ("x" * UNIX_PATH_MAX)
-        self.listen(directory, server("alfa"))
+        self.listen(directory, fake_server("alfa"))
         self.assertEqual(await self.names(directory), ["alfa"])
 
-    async def test_what_a_killed_server_has_left_is_no_server_and_in_nobody_s_way(self):
+    async def test_stale_socket_of_a_killed_server_is_ignored_and_replaced(self):
         with socket.socket(socket.AF_UNIX) as killed:
             killed.bind(str(self.data / SOCKET))
-        await self.refused(Complaint)
-        self.listen(self.data, server("alfa"))
+        await self.assert_lookup_fails(Complaint)
+        self.listen(self.data, fake_server("alfa"))
         self.assertEqual(await self.names(), ["alfa"])
 
-    async def test_a_directory_that_is_removed(self):
-        control = self.listen(self.data, server("alfa"))
+    async def test_service_stops_cleanly_after_its_directory_is_removed(self):
+        control = self.listen(self.data, fake_server("alfa"))
         shutil.rmtree(self.data)
         await control.stopService()
-        await self.refused(Complaint)
+        await self.assert_lookup_fails(Complaint)
 
-    async def test_a_server_that_hangs_does_not_hide_the_others(self):
+    async def test_hung_server_does_not_hide_the_others(self):
         (self.data / "hangs").mkdir()
-        with socket.socket(socket.AF_UNIX) as hangs:
-            hangs.bind(str(self.data / "hangs" / SOCKET))
-            hangs.listen()
-            await self.refused(NoAnswer, seconds=0.1)
-            self.listen(self.data / "alfa", server("alfa"))
+        with socket.socket(socket.AF_UNIX) as hung:
+            hung.bind(str(self.data / "hangs" / SOCKET))
+            hung.listen()
+            await self.assert_lookup_fails(NoAnswer, seconds=0.1)
+            self.listen(self.data / "alfa", fake_server("alfa"))
             self.assertEqual(await self.names(seconds=1.0), ["alfa"])

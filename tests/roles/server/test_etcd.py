@@ -1,4 +1,4 @@
-"""Requests to etcd's gateway, against one that speaks HTTP and has its keys in memory."""
+"""Tests for the etcd client, against a fake HTTP gateway with an in-memory etcd."""
 
 import json
 
@@ -11,7 +11,7 @@ from twisted.web.server import NOT_DONE_YET, Site
 from bulletin.core.etcd.keys import GRANT, KEEP, TXN, WATCH, Keys
 from bulletin.core.etcd.requests import Ask
 from bulletin.core.log.interface import EntryKind
-from bulletin.roles.server.etcd import LOGIN, EtcdClient
+from bulletin.roles.server.etcd import LOGIN_PATH, EtcdClient
 from bulletin.roles.server.options import EtcdAddress
 from tests.support.fake_etcd import MemoryEtcd
 
@@ -19,9 +19,9 @@ KEYS = Keys("board")
 
 
 class Gateway(Resource):
-    """One member's.
+    """The HTTP gateway of one etcd member.
 
-    :param error_field: whether errors have the field ``error``, as before etcd 3.6.
+    :param error_field: whether errors include the field ``error``, as they did before etcd 3.6.
     """
 
     def __init__(self, etcd, error_field):
@@ -31,21 +31,21 @@ class Gateway(Resource):
         self.error_field = error_field
         self.password = ""
         self.tokens = []
-        self.asked = []
+        self.paths = []
         self.silent = False
-        self.says = b""
-        """What it answers instead, once."""
+        self.next_error = b""
+        """If set, the body of a 400 response to the next request."""
 
     def render_POST(self, request):
         body, path = json.loads(request.content.read()), request.path.decode()
-        self.asked.append(path)
+        self.paths.append(path)
         if self.silent:
             return NOT_DONE_YET
-        if self.says:
-            says, self.says = self.says, b""
+        if self.next_error:
+            next_error, self.next_error = self.next_error, b""
             request.setResponseCode(400)
-            return says
-        if path == LOGIN:
+            return next_error
+        if path == LOGIN_PATH:
             if body["password"] != self.password:
                 return self.answer(request, {"error": "no", "message": "wrong password", "code": 3})
             self.tokens.append(f"token{len(self.tokens)}")
@@ -54,8 +54,10 @@ class Gateway(Resource):
             return self.answer(request, {"error": "no", "message": "invalid auth token", "code": 16})
         if path != WATCH:
             return self.answer(request, self.etcd.ask(path, body))
-        over = self.etcd.watch(body, lambda answer: request.write(json.dumps(answer).encode() + b"\n"))
-        request.notifyFinish().addErrback(lambda _: over())
+        cancel_watch = self.etcd.watch(
+            body, lambda answer: request.write(json.dumps(answer).encode() + b"\n")
+        )
+        request.notifyFinish().addErrback(lambda _: cancel_watch())
         return NOT_DONE_YET
 
     def answer(self, request, answer):
@@ -66,7 +68,7 @@ class Gateway(Resource):
         return json.dumps(answer).encode()
 
 
-class ClientTests(TestCase):
+class EtcdClientTests(TestCase):
     error_field = True
 
     def setUp(self):
@@ -76,121 +78,118 @@ class ClientTests(TestCase):
         for port in ports:
             self.addCleanup(port.stopListening)
         self.hosts = tuple(f"127.0.0.1:{port.getHost().port}" for port in ports)
-        self.client = self.make()
+        self.client = self.make_client()
 
-    def make(self, **account):
+    def make_client(self, **account):
         client = EtcdClient(reactor, EtcdAddress("", self.hosts, **account))
         client.answered = self.answered
         self.addCleanup(self.close, client)
-        self.waiting = []
+        self.responses = []
         return client
 
     def close(self, client):
-        """A connection is lost in the reactor's next turns."""
+        """Close a client and wait until the reactor has dropped its connections."""
         client.close()
-        gone = Deferred()
-        reactor.callLater(0.05, gone.callback, None)
-        return gone
+        closed = Deferred()
+        reactor.callLater(0.05, closed.callback, None)
+        return closed
 
-    def answered(self, ask, answer):
-        self.waiting.append((ask, answer))
-        if self.came is not None:
-            came, self.came = self.came, None
-            came.callback(None)
+    def answered(self, request, answer):
+        self.responses.append((request, answer))
+        if self.arrival is not None:
+            arrival, self.arrival = self.arrival, None
+            arrival.callback(None)
 
-    came = None
+    arrival = None
 
-    async def next(self):
-        """The next answer, and whose it is."""
-        while not self.waiting:
-            self.came = Deferred()
-            await self.came
-        return self.waiting.pop(0)
+    async def next_response(self):
+        """Return the next pair of request and response."""
+        while not self.responses:
+            self.arrival = Deferred()
+            await self.arrival
+        return self.responses.pop(0)
 
-    async def ask(self, path, body, place=0):
-        ask = Ask(place, path, body, None)
-        self.client.ask(ask)
-        whose, answer = await self.next()
-        self.assertIs(whose, ask)
+    async def send(self, path, body, place=0):
+        request = Ask(place, path, body, None)
+        self.client.send(request)
+        answered_request, answer = await self.next_response()
+        self.assertIs(answered_request, request)
         return answer
 
-    async def test_questions(self):
-        written = await self.ask(TXN, KEYS.write(1, "a", EntryKind.NOOP, b"x"))
+    async def test_transactions_and_lease_requests_are_answered(self):
+        written = await self.send(TXN, KEYS.write(1, "a", EntryKind.NOOP, b"x"))
         self.assertTrue(written["succeeded"])
-        lease = (await self.ask(GRANT, {"TTL": "3", "ID": "0"}))["ID"]
-        self.assertEqual((await self.ask(KEEP, {"ID": lease}))["result"]["TTL"], "3")
+        lease = (await self.send(GRANT, {"TTL": "3", "ID": "0"}))["ID"]
+        self.assertEqual((await self.send(KEEP, {"ID": lease}))["result"]["TTL"], "3")
 
-    async def test_a_watch(self):
-        """It has many answers, large ones, too, and an end when another member is asked."""
+    async def test_watch_streams_events_until_the_client_switches_members(self):
         watch = Ask(0, WATCH, KEYS.watch(1), None)
-        self.client.ask(watch)
-        _, created = await self.next()
+        self.client.send(watch)
+        _, created = await self.next_response()
         self.assertTrue(created["result"]["created"])
         for size in (1, 300_000):
             self.etcd.ask(TXN, KEYS.write(1, f"key{size}", EntryKind.NOOP, bytes(size)))
-            whose, came = await self.next()
-            self.assertIs(whose, watch)
-            self.assertGreater(len(came["result"]["events"][0]["kv"]["value"]), size)
-        await self.ask(TXN, KEYS.barrier(), place=1)
+            answered_request, event = await self.next_response()
+            self.assertIs(answered_request, watch)
+            self.assertGreater(len(event["result"]["events"][0]["kv"]["value"]), size)
+        await self.send(TXN, KEYS.barrier(), place=1)
         self.etcd.ask(TXN, KEYS.write(1, "late", EntryKind.NOOP, b""))
-        await self.ask(TXN, KEYS.barrier(), place=1)
-        self.assertEqual(self.waiting, [])
+        await self.send(TXN, KEYS.barrier(), place=1)
+        self.assertEqual(self.responses, [])
 
-    async def test_errors(self):
-        """What refuses a request, and why: also if the answer has no field but the code."""
-        answer = await self.ask(TXN, {"success": [{"request_put": {"key": "YQ==", "lease": "1"}}]})
+    async def test_error_responses_always_have_an_error_and_a_message(self):
+        """This also holds for a response that contains only a code."""
+        answer = await self.send(TXN, {"success": [{"request_put": {"key": "YQ==", "lease": "1"}}]})
         self.assertTrue(answer["error"])
         self.assertEqual((answer["message"], answer["code"]), ("requested lease not found", 5))
-        self.members[0].says = b'{"code": 13}'
-        answer = await self.ask(TXN, KEYS.barrier())
+        self.members[0].next_error = b'{"code": 13}'
+        answer = await self.send(TXN, KEYS.barrier())
         self.assertTrue(answer["error"])
         self.assertIn("400", answer["message"])
 
-    async def test_a_member_that_is_gone(self):
+    async def test_unreachable_member_is_reported_as_connection_refused(self):
         self.client = EtcdClient(reactor, EtcdAddress("", ("127.0.0.1:1",)))
         self.client.answered = self.answered
-        self.assertIn("refused", await self.ask(TXN, KEYS.barrier()))
+        self.assertIn("refused", await self.send(TXN, KEYS.barrier()))
 
-    async def test_a_silent_member(self):
-        """Another one is asked when the core says so; the silent one is not heard any more."""
+    async def test_switching_members_abandons_requests_to_a_silent_member(self):
         self.members[0].silent = True
-        self.client.ask(Ask(0, TXN, KEYS.barrier(), None))
-        self.assertTrue((await self.ask(TXN, KEYS.barrier(), place=1))["succeeded"])
+        self.client.send(Ask(0, TXN, KEYS.barrier(), None))
+        self.assertTrue((await self.send(TXN, KEYS.barrier(), place=1))["succeeded"])
 
-    async def test_what_is_no_json(self):
-        self.members[0].says = b"certificates with a name are not welcome"
-        answer = await self.ask(TXN, KEYS.barrier())
+    async def test_plain_text_response_becomes_the_error_message(self):
+        self.members[0].next_error = b"certificates with a name are not welcome"
+        answer = await self.send(TXN, KEYS.barrier())
         self.assertIn("not welcome", answer["message"])
 
-    async def test_a_user(self):
-        """He logs in once for each member; where his token has run out, the next member is asked with a new one."""
+    async def test_client_logs_in_once_per_member_and_reports_an_expired_token(self):
         for member in self.members:
             member.password = "secret"
-        self.client = self.make(user="board", password="secret")
-        self.assertTrue((await self.ask(TXN, KEYS.barrier()))["succeeded"])
+        self.client = self.make_client(user="board", password="secret")
+        self.assertTrue((await self.send(TXN, KEYS.barrier()))["succeeded"])
         self.members[0].tokens.clear()
-        self.assertEqual(await self.ask(TXN, KEYS.barrier()), "invalid auth token")
-        self.assertTrue((await self.ask(TXN, KEYS.barrier(), place=1))["succeeded"])
-        self.assertEqual(self.members[0].asked, [LOGIN, TXN, TXN])
+        self.assertEqual(await self.send(TXN, KEYS.barrier()), "invalid auth token")
+        self.assertTrue((await self.send(TXN, KEYS.barrier(), place=1))["succeeded"])
+        self.assertEqual(self.members[0].paths, [LOGIN_PATH, TXN, TXN])
 
-    async def test_users_have_changed(self):
-        """Then a signed token is old, and the next member is asked with a new one."""
+    async def test_client_logs_in_again_after_etcd_users_change(self):
+        """A change to users or roles invalidates signed tokens."""
         self.members[0].password = "secret"
-        self.client = self.make(user="board", password="secret")
-        await self.ask(TXN, KEYS.barrier())
+        self.client = self.make_client(user="board", password="secret")
+        await self.send(TXN, KEYS.barrier())
         old = "etcdserver: revision of auth store is old"
-        self.members[0].says = json.dumps({"error": old, "message": old, "code": 3}).encode()
-        self.assertEqual(await self.ask(TXN, KEYS.barrier()), old)
-        self.assertTrue((await self.ask(TXN, KEYS.barrier(), place=2))["succeeded"])
-        self.assertEqual(self.members[0].asked.count(LOGIN), 2)
+        self.members[0].next_error = json.dumps({"error": old, "message": old, "code": 3}).encode()
+        self.assertEqual(await self.send(TXN, KEYS.barrier()), old)
+        self.assertTrue((await self.send(TXN, KEYS.barrier(), place=2))["succeeded"])
+        self.assertEqual(self.members[0].paths.count(LOGIN_PATH), 2)
 
-    async def test_a_wrong_password(self):
+    async def test_wrong_password_is_reported(self):
         self.members[0].password = "secret"
-        self.client = self.make(user="board", password="x")
-        self.assertIn("wrong password", await self.ask(TXN, KEYS.barrier()))
+        self.client = self.make_client(user="board", password="x")
+        self.assertIn("wrong password", await self.send(TXN, KEYS.barrier()))
 
 
-class NewClientTests(ClientTests):
-    """The same with etcd 3.6 or later."""
+class Etcd36ClientTests(EtcdClientTests):
+    """Runs the client tests with the error format of etcd 3.6 and later."""
 
     error_field = False

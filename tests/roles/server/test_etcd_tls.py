@@ -1,4 +1,4 @@
-"""A real etcd that wants certificates, and a user who may touch the board's keys alone."""
+"""Tests against a real etcd that requires client certificates and limits a user to the board's keys."""
 
 import http.client
 import json
@@ -24,7 +24,7 @@ if not installed():
     skip = WITHOUT
 else:
     try:
-        import OpenSSL  # noqa: F401 - whether it is there
+        import OpenSSL  # noqa: F401 - only checks that it is installed
     except ImportError:
         skip = "pip install '.[tls]'"
 
@@ -32,7 +32,7 @@ REQUEST = "openssl req -newkey rsa:2048 -nodes -subj /O={0} -keyout {0}.key -out
 SIGN = "openssl x509 -req -in {0}.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -extfile names -out {0}.crt"
 
 
-class EncryptedTests(TestCase):
+class EtcdTlsTests(TestCase):
     def setUp(self):
         self.folder = Path(self.mktemp()).absolute()
         self.folder.mkdir()
@@ -70,7 +70,7 @@ class EncryptedTests(TestCase):
         self.context = ssl.create_default_context(cafile=self.folder / "ca.crt")
         self.context.verify_flags |= ssl.VERIFY_X509_STRICT  # Python's default since 3.13
         self.context.load_cert_chain(self.folder / "board.crt", self.folder / "board.key")
-        until(self.answers, "etcd answers", 60.0)
+        until(self.is_up, "etcd answers", 60.0)
         board = {"key": b64encode(b"school/").decode(), "range_end": b64encode(b"school0").decode()}
         for path, body in (
             ("user/add", {"name": "root", "password": "root"}),
@@ -95,33 +95,33 @@ class EncryptedTests(TestCase):
         finally:
             connection.close()
 
-    def answers(self):
+    def is_up(self):
         try:
             return self.post("/v3/kv/range", {"key": "eA=="}) == 200
         except OSError:
             return False
 
-    async def ask(self, name, account="board:p%40ss%2Fword@"):
+    async def send(self, name, account="board:p%40ss%2Fword@"):
         files = "&".join(f"{kind}={self.folder}/{file}" for kind, file in FILES)
         address = LOG.parse(f"etcds://{account}127.0.0.1:{self.port}/{name}?{files}")
         client = EtcdClient(reactor, address, tls_options(address))
-        came = Deferred()
-        client.answered = lambda ask, answer: came.callback(answer)
-        client.ask(Ask(0, TXN, Keys(name).barrier(), None))
+        response = Deferred()
+        client.answered = lambda ask, answer: response.callback(answer)
+        client.send(Ask(0, TXN, Keys(name).barrier(), None))
         try:
-            return await came
+            return await response
         finally:
             client.close()
-            gone = Deferred()
-            reactor.callLater(0.1, gone.callback, None)
-            await gone
+            closed = Deferred()
+            reactor.callLater(0.1, closed.callback, None)
+            await closed
 
-    async def test_who_may_write_what(self):
-        self.assertTrue((await self.ask("school"))["succeeded"])
-        self.assertIn("permission denied", (await self.ask("other"))["message"])
-        self.assertIn("login", await self.ask("school", "board:wrong@"))
+    async def test_user_needs_the_right_password_and_can_write_only_its_own_prefix(self):
+        self.assertTrue((await self.send("school"))["succeeded"])
+        self.assertIn("permission denied", (await self.send("other"))["message"])
+        self.assertIn("login", await self.send("school", "board:wrong@"))
 
-    def test_files_that_do_not_fit(self):
+    def test_missing_invalid_or_mismatched_pem_files_are_usage_errors(self):
         for files in ("ca=names", "cert=names&key=names", "ca=missing", "cert=board.crt&key=etcd.key"):
             address = LOG.parse(f"etcds://db?{files.replace('=', f'={self.folder}/')}")
             self.assertRaises(Mistake, tls_options, address)

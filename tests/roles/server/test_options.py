@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.language import Complaint
 from bulletin.roles.server import Options, options as server_options
-from bulletin.roles.server.options import LOG, EtcdAddress, own_endpoint
+from bulletin.roles.server.options import LOG, EtcdAddress, detect_advertised_endpoint
 from bulletin.runtime.options import Mistake
 
 
@@ -22,10 +22,10 @@ class OptionsTests(SynchronousTestCase):
     def setUp(self):
         self.data = self.mktemp()
 
-    def refused(self, *arguments):
+    def usage_error(self, *arguments):
         return str(self.assertRaises(usage.UsageError, self.parse, *arguments))
 
-    def test_defaults_are_those_of_the_first_server_on_one_machine(self):
+    def test_defaults_suit_the_first_server_on_a_single_machine(self):
         options = self.parse("--name", "alfa", "--listen", "tcp://127.0.0.1:0", "--advertise", "tcp://a:1")
         self.assertEqual(options["broker"], ("tcp://127.0.0.1:5556",))
         self.assertEqual(options["proxy"], ("tcp://127.0.0.1:5557",))
@@ -34,31 +34,31 @@ class OptionsTests(SynchronousTestCase):
         self.assertEqual((options["clock-offset"], options["clock-drift"]), (0.0, 0.0))
         self.assertEqual(options["data"], Path(self.data).absolute())
 
-    def test_what_it_listens_on_is_advertised(self):
+    def test_listen_endpoint_is_advertised_by_default(self):
         options = self.parse("--name", "alfa", "--listen", "ipc://alfa.sock")
         self.assertEqual(options["advertise"], "ipc://alfa.sock")
 
-    def test_a_wildcard_cannot_be(self):
+    def test_wildcard_listen_endpoint_requires_advertise(self):
         for wildcard in ("tcp://*:0", "tcp://0.0.0.0:0", "tcp://[::]:0"):
-            self.assertIn("--advertise", self.refused("--name", "alfa", "--listen", wildcard))
+            self.assertIn("--advertise", self.usage_error("--name", "alfa", "--listen", wildcard))
         self.parse("--name", "alfa", "--listen", "tcp://*:0", "--advertise", "tcp://host:5561")
 
-    def test_advertised_without_a_port(self):
-        """That of --listen is meant, which may be a free one."""
-        for given, endpoint in (("10.0.0.7", "tcp://10.0.0.7:0"), ("10.0.0.7:1", "tcp://10.0.0.7:1")):
-            options = self.parse("--name", "alfa", "--listen", "tcp://*:0", "--advertise", given)
+    def test_advertise_without_a_port_uses_the_listening_port(self):
+        """Port 0 is a placeholder for the port of ``--listen``, which may be chosen at startup."""
+        for text, endpoint in (("10.0.0.7", "tcp://10.0.0.7:0"), ("10.0.0.7:1", "tcp://10.0.0.7:1")):
+            options = self.parse("--name", "alfa", "--listen", "tcp://*:0", "--advertise", text)
             self.assertEqual(options["advertise"], endpoint)
-        self.assertIn("--advertise: ", self.refused("--name", "alfa", "--advertise", "*"))
+        self.assertIn("--advertise: ", self.usage_error("--name", "alfa", "--advertise", "*"))
 
-    def test_a_name_is_needed(self):
-        self.assertIn("--name", self.refused("--listen", "tcp://127.0.0.1:0"))
+    def test_name_is_required(self):
+        self.assertIn("--name", self.usage_error("--listen", "tcp://127.0.0.1:0"))
 
-    def test_its_own_address_is_found(self):
-        self.patch(server_options, "own_endpoint", lambda listen: "tcp://10.0.0.7:0")
+    def test_advertise_auto_uses_the_detected_address(self):
+        self.patch(server_options, "detect_advertised_endpoint", lambda listen: "tcp://10.0.0.7:0")
         options = self.parse("--name", "alfa", "--listen", "tcp://*:0", "--advertise", "auto")
         self.assertEqual(options["advertise"], "tcp://10.0.0.7:0")
 
-    def test_a_pool_gives_name_and_directory(self):
+    def test_data_pool_assigns_a_name_and_a_directory(self):
         pool = self.mktemp()
         names = []
         for _ in range(2):
@@ -69,14 +69,14 @@ class OptionsTests(SynchronousTestCase):
             self.assertEqual(options["data"], Path(pool).absolute() / options["name"])
         self.assertEqual(names, ["servidor-1", "servidor-2"])
 
-    def test_a_pool_goes_with_no_name_and_no_directory(self):
+    def test_data_pool_cannot_be_combined_with_name_or_data(self):
         for mixed in (["--name", "alfa"], ["--data", "data"]):
             options = Options({})
             arguments = ["--listen", "tcp://127.0.0.1:0", "--data-pool", self.mktemp(), *mixed]
             error = self.assertRaises(usage.UsageError, options.parseOptions, arguments)
             self.assertIn(mixed[0], str(error))
 
-    def test_a_pool_that_cannot_be_used_is_one_sentence(self):
+    def test_unusable_data_pool_is_a_usage_error(self):
         file = Path(self.mktemp())
         file.touch()
         options = Options({})
@@ -84,7 +84,7 @@ class OptionsTests(SynchronousTestCase):
         error = self.assertRaises(usage.UsageError, options.parseOptions, arguments)
         self.assertIn("cannot be used", str(error))
 
-    def test_each_option_is_read_from_the_environment_too(self):
+    def test_options_are_read_from_the_environment(self):
         options = self.parse(
             environment={
                 "BULLETIN_NAME": "beta",
@@ -96,7 +96,7 @@ class OptionsTests(SynchronousTestCase):
         self.assertEqual((options["name"], options["advertise"]), ("beta", "ipc://beta.sock"))
         self.assertEqual((options["broker"], options["clock-offset"]), (("tcp://a:1", "tcp://b:2"), -2.5))
 
-    def test_importing_the_command_chooses_no_reactor(self):
+    def test_importing_the_server_module_installs_no_reactor(self):
         code = (
             "import sys, bulletin.roles.server;"
             "print({'twisted.internet.reactor', 'txzmq'} & set(sys.modules))"
@@ -105,25 +105,25 @@ class OptionsTests(SynchronousTestCase):
         self.assertEqual(printed.stdout, "set()\n")
 
 
-class OwnAddressTests(SynchronousTestCase):
+class AdvertiseAutoTests(SynchronousTestCase):
     def setUp(self):
         self.patch(socket, "gethostname", lambda: "caixa")
 
-    def test_the_address_of_the_machines_name_and_the_port_that_is_listened_on(self):
+    def test_wildcard_host_is_replaced_by_the_address_of_the_host_name(self):
         self.patch(socket, "gethostbyname", {"caixa": "172.18.0.5"}.get)
-        self.assertEqual(own_endpoint("tcp://*:5561"), "tcp://172.18.0.5:5561")
-        self.assertEqual(own_endpoint("tcp://0.0.0.0:0"), "tcp://172.18.0.5:0")
+        self.assertEqual(detect_advertised_endpoint("tcp://*:5561"), "tcp://172.18.0.5:5561")
+        self.assertEqual(detect_advertised_endpoint("tcp://0.0.0.0:0"), "tcp://172.18.0.5:0")
         for listen in ("tcp://10.0.0.1:5561", "tcp://127.0.0.1:0", "tcp://servidor:1", "ipc://peers"):
-            self.assertEqual(own_endpoint(listen), listen)
+            self.assertEqual(detect_advertised_endpoint(listen), listen)
 
-    def test_no_address_for_others(self):
-        for found in (mock.Mock(return_value="127.0.1.1"), mock.Mock(side_effect=socket.gaierror)):
-            self.patch(socket, "gethostbyname", found)
-            self.assertIn("'caixa'", str(self.assertRaises(Mistake, own_endpoint, "tcp://*:1")))
+    def test_loopback_or_unresolvable_host_name_is_a_usage_error(self):
+        for resolver in (mock.Mock(return_value="127.0.1.1"), mock.Mock(side_effect=socket.gaierror)):
+            self.patch(socket, "gethostbyname", resolver)
+            self.assertIn("'caixa'", str(self.assertRaises(Mistake, detect_advertised_endpoint, "tcp://*:1")))
 
 
-class LogTests(SynchronousTestCase):
-    def test_what_people_write(self):
+class EtcdUrlTests(SynchronousTestCase):
+    def test_valid_etcd_urls_are_parsed(self):
         files = {"ca": Path("/ca.crt"), "cert": Path("/a.crt"), "key": Path("/a.key")}
         for text, members, more in (
             ("etcd://db", ["db:2379"], {}),
@@ -138,14 +138,14 @@ class LogTests(SynchronousTestCase):
         ):
             self.assertEqual(LOG.parse(text), EtcdAddress(text, tuple(members), **more))
 
-    def test_what_is_wrong(self):
+    def test_invalid_etcd_urls_are_rejected(self):
         for text in (
             *("db:2379", "http://db:2379", "etcd://", "etcd://db:x", "etcd://db/a b", "etcd://db?ca=/ca"),
             *("etcds://db?cart=/ca", "etcds://db?cert=/c"),
         ):
             self.assertRaises(Complaint, LOG.parse, text)
 
-    def test_a_password_is_not_shown(self):
+    def test_etcd_password_is_hidden_in_errors_and_repr(self):
         texts = ("https://ana:secret@db", "etcd://ana:secret@db:99999")
         for text in (*texts, "etcd://a:secret/1@db", "etcd://a:secret#1@db", "etcd://a:secret?1@db"):
             with self.assertRaises(Complaint) as caught:

@@ -1,4 +1,4 @@
-"""One server as a process of its own, on real sockets and a real disk, with plain ZeroMQ peers."""
+"""Tests for a server in its own process, with real sockets, a real disk and plain ZeroMQ peers."""
 
 import contextlib
 import os
@@ -27,7 +27,7 @@ from bulletin.core.wire.broker import (
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import Addressed, RankReply, RankRequest
 
-PATIENCE_MS = 20_000
+TIMEOUT_MS = 20_000
 
 
 class ProcessTests(SynchronousTestCase):
@@ -43,24 +43,24 @@ class ProcessTests(SynchronousTestCase):
         self.session = 0
         self.number = 0
 
-    def end(self, name):
+    def endpoint(self, name):
         return f"ipc://{self.directory}/{name}.sock"
 
     def socket(self, kind, name):
         socket = self.context.socket(kind)
         socket.linger = 0
-        socket.rcvtimeo = PATIENCE_MS
-        socket.bind(self.end(name))
+        socket.rcvtimeo = TIMEOUT_MS
+        socket.bind(self.endpoint(name))
         return socket
 
     def start(self, **changes):
         options = {
             "name": "alfa",
-            "listen": self.end("peers"),
+            "listen": self.endpoint("peers"),
             "data": str(self.directory / "data"),
-            "broker": self.end("broker"),
-            "proxy": self.end("proxy"),
-            "reference": self.end("reference"),
+            "broker": self.endpoint("broker"),
+            "proxy": self.endpoint("proxy"),
+            "reference": self.endpoint("reference"),
             "expect": "1",
             **changes,
         }
@@ -74,99 +74,101 @@ class ProcessTests(SynchronousTestCase):
             cwd=self.directory,
             env={name: value for name, value in os.environ.items() if not name.startswith("BULLETIN_")},
         )
-        self.addCleanup(self.finish, process)
+        self.addCleanup(self.kill, process)
         return process
 
-    def finish(self, process):
+    def kill(self, process):
         with contextlib.suppress(ProcessLookupError):
             process.kill()
         process.communicate()
 
-    def found(self):
-        """Answer the first question of the server with a document that names it."""
+    def bootstrap(self):
+        """Answer the server's first request to the reference with a bootstrap document that lists it."""
         route, frame = self.reference.recv_multipart()
-        asked = reference_wire.read_request(frame)
-        assert isinstance(asked.body, RankRequest)
-        document = asked.body.document
+        request = reference_wire.read_request(frame)
+        assert isinstance(request.body, RankRequest)
+        document = request.body.document
         if document is None:
-            member = Seat(asked.body.member, "alfa", asked.body.endpoint, 1)
+            member = Seat(request.body.member, "alfa", request.body.endpoint, 1)
             document = FoundingDocument(b"k" * 16, (member,)).encode()
-        reply = Addressed(RankReply(1, document), Dialect.SERVICE, 1, 1.0, asked.nonce)
+        reply = Addressed(RankReply(1, document), Dialect.SERVICE, 1, 1.0, request.nonce)
         self.reference.send_multipart([route, reference_wire.encode(reply)])
 
-    def told(self, kind):
-        """Wait until the broker is told something of a kind."""
+    def receive_at_broker(self, kind):
+        """Wait for the next message of a given type at the broker."""
         while True:
             self.route, frame = self.broker.recv_multipart()
             message = TO_BROKER.decode(frame)
             if isinstance(message, kind):
                 return message
 
-    def heard(self, kind):
-        """Wait until something of a kind is published.  A socket subscribes only while it is waited at."""
+    def receive_publication(self, kind):
+        """Wait for the next publication of a given type. The socket subscribes only while it is being read."""
         while True:
             published = publications.read(*self.proxy.recv_multipart())
             if isinstance(published, kind):
                 return published
 
-    def greet(self):
-        while not (beat := self.told(ServerHeartbeat)).accepts:
+    def connect_broker(self):
+        while not (server_heartbeat := self.receive_at_broker(ServerHeartbeat)).accepts:
             pass
-        self.session = beat.session
+        self.session = server_heartbeat.session
         heartbeat = TO_SERVER.encode(BrokerHeartbeat(bytes(8), 1, 1.0))
         self.broker.send_multipart([self.route, heartbeat])
 
-    def ask(self, service, **data):
+    def request(self, service, **data):
         self.number += 1
         body = msgpack.packb({"service": service, "data": data})
         request = Request(self.number.to_bytes(16, "big"), 1, 4000, body)
         frame = TO_SERVER.encode(Requests(self.session, (request,), 1, 1.0))
         self.broker.send_multipart([self.route, frame])
-        (reply,) = self.told(Replies).replies
+        (reply,) = self.receive_at_broker(Replies).replies
         assert reply.id == request.id
         return msgpack.unpackb(reply.body)["data"]
 
-    def test_a_life(self):
+    def test_server_keeps_posts_across_a_kill_guards_its_directory_and_stops_cleanly(self):
         process = self.start()
-        self.found()
-        self.greet()
-        self.assertEqual(self.ask("channel", canal="geral")["status"], "sucesso")
-        posted = self.ask("publish", user="ana", canal="geral", message="oi")
+        self.bootstrap()
+        self.connect_broker()
+        self.assertEqual(self.request("channel", canal="geral")["status"], "sucesso")
+        posted = self.request("publish", user="ana", canal="geral", message="oi")
         self.assertEqual((posted["status"], posted["seq"]), ("OK", 1))
-        self.assertEqual(self.heard(publications.Heads).heads[0].seq, 1)  # so it is subscribed by now
-        self.ask("publish", user="ana", canal="geral", message="tchau")
-        published = self.heard(publications.Published)
+        self.assertEqual(
+            self.receive_publication(publications.Heads).heads[0].seq, 1
+        )  # proves that the subscription is active
+        self.request("publish", user="ana", canal="geral", message="tchau")
+        published = self.receive_publication(publications.Published)
         self.assertEqual((published.stream, published.message, published.seq), ("geral", "tchau", 2))
 
         process.send_signal(signal.SIGKILL)
         process.communicate()
         process = self.start()
-        self.greet()
-        page = self.ask("history", canal="geral")
+        self.connect_broker()
+        page = self.request("history", canal="geral")
         self.assertEqual([post["message"] for post in page["messages"]], ["oi", "tchau"])
 
         second = self.start()
-        _, error = second.communicate(timeout=PATIENCE_MS / 1000)
+        _, error = second.communicate(timeout=TIMEOUT_MS / 1000)
         self.assertEqual((second.returncode, error.count(b"\n")), (1, 1), error)
         self.assertIn(b"use", error)
 
         process.send_signal(signal.SIGTERM)
-        while self.told(ServerHeartbeat).accepts:
+        while self.receive_at_broker(ServerHeartbeat).accepts:
             pass
-        _, error = process.communicate(timeout=PATIENCE_MS / 1000)
+        _, error = process.communicate(timeout=TIMEOUT_MS / 1000)
         self.assertEqual((process.returncode, error), (0, b""))
 
         other = self.start(name="beta")
-        _, error = other.communicate(timeout=PATIENCE_MS / 1000)
+        _, error = other.communicate(timeout=TIMEOUT_MS / 1000)
         self.assertEqual((other.returncode, error.count(b"\n")), (1, 1), error)
         self.assertIn(b"'alfa'", error)
 
-    def test_it_ends_when_its_directory_is_removed(self):
+    def test_server_exits_when_its_data_directory_is_removed(self):
         process = self.start()
-        self.found()
-        self.greet()
+        self.bootstrap()
+        self.connect_broker()
         shutil.rmtree(self.directory / "data")
-        _, error = process.communicate(timeout=PATIENCE_MS / 1000)
+        _, error = process.communicate(timeout=TIMEOUT_MS / 1000)
         self.assertEqual((process.returncode, error.count(b"\n")), (1, 1), error)
         self.assertIn(bytes(self.directory / "data"), error)
         self.assertFalse((self.directory / "data").exists())

@@ -34,7 +34,7 @@ from bulletin.core.wire.reference import (
 )
 from bulletin.monitoring.health import Health
 from bulletin.roles.server import Options, service
-from bulletin.roles.server.service import MEASURE_SECONDS, TICK_SECONDS, Server
+from bulletin.roles.server.service import DISK_CHECK_INTERVAL_SECONDS, TICK_SECONDS, ServerRole
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
@@ -42,7 +42,7 @@ from tests.support.memory_sockets import Sockets
 
 BROKER, PROXY, REFERENCE = "tcp://127.0.0.1:5556", "tcp://127.0.0.1:5557", "tcp://127.0.0.1:5560"
 OWN, OTHER = "tcp://127.0.0.1:5561", "tcp://127.0.0.1:5562"
-ME, FELLOW = b"m" * 16, b"f" * 16
+ME, PEER = b"m" * 16, b"f" * 16
 
 
 def document(*members):
@@ -51,12 +51,12 @@ def document(*members):
     )
 
 
-ALONE = document((ME, "alfa", OWN))
-TWO = document((ME, "alfa", OWN), (FELLOW, "beta", OTHER))
+ONE_MEMBER = document((ME, "alfa", OWN))
+TWO_MEMBERS = document((ME, "alfa", OWN), (PEER, "beta", OTHER))
 
 
-class AtOnce(Executor):
-    """Threads that take no time."""
+class SynchronousExecutor(Executor):
+    """An executor that runs each function immediately in the calling thread."""
 
     def __init__(self, *_):
         pass
@@ -77,12 +77,12 @@ class ServiceTests(SynchronousTestCase):
         self.reactor.callFromThread = lambda function, *arguments: self.reactor.callLater(
             0, function, *arguments
         )
-        self.said, self.failed = [], []
-        self.patch(shutdown, "say", self.said.append)
-        self.patch(shutdown, "fail", lambda reactor, sentence: self.failed.append(sentence))
+        self.stderr, self.failed = [], []
+        self.patch(shutdown, "say", self.stderr.append)
+        self.patch(shutdown, "fail", lambda reactor, message: self.failed.append(message))
         self.number = 0
 
-    def make(self, name="alfa", own=OWN):
+    def make_server(self, name="alfa", own=OWN):
         self.sockets = Sockets()
 
         def make_store(call_from_thread, failed):
@@ -91,7 +91,7 @@ class ServiceTests(SynchronousTestCase):
 
         options = Options({})
         options.parseOptions(["--name", name, "--listen", own, "--expect", "1", "--data", "nowhere"])
-        return Server(
+        return ServerRole(
             options,
             rng=Random(1),
             make_store=make_store,
@@ -101,7 +101,7 @@ class ServiceTests(SynchronousTestCase):
         )
 
     def start(self, name="alfa", own=OWN):
-        self.server = self.make(name, own)
+        self.server = self.make_server(name, own)
         self.server.startService()
         self.broker = self.sockets.connected_to(BROKER)
         self.reference = self.sockets.connected_to(REFERENCE)
@@ -111,45 +111,51 @@ class ServiceTests(SynchronousTestCase):
             self.reactor.advance(TICK_SECONDS)
             self.reactor.pump([0, 0, 0])
 
-    def told(self):
-        """What the broker was told since the last time."""
+    def broker_messages(self):
+        """Return the messages sent to the broker since the last call."""
         return [TO_BROKER.decode(frame) for (frame,) in self.broker.take()]
 
-    def found(self, founding=ALONE):
-        """The reference answers with a document."""
+    def bootstrap(self, bootstrap_document=ONE_MEMBER):
+        """Answer the server's registration with a bootstrap document, as the reference would."""
         self.pass_time(TICK_SECONDS)
         (frame,) = self.reference.take()[-1]
-        asked = reference_wire.read_request(frame)
-        reply = Addressed(RankReply(1, founding.encode()), Dialect.SERVICE, 1, 1.0, asked.nonce)
+        request = reference_wire.read_request(frame)
+        reply = Addressed(RankReply(1, bootstrap_document.encode()), Dialect.SERVICE, 1, 1.0, request.nonce)
         self.reference.deliver(reference_wire.encode(reply))
 
     def become_ready(self):
         self.start()
-        self.found()
+        self.bootstrap()
         self.pass_time(2.5)
-        self.session = self.ready()
-        self.beat()
+        self.session = self.current_session()
+        self.send_broker_heartbeat()
         self.pass_time(0.2)
 
-    def accepts(self):
-        """By each heartbeat since the last time, its session, or 0 if the server took no requests."""
-        return [beat.session * beat.accepts for beat in self.told() if isinstance(beat, ServerHeartbeat)]
+    def accepting_sessions(self):
+        """Return the session of each heartbeat since the last call, or 0 where it accepted no requests."""
+        return [
+            beat.session * beat.accepts
+            for beat in self.broker_messages()
+            if isinstance(beat, ServerHeartbeat)
+        ]
 
-    def ready(self):
-        """The session in which it takes requests."""
-        return [*filter(None, self.accepts())][-1]
+    def current_session(self):
+        """Return the latest session in which the server accepts requests."""
+        return [*filter(None, self.accepting_sessions())][-1]
 
-    def beat(self):
+    def send_broker_heartbeat(self):
         self.broker.deliver(TO_SERVER.encode(BrokerHeartbeat(b"broker 1", 1, 1.0)))
 
-    def ask(self, service, **data):
+    def request(self, service, **data):
         self.number += 1
         body = msgpack.packb({"service": service, "data": data})
         request = Request(b"broker 1" + self.number.to_bytes(8, "big"), 1, 4000, body)
         self.broker.take()
         self.broker.deliver(TO_SERVER.encode(Requests(self.session, (request,), 1, 1.0)))
         self.pass_time(0.2)
-        (reply,) = [r for message in self.told() if isinstance(message, Replies) for r in message.replies]
+        (reply,) = [
+            r for message in self.broker_messages() if isinstance(message, Replies) for r in message.replies
+        ]
         self.assertEqual(reply.id, request.id)
         return reply.result, msgpack.unpackb(reply.body)["data"]
 
@@ -159,54 +165,63 @@ class ServiceTests(SynchronousTestCase):
         self.successResultOf(stopping)
         self.assertEqual(self.reactor.getDelayedCalls(), [])
 
-    def test_a_password_that_can_not_be_checked_now(self):
-        """For want of memory, for instance: the login gets in when it is sent again."""
-        self.patch(service, "ThreadPoolExecutor", AtOnce)
+    def test_login_can_be_retried_after_key_derivation_fails(self):
+        """Key derivation can fail temporarily, for example when memory is short."""
+        self.patch(service, "ThreadPoolExecutor", SynchronousExecutor)
         self.become_ready()
-        key_of = service.key_of
-        self.patch(service, "key_of", lambda *_: hashlib.scrypt(b"", salt=b"", n=2**15, r=8, p=1, maxmem=1))
+        derive_key = service.derive_key
+        self.patch(
+            service, "derive_key", lambda *_: hashlib.scrypt(b"", salt=b"", n=2**15, r=8, p=1, maxmem=1)
+        )
         self.assertEqual(
-            self.ask("login", user="ana", password="segredo", id="1")[1]["erro"], "sobrecarregado"
+            self.request("login", user="ana", password="segredo", id="1")[1]["erro"], "sobrecarregado"
         )
         self.assertEqual(len(self.flushLoggedErrors(ValueError)), 1)
-        self.patch(service, "key_of", key_of)
-        self.assertEqual(self.ask("login", user="ana", password="segredo", id="1")[0], SUCCESS)
+        self.patch(service, "derive_key", derive_key)
+        self.assertEqual(self.request("login", user="ana", password="segredo", id="1")[0], SUCCESS)
         self.stop()
 
-    def test_an_empty_server_asks_the_reference_and_takes_no_requests(self):
+    def test_empty_server_registers_with_the_reference_and_accepts_no_requests(self):
         self.start()
         self.pass_time(1)
-        asked = [reference_wire.read_request(frame).body for (frame,) in self.reference.take()]
-        self.assertEqual(set(asked), {RankRequest("alfa", OWN, ME, None, 1)})
-        self.assertEqual(set(self.accepts()), {0})
+        requests = [reference_wire.read_request(frame).body for (frame,) in self.reference.take()]
+        self.assertEqual(set(requests), {RankRequest("alfa", OWN, ME, None, 1)})
+        self.assertEqual(set(self.accepting_sessions()), {0})
         health = self.server.health()
         self.assertFalse(health.ready)
         self.assertIn("empty", health.reason)
         self.stop()
 
-    def test_the_port_that_it_got_is_what_it_registers(self):
+    def test_server_registers_the_port_that_it_bound(self):
         self.start(own="tcp://127.0.0.1:0")
         self.pass_time(TICK_SECONDS)
         (frame,) = self.reference.take()[-1]
         self.assertEqual(reference_wire.read_request(frame).body.endpoint, "tcp://127.0.0.1:40001")
         self.stop()
 
-    def test_a_founded_server_leads_alone_and_is_ready(self):
+    def test_bootstrapped_single_server_becomes_leader_and_ready(self):
         self.become_ready()
         self.pass_time(BEAT)
-        self.assertTrue(self.ready())
+        self.assertTrue(self.current_session())
         health = self.server.health()
         self.assertEqual(health, Health(True, "Ready; alfa leads.", leads=True))
         self.stop()
 
-    def test_requests_are_answered_and_posts_published(self):
+    def test_requests_are_answered_and_posts_are_published(self):
         self.become_ready()
-        self.assertEqual(self.ask("channel", canal="geral"), (SUCCESS, self._any))
-        result, posted = self.ask("publish", user="ana", canal="geral", message="oi")
+        self.assertEqual(self.request("channel", canal="geral"), (SUCCESS, self._any))
+        result, posted = self.request("publish", user="ana", canal="geral", message="oi")
         self.assertEqual((result, posted["seq"]), (SUCCESS, 1))
-        heard = [publications.read(*frames) for frames in self.sockets.connected_to(PROXY).take()]
-        self.assertIn("oi", [one.message for one in heard if isinstance(one, publications.Published)])
-        _, page = self.ask("history", canal="geral")
+        published = [publications.read(*frames) for frames in self.sockets.connected_to(PROXY).take()]
+        self.assertIn(
+            "oi",
+            [
+                publication.message
+                for publication in published
+                if isinstance(publication, publications.Published)
+            ],
+        )
+        _, page = self.request("history", canal="geral")
         self.assertEqual([post["message"] for post in page["messages"]], ["oi"])
         self.stop()
 
@@ -218,45 +233,47 @@ class ServiceTests(SynchronousTestCase):
 
     _any = _Any()
 
-    def test_everything_is_there_after_a_restart(self):
+    def test_data_survives_a_restart(self):
         self.become_ready()
-        self.ask("login", user="ana")
+        self.request("login", user="ana")
         self.stop()
         self.start()
         self.pass_time(2.5)
-        self.session = self.ready()
-        self.beat()
-        self.assertEqual(self.ask("users")[1]["users"], ["ana"])
-        asked = [reference_wire.read_request(frame).body for (frame,) in self.reference.take()]
-        self.assertEqual(asked[0], RankRequest("alfa", OWN, ME, ALONE.encode(), 1))
+        self.session = self.current_session()
+        self.send_broker_heartbeat()
+        self.assertEqual(self.request("users")[1]["users"], ["ana"])
+        requests = [reference_wire.read_request(frame).body for (frame,) in self.reference.take()]
+        self.assertEqual(requests[0], RankRequest("alfa", OWN, ME, ONE_MEMBER.encode(), 1))
         self.stop()
 
-    def test_with_data_it_says_to_the_reference_that_it_lives(self):
+    def test_bootstrapped_server_sends_heartbeats_to_the_reference(self):
         self.become_ready()
         self.pass_time(2)
         bodies = [reference_wire.read_request(frame).body for (frame,) in self.reference.take()]
         beats = [body for body in bodies if isinstance(body, HeartbeatRequest)]
-        self.assertEqual((beats[-1].user, beats[-1].member, beats[-1].cluster), ("alfa", ME, ALONE.cluster))
+        self.assertEqual(
+            (beats[-1].user, beats[-1].member, beats[-1].cluster), ("alfa", ME, ONE_MEMBER.cluster)
+        )
         self.stop()
 
-    def test_a_stop_tells_the_broker_and_ends(self):
+    def test_shutdown_notifies_the_broker_and_leaves_no_timers(self):
         self.become_ready()
         self.broker.take()
         stopping = self.server.stopService()
         self.pass_time(0.2)
-        self.assertIn(0, self.accepts())
+        self.assertIn(0, self.accepting_sessions())
         self.pass_time(1)
         self.successResultOf(stopping)
         self.assertEqual(self.reactor.getDelayedCalls(), [])
         self.assertFalse(self.server.health().ready)
 
-    def test_it_connects_to_its_fellows_and_says_nothing_to_strangers(self):
+    def test_server_connects_to_its_peers_and_drops_invalid_peer_messages(self):
         self.start()
-        self.found(TWO)
+        self.bootstrap(TWO_MEMBERS)
         self.pass_time(0.5)
         (first, *_) = self.sockets.connected_to(OTHER).take()
         frame = peer_wire.decode(first[0])
-        self.assertEqual((frame.sender, frame.receiver, frame.cluster), (ME, FELLOW, TWO.cluster))
+        self.assertEqual((frame.sender, frame.receiver, frame.cluster), (ME, PEER, TWO_MEMBERS.cluster))
         (router,) = self.sockets.routers
         router.deliver(((b"route",), [b"junk"]), ((b"route",), [peer_wire.encode(frame)]))
         self.pass_time(TICK_SECONDS)
@@ -265,15 +282,15 @@ class ServiceTests(SynchronousTestCase):
         self.assertEqual(samples["server_peers_dropped_total", ()], 1)
         self.stop()
 
-    def test_a_fellow_that_moved_is_connected_to_elsewhere_and_the_old_socket_closed(self):
+    def test_peer_that_moved_is_reconnected_and_its_old_socket_closed(self):
         self.start()
-        self.found(TWO)
+        self.bootstrap(TWO_MEMBERS)
         self.pass_time(1.2)
         before = self.sockets.connected_to(OTHER)
         (frame,) = self.reference.take()[-1]
         nonce = reference_wire.read_request(frame).nonce
         for moved in ("nowhere", "tcp://servidor:5561"):
-            listed = (ListedServer("beta", 2, moved, FELLOW),)
+            listed = (ListedServer("beta", 2, moved, PEER),)
             reply = Addressed(HeartbeatReply(True, None, listed), Dialect.SERVICE, 1, 1.0, nonce)
             self.reference.deliver(reference_wire.encode(reply))
             self.pass_time(TICK_SECONDS)
@@ -282,15 +299,15 @@ class ServiceTests(SynchronousTestCase):
         self.assertTrue(self.sockets.connected_to("tcp://servidor:5561").take())
         self.stop()
 
-    def test_a_fellow_without_an_endpoint_is_done_without(self):
+    def test_peer_without_a_valid_address_is_skipped(self):
         self.start()
-        self.found(document((ME, "alfa", OWN), (FELLOW, "beta", "nowhere")))
+        self.bootstrap(document((ME, "alfa", OWN), (PEER, "beta", "nowhere")))
         self.pass_time(1)
         self.assertIsNotNone(self.server.core.formation.document)
         self.assertEqual(self.failed, [])
         self.stop()
 
-    def test_metrics_name_role_and_digest(self):
+    def test_metrics_include_the_raft_role_and_the_digest(self):
         self.become_ready()
         samples = {(s.name, tuple(s.labels.values())): s.value for s in self.server.samples()}
         self.assertEqual(samples["log_role", ("leader",)], 1.0)
@@ -300,7 +317,7 @@ class ServiceTests(SynchronousTestCase):
         self.assertEqual(len([name for name, _ in samples if name == "board_digest"]), 1)
         self.stop()
 
-    def test_each_scrape_sees_that_the_reactor_was_blocked(self):
+    def test_every_scrape_reports_a_recent_reactor_stall(self):
         self.become_ready()
         self.reactor.advance(0.9)
         self.pass_time(1)
@@ -310,85 +327,85 @@ class ServiceTests(SynchronousTestCase):
             self.pass_time(10)
         self.stop()
 
-    def test_a_full_socket_loses_a_message_and_nothing_else(self):
+    def test_full_socket_drops_messages_without_stopping_the_server(self):
         self.become_ready()
         self.broker.full = self.reference.full = True
         self.pass_time(2)
         self.assertGreater(self.broker.counters.dropped, 0)
         self.broker.full = False
-        self.beat()
-        self.assertEqual(self.ask("login", user="ana")[0], SUCCESS)
+        self.send_broker_heartbeat()
+        self.assertEqual(self.request("login", user="ana")[0], SUCCESS)
         self.assertEqual(self.failed, [])
         self.stop()
 
-    def test_a_failed_disk_stops_the_server_with_a_sentence(self):
+    def test_disk_failure_stops_the_server_with_an_error_message(self):
         self.become_ready()
         self.fail_disk(StoreError("The disk is gone: buy another one."))
         self.pass_time(TICK_SECONDS)
         self.assertEqual(self.failed, ["server: The disk is gone: buy another one."])
         self.broker.take()
         self.pass_time(1)
-        self.assertEqual(self.told(), [])
+        self.assertEqual(self.broker_messages(), [])
         self.assertIn("not running", self.server.health().reason)
         self.stop()
 
-    def test_a_full_disk_takes_no_writes_until_there_is_room(self):
+    def test_writes_are_refused_until_the_disk_has_enough_free_space(self):
         self.become_ready()
         self.server.core.measured(free=60 * MIB, used=0)
-        self.assertEqual(self.ask("login", user="ana")[1]["erro"], "disco_cheio")
-        self.assertEqual(self.ask("users")[0], SUCCESS)
+        self.assertEqual(self.request("login", user="ana")[1]["erro"], "disco_cheio")
+        self.assertEqual(self.request("users")[0], SUCCESS)
         full = [sample.value for sample in self.server.samples() if sample.name == "server_disk_full"]
         self.assertEqual(full, [1.0])
         self.assertIn("nearly full", self.server.health().reason)
         self.server.core.measured(free=100 * MIB, used=0)
-        self.assertEqual(self.ask("login", user="ana")[1]["erro"], "disco_cheio")
+        self.assertEqual(self.request("login", user="ana")[1]["erro"], "disco_cheio")
         self.server.core.measured(free=130 * MIB, used=0)
-        self.assertEqual(self.ask("login", user="ana")[0], SUCCESS)
+        self.assertEqual(self.request("login", user="ana")[0], SUCCESS)
         self.stop()
 
-    def test_a_disk_too_full_to_be_read_is_waited_for(self):
+    def test_startup_is_retried_while_the_disk_is_full(self):
         opened = SimulatedStore.open
-        self.patch(SimulatedStore, "open", self.fail_full)
-        self.server = self.make()
+        self.patch(SimulatedStore, "open", self.raise_disk_full)
+        self.server = self.make_server()
         self.server.startService()
         self.assertEqual(self.server.health().reason, "The disk is full: free 18 MiB there.")
-        self.reactor.advance(MEASURE_SECONDS)
+        self.reactor.advance(DISK_CHECK_INTERVAL_SECONDS)
         self.assertIn("is full", self.server.health().reason)
         self.patch(SimulatedStore, "open", opened)
-        self.reactor.advance(MEASURE_SECONDS)
+        self.reactor.advance(DISK_CHECK_INTERVAL_SECONDS)
         self.pass_time(TICK_SECONDS)
         self.assertIn("is empty", self.server.health().reason)
         self.stop()
 
-    def test_a_defect_while_it_waits_for_room_ends_it(self):
-        """Else it would be there, and never look again."""
-        self.patch(SimulatedStore, "open", self.fail_full)
-        self.server = self.make()
+    def test_internal_error_during_a_startup_retry_stops_the_server(self):
+        """Otherwise the process would keep running without ever retrying."""
+        self.patch(SimulatedStore, "open", self.raise_disk_full)
+        self.server = self.make_server()
         self.server.startService()
 
         def broken(_store):
             raise ZeroDivisionError
 
         self.patch(SimulatedStore, "open", broken)
-        self.reactor.advance(MEASURE_SECONDS)
+        self.reactor.advance(DISK_CHECK_INTERVAL_SECONDS)
         self.assertEqual(len(self.flushLoggedErrors(ZeroDivisionError)), 1)
         self.assertEqual(self.failed, [f"server: {BROKEN}"])
         self.stop()
 
-    def test_it_can_be_stopped_while_it_waits_for_room(self):
-        self.patch(SimulatedStore, "open", self.fail_full)
-        self.server = self.make()
+    def test_server_can_be_stopped_while_waiting_for_disk_space(self):
+        self.patch(SimulatedStore, "open", self.raise_disk_full)
+        self.server = self.make_server()
         self.server.startService()
         self.stop()
 
     @staticmethod
-    def fail_full(_store):
+    def raise_disk_full(_store):
         raise StoreFull("The disk is full: free 18 MiB there.")
 
-    def test_a_directory_of_another_server_is_refused(self):
+    def test_data_directory_of_another_server_is_refused(self):
         self.become_ready()
         self.stop()
-        error = self.assertRaises(StartError, self.make("beta").startService)
+        error = self.assertRaises(StartError, self.make_server("beta").startService)
         self.assertIn("'alfa'", str(error))
-        self.assertEqual(self.said, [str(error)])
+        self.assertEqual(self.stderr, [str(error)])
         self.reactor.pump([0, 0])

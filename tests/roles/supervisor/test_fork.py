@@ -9,14 +9,14 @@ SCRIPT = """
 import os
 from pathlib import Path
 from twisted.internet import reactor
-from bulletin.roles.supervisor.fork import run
-run(lambda: None, reactor, "broker", ["bulletin-broker", "--servers=given:x"], Path("log"))
+from bulletin.roles.supervisor.fork import run_role
+run_role(lambda: None, reactor, "broker", ["bulletin-broker", "--servers=given:x"], Path("log"))
 """
 
 
 class RunTests(SynchronousTestCase):
-    def test_a_role_has_its_own_options_and_log(self):
-        """In a process of its own, since it takes the reactor."""
+    def test_forked_role_ignores_inherited_options_and_writes_its_own_log(self):
+        """The test uses a subprocess, because `run_role` resets the global reactor."""
         folder = Path(self.mktemp()).absolute()
         folder.mkdir()
         line = [sys.executable, "-c", SCRIPT]

@@ -12,11 +12,11 @@ class LogsTests(SynchronousTestCase):
     def setUp(self):
         directory = Path(self.mktemp()).absolute()
         directory.mkdir()
-        self.path = logs.path_of(directory, "server1")
-        self.patch(os, "environ", os.environ | {logs.VARIABLE: str(self.path)})
+        self.path = logs.log_path(directory, "server1")
+        self.patch(os, "environ", os.environ | {logs.PATH_VARIABLE: str(self.path)})
         self.log = Logger(observer=LogPublisher(logs.observer()))
 
-    def test_a_log_goes_on_in_a_new_file_where_its_file_was_removed_or_moved(self):
+    def test_logging_continues_after_the_file_is_moved_or_removed(self):
         self.log.info("the first line")
         self.path.unlink()
         self.log.info("the second line")
@@ -28,7 +28,7 @@ class LogsTests(SynchronousTestCase):
         self.log.info("the fourth line")
         self.assertIn("the fourth line", self.path.read_text())
 
-    def test_old_files_are_bounded(self):
+    def test_rotation_keeps_only_the_newest_files(self):
         self.patch(logs, "FILE_BYTES_MAX", 1)
         for number in range(7):
             self.log.info("line {number}", number=number)

@@ -1,15 +1,15 @@
-"""Files over HTTP."""
+"""Tests for uploading and downloading attachments over HTTP."""
 
 from urllib.parse import quote
 
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
 from tests.support.core_backed_board import CoreBoard
-from tests.support.fake_browser import InMemory
+from tests.support.fake_browser import WebTestCase
 
-DATA = bytes(range(256)) * 1200  # four pieces, and more than the board sends at once
+DATA = bytes(range(256)) * 1200  # four pieces, which is more than the board returns per request
 
 
-class FileTests(InMemory):
+class FileTests(WebTestCase):
     make_board = CoreBoard
 
     def setUp(self):
@@ -17,45 +17,45 @@ class FileTests(InMemory):
         self.board.do("channel", channel="geral")
 
     def put(self, name="olá.png", body=DATA, query="user=ana&channel=geral"):
-        return self.ask(f"/api/files/{quote(name)}?{query}", "PUT", body)
+        return self.request(f"/api/files/{quote(name)}?{query}", "PUT", body)
 
-    def test_a_file_comes_back_whole_and_in_parts(self):
+    def test_file_can_be_downloaded_whole_or_by_range(self):
         sent = self.put().json
         self.assertEqual(sent["tamanho"], len(DATA))
         path = f"/api/file/{sent['id']}/x.png"
-        got = self.ask(path)
-        self.assertEqual((got.status, got.body), (200, DATA))
-        for asked, first, end in (
+        response = self.request(path)
+        self.assertEqual((response.status, response.body), (200, DATA))
+        for byte_range, first, end in (
             ("bytes=0-9", 0, 10),
             (f"bytes={PIECE_BYTES - 1}-{3 * PIECE_BYTES}", PIECE_BYTES - 1, 3 * PIECE_BYTES + 1),
             ("bytes=-5", len(DATA) - 5, len(DATA)),
             (f"bytes={len(DATA) - 7}-", len(DATA) - 7, len(DATA)),
         ):
-            part = self.ask(path, Range=asked)
+            part = self.request(path, Range=byte_range)
             self.assertEqual((part.status, part.body), (206, DATA[first:end]))
             self.assertIn(f"bytes {first}-{end - 1}/{len(DATA)}", part.head)
-        self.assertEqual(self.ask(path, Range=f"bytes={len(DATA)}-").status, 416)
-        self.assertEqual(self.ask(path, If_None_Match=f'"{sent["id"]}"').status, 304)
-        head = self.ask(path, "HEAD")
+        self.assertEqual(self.request(path, Range=f"bytes={len(DATA)}-").status, 416)
+        self.assertEqual(self.request(path, If_None_Match=f'"{sent["id"]}"').status, 304)
+        head = self.request(path, "HEAD")
         self.assertEqual((head.status, head.body), (200, b""))
-        self.assertEqual(self.ask(f"/api/file/{'0' * 32}/x.png").status, 404)
+        self.assertEqual(self.request(f"/api/file/{'0' * 32}/x.png").status, 404)
 
-    def test_an_empty_file(self):
+    def test_empty_file_can_be_uploaded_and_downloaded(self):
         sent = self.put(body=b"").json
-        got = self.ask(f"/api/file/{sent['id']}/x")
-        self.assertEqual((got.status, got.body), (200, b""))
+        response = self.request(f"/api/file/{sent['id']}/x")
+        self.assertEqual((response.status, response.body), (200, b""))
 
-    def test_what_is_uploaded_runs_nowhere(self):
-        head = self.ask(f"/api/file/{self.put().json['id']}/x.html").head.lower()
+    def test_download_headers_keep_uploaded_content_from_running(self):
+        head = self.request(f"/api/file/{self.put().json['id']}/x.html").head.lower()
         for part in ("content-type: image/png", "nosniff", "sandbox", "filename*=utf-8''ol%c3%a1.png"):
             self.assertIn(part, head)
 
-    def test_a_file_that_is_posted_at_once(self):
+    def test_upload_with_a_channel_is_posted_with_its_message(self):
         self.assertEqual(self.put(query="user=ana&channel=geral&message=O%20plano").json["seq"], 1)
-        (post,) = self.ask("/api/history?channel=geral").json["messages"]
+        (post,) = self.request("/api/history?channel=geral").json["messages"]
         self.assertTrue(post["message"].startswith("O plano\n"))
 
-    def test_large_bodies_are_for_files_alone(self):
+    def test_only_uploads_may_exceed_the_request_size_limit(self):
         large = bytes(REQUEST_BYTES_MAX + 1)
-        self.assertEqual(self.ask("/api/publish", "POST", large).status, 413)
+        self.assertEqual(self.request("/api/publish", "POST", large).status, 413)
         self.assertEqual(self.put(body=large).status, 200)

@@ -1,25 +1,25 @@
-"""Requests that the web server refuses by itself, and the pages of other sites that it lets in."""
+"""Tests for the web role's own error responses, for request encodings and for CORS."""
 
 import json
 
 from bulletin.client.cluster_status import Cluster
 from bulletin.core.errors import ENGLISH, PORTUGUESE
-from bulletin.roles.web.origins import Door
-from tests.support.fake_browser import HOST, Connection, InMemory
+from bulletin.roles.web.origins import OriginCheck
+from tests.support.fake_browser import HOST, Connection, WebTestCase
 
-FRIEND = "https://class.example.org"
+ALLOWED_ORIGIN = "https://class.example.org"
 
 
-class Explained(InMemory):
-    """Each refusal has a status, a code for programs, and a sentence for people in their language."""
+class ErrorResponseTests(WebTestCase):
+    """Every error has a status, a code for programs and a translated message for people."""
 
-    def raw(self, head, body=b""):
+    def send_raw(self, head, body=b""):
         connection = Connection(self.factory, "GET", "/", {"Host": HOST}, None)
-        connection.wire.clear()
+        connection.transport.clear()
         connection.protocol.dataReceived(head + body)
         return connection
 
-    def test_what_is_no_http(self):
+    def test_invalid_http_gets_a_json_error_and_is_disconnected(self):
         for status, head in (
             (400, b"hello\r\n\r\n"),
             (400, b"GET /api/history?channel=a b HTTP/1.1\r\n\r\n"),
@@ -30,16 +30,16 @@ class Explained(InMemory):
             (431, b"GET / HTTP/1.1\r\nCookie: " + b"a" * 20_000),
             (431, b"GET / HTTP/1.1\r\n" + (b"Cookie: " + b"a" * 90 + b"\r\n") * 300),
         ):
-            refused = self.raw(head)
-            self.assertEqual(refused.status, status, head[:50])
-            self.assertIn(refused.json["erro"], {"formato_invalido", "grande_demais"})
-            self.assertTrue(refused.closed)
+            response = self.send_raw(head)
+            self.assertEqual(response.status, status, head[:50])
+            self.assertIn(response.json["erro"], {"formato_invalido", "grande_demais"})
+            self.assertTrue(response.closed)
 
-    def test_a_browser_that_expects_encryption(self):
-        """It is not kept waiting: then it tries without."""
-        self.assertTrue(self.raw(b"\x16\x03\x01\x02\x00\x01").closed)
+    def test_tls_handshake_on_the_plain_port_is_disconnected_immediately(self):
+        """The browser then falls back to plain HTTP instead of waiting."""
+        self.assertTrue(self.send_raw(b"\x16\x03\x01\x02\x00\x01").closed)
 
-    def test_paths_and_methods(self):
+    def test_unknown_path_returns_404_and_wrong_method_returns_405(self):
         for status, method, path in (
             (404, "GET", "/nothing"),
             (404, "GET", "/api/nothing"),
@@ -50,70 +50,70 @@ class Explained(InMemory):
             (405, "BREW", "/"),
             (405, "POST", "/api/events"),
         ):
-            refused = self.ask(path, method=method, body=None if method == "GET" else b"")
-            self.assertEqual((refused.status, refused.json["erro"]), (status, "operacao_desconhecida"), path)
-            self.assertEqual(status == 405, "\r\nallow: " in refused.head.lower(), path)
+            response = self.request(path, method=method, body=None if method == "GET" else b"")
+            self.assertEqual(
+                (response.status, response.json["erro"]), (status, "operacao_desconhecida"), path
+            )
+            self.assertEqual(status == 405, "\r\nallow: " in response.head.lower(), path)
 
-    def test_an_error_of_the_server_itself(self):
-        """The page shows the sentence, too."""
+    def test_internal_error_returns_500_with_a_description(self):
         self.patch(Cluster, "state", None)
-        refused = self.ask("/api/cluster")
-        self.assertEqual((refused.status, refused.json["erro"]), (500, "recusado"))
-        self.assertTrue(refused.json["description"])
+        response = self.request("/api/cluster")
+        self.assertEqual((response.status, response.json["erro"]), (500, "recusado"))
+        self.assertTrue(response.json["description"])
         self.assertEqual(len(self.flushLoggedErrors(TypeError)), 1)
 
-    def test_a_missing_field_has_the_name_that_is_documented(self):
+    def test_missing_field_is_reported_by_its_documented_name(self):
         for path, body, field in (
             ("/api/history?Channel=geral", None, "channel"),
             ("/api/message", b"user=ana", "dst"),
             ("/api/search", None, "text"),
             ("/api/set", b"user=ana", "setting"),
         ):
-            refused = self.ask(path, body=body)
-            self.assertEqual((refused.status, refused.json["motivo"]), (400, "ausente"))
-            self.assertIn(f" {field} ", refused.json["description"])
+            response = self.request(path, body=body)
+            self.assertEqual((response.status, response.json["motivo"]), (400, "ausente"))
+            self.assertIn(f" {field} ", response.json["description"])
 
-    def test_languages(self):
-        """In both, a refusal says something else than in the other."""
-        for asked, path, given in (
+    def test_host_and_origin_errors_are_translated_and_name_the_option_to_set(self):
+        for headers, path, hint in (
             ({"Host": "other.example.org"}, "/api/users", "--hostnames other.example.org"),
             ({"Origin": "https://other.example.org"}, "/api/users", "--origins https://other.example.org"),
             ({"Origin": "null"}, "/api/users", "--origins http://localhost:8000"),
         ):
-            said = {
-                self.ask(path, Accept_Language=language, **asked).json["description"]
+            descriptions = {
+                self.request(path, Accept_Language=language, **headers).json["description"]
                 for language in (ENGLISH, PORTUGUESE)
             }
-            self.assertEqual(len(said), 2)
-            self.assertTrue(all(given in sentence for sentence in said), said)
+            self.assertEqual(len(descriptions), 2)
+            self.assertTrue(all(hint in description for description in descriptions), descriptions)
 
-    def test_somebody_at_a_browser_gets_a_page(self):
+    def test_browser_gets_errors_as_an_escaped_html_page(self):
         for host in ("other.example.org", "<b>x", ""):
-            page = self.ask("/", Host=host, Accept="text/html,*/*", Accept_Language="pt-BR")
+            page = self.request("/", Host=host, Accept="text/html,*/*", Accept_Language="pt-BR")
             self.assertEqual(page.status, 421)
             self.assertIn("content-type: text/html", page.head.lower())
             self.assertIn(b'<html lang="pt">', page.body)
             self.assertNotIn(b"<b>", page.body)
 
 
-class Texts(InMemory):
-    """People type accents, and their programs send them in several ways."""
+class EncodingTests(WebTestCase):
+    """Programs encode accented characters in several ways, and all common ones must work."""
 
     def setUp(self):
         super().setUp()
         self.board.write("reunião", "um")
 
-    def test_in_addresses(self):
+    def test_accents_in_urls_are_decoded_in_any_common_encoding(self):
         for sent in ("reunião".encode(), "reunião".encode("cp1252"), b"reuni%C3%A3o", b"reuni%E3o"):
             connection = Connection(self.factory, "GET", "/", {"Host": HOST}, None)
-            connection.wire.clear()
+            connection.transport.clear()
             connection.protocol.dataReceived(
                 b"GET /api/history?channel=%b HTTP/1.1\r\nHost: %b\r\n\r\n" % (sent, HOST.encode())
             )
             self.sockets.turn()
             self.assertEqual(len(connection.json["messages"]), 1, sent)
 
-    def test_in_bodies(self):
+    def test_accents_in_bodies_are_decoded_in_any_common_encoding(self):
         post = {"user": "ana", "channel": "reunião", "message": "Olá"}
         text = json.dumps(post, ensure_ascii=False)
         for body in (
@@ -123,47 +123,52 @@ class Texts(InMemory):
             b"user=ana&channel=reuni%E3o&message=Ol%E1",
             "user=ana&channel=reunião&message=Olá\r\n".encode("utf-16"),
         ):
-            self.assertEqual(self.ask("/api/publish", body=body).status, 200, body)
+            self.assertEqual(self.request("/api/publish", body=body).status, 200, body)
             self.assertEqual(self.board.seen[-1].request.message, "Olá")
 
-    def test_a_form(self):
-        """Numbers are numbers, and a password may be in it."""
+    def test_form_body_supports_numbers_and_passwords_and_limits_its_fields(self):
         edited = b"user=ana&channel=reuni%C3%A3o&seq=1&message=2"
-        self.ask("/api/edit", body=edited)
+        self.request("/api/edit", body=edited)
         request = self.board.seen[-1].request
         self.assertEqual((request.seq, request.message), (1, "2"))
-        self.assertEqual(self.ask("/api/history", body=b"channel=reuni%C3%A3o&limit=1").status, 200)
-        self.ask("/api/login", body=b"user=ana&password=a%26b")
+        self.assertEqual(self.request("/api/history", body=b"channel=reuni%C3%A3o&limit=1").status, 200)
+        self.request("/api/login", body=b"user=ana&password=a%26b")
         self.assertEqual(self.board.seen[-1].request.password, "a&b")
-        self.assertEqual(self.ask("/api/login", body=b"a=1&" * 1000).status, 400)
+        self.assertEqual(self.request("/api/login", body=b"a=1&" * 1000).status, 400)
 
 
-class OtherSites(InMemory):
-    door = Door((), (FRIEND,))
+class CorsTests(WebTestCase):
+    origin_check = OriginCheck((), (ALLOWED_ORIGIN,))
 
-    def test_a_page_that_may_use_the_board(self):
-        """It asks first, as browsers do; then it reads answers, errors and events."""
-        asked = self.ask("/api/login", method="OPTIONS", Origin=FRIEND, Access_Control_Request_Method="POST")
-        self.assertEqual(asked.status, 204)
-        for named in ("allow-methods: get, post", "allow-headers: authorization, content-type"):
-            self.assertIn(f"access-control-{named}", asked.head.lower())
-        for answer in (
-            self.ask("/api/login", body={"user": "ana"}, Origin=FRIEND),
-            self.ask("/api/history?channel=none", Origin=FRIEND),
-            self.ask("/api/events", Origin=FRIEND),
+    def test_allowed_origin_gets_cors_headers_on_preflights_errors_and_events(self):
+        preflight = self.request(
+            "/api/login", method="OPTIONS", Origin=ALLOWED_ORIGIN, Access_Control_Request_Method="POST"
+        )
+        self.assertEqual(preflight.status, 204)
+        for expected in ("allow-methods: get, post", "allow-headers: authorization, content-type"):
+            self.assertIn(f"access-control-{expected}", preflight.head.lower())
+        for response in (
+            self.request("/api/login", body={"user": "ana"}, Origin=ALLOWED_ORIGIN),
+            self.request("/api/history?channel=none", Origin=ALLOWED_ORIGIN),
+            self.request("/api/events", Origin=ALLOWED_ORIGIN),
         ):
-            head = answer.head.lower()
-            self.assertIn(f"access-control-allow-origin: {FRIEND}", head)
+            head = response.head.lower()
+            self.assertIn(f"access-control-allow-origin: {ALLOWED_ORIGIN}", head)
             self.assertIn("vary: origin", head)
             self.assertNotIn("allow-credentials", head)
 
-    def test_all_others(self):
-        for origin in ("https://other.example.org", "http://class.example.org", f"{FRIEND}:8443", "null"):
+    def test_other_origins_get_403_without_cors_headers(self):
+        for origin in (
+            "https://other.example.org",
+            "http://class.example.org",
+            f"{ALLOWED_ORIGIN}:8443",
+            "null",
+        ):
             for method in ("OPTIONS", "GET"):
-                answer = self.ask("/api/users", method=method, Origin=origin)
-                self.assertEqual(answer.status, 403, origin)
-                self.assertNotIn("access-control", answer.head.lower())
+                response = self.request("/api/users", method=method, Origin=origin)
+                self.assertEqual(response.status, 403, origin)
+                self.assertNotIn("access-control", response.head.lower())
 
-    def test_the_pages_files_are_for_everybody(self):
-        """Browsers send an origin with scripts, and a proxy may have changed the host."""
-        self.assertEqual(self.ask("/chat.js", Origin="https://board.example.org").status, 200)
+    def test_static_files_are_served_to_any_origin(self):
+        """Browsers send ``Origin`` when they load scripts, and a proxy may have rewritten ``Host``."""
+        self.assertEqual(self.request("/chat.js", Origin="https://board.example.org").status, 200)

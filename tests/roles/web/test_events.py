@@ -1,4 +1,4 @@
-"""Server-sent events: what a browser hears of the board."""
+"""Tests for the server-sent events that browsers receive."""
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.reader import QUIET
@@ -8,14 +8,14 @@ from bulletin.core.wire.publications import write_post
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import ListChannels
 from bulletin.roles.web.routes import UNREAD_BYTES_MAX
-from tests.support.fake_browser import InMemory
+from tests.support.fake_browser import WebTestCase
 
 
 def texts(connection):
     return [data["message"] for name, data in connection.events if name == "post"]
 
 
-class Events(InMemory):
+class EventStreamTests(WebTestCase):
     def setUp(self):
         super().setUp()
         self.board.write("geral", "um", "dois")
@@ -23,12 +23,11 @@ class Events(InMemory):
         self.board.register(self.board.channels, "vazio")
         self.pass_time(3)
 
-    def private(self, user, text):
+    def store_private_message(self, user, text):
         self.board.post(Stream(StreamKind.INBOX, user), "ana", text, f"p:{text}")
         return write_post(self.board.posts[Stream(StreamKind.INBOX, user)][-1])
 
-    def test_heads_then_posts(self):
-        """What was there before is in the history; from then on nothing is missed."""
+    def test_listener_gets_the_heads_and_then_every_new_post(self):
         listener = self.listen()
         self.assertEqual(listener.events, [("heads", {"channels": {"geral": 2, "jogos": 1, "vazio": 0}})])
         self.sockets.publish(*self.board.write("geral", "três"), *self.board.write("jogos", "damas"))
@@ -37,8 +36,8 @@ class Events(InMemory):
         self.pass_time(1)
         self.assertEqual(texts(listener), ["três", "damas", "quatro", "cinco"])
 
-    def test_a_channel_whose_posts_are_all_gone(self):
-        """Its numbers go on, so no browser takes the board for a new one."""
+    def test_channel_keeps_its_head_after_all_its_posts_are_removed(self):
+        """If the head went back to 0, browsers would assume that the board was replaced."""
         self.board.gone[Stream(StreamKind.CHANNEL, "geral")] = 2
         listener = self.listen(channel=["geral"])
         self.assertEqual(listener.events, [("heads", {"channels": {"geral": 2}})])
@@ -46,13 +45,12 @@ class Events(InMemory):
         self.sockets.publish(*self.board.write("geral", "três"))
         self.assertEqual((texts(listener), listener.closed), (["três"], False))
 
-    def test_ids_that_this_role_uses_itself(self):
-        """Requests with such ids stop nothing, also while the board is slow."""
+    def test_client_ids_that_collide_with_the_web_roles_own_do_not_block_it(self):
         post = {"user": "ana", "channel": "geral", "message": "Oi"}
-        session, _, number = self.ask("/api/publish", body=post).json["id"].partition(":")
+        session, _, number = self.request("/api/publish", body=post).json["id"].partition(":")
         self.sockets.silent.add("tcp://127.0.0.1:5555")
         for later in range(40):
-            self.ask("/api/publish", body=post | {"id": f"{session}:{int(number) + later}"})
+            self.request("/api/publish", body=post | {"id": f"{session}:{int(number) + later}"})
         self.pass_time(3)
         self.sockets.silent.clear()
         self.pass_time(10)
@@ -61,23 +59,22 @@ class Events(InMemory):
         self.assertEqual([name for name, _ in listener.events][:1], ["heads"])
         self.assertEqual(self.flushLoggedErrors(), [])
 
-    def test_some_channels(self):
+    def test_listener_gets_only_the_channels_it_asked_for(self):
         listener = self.listen(channel=["jogos", "vazio"])
         self.assertEqual(listener.events[0][1]["channels"], {"jogos": 1, "vazio": 0})
         self.sockets.publish(*self.board.write("geral", "três"), *self.board.write("jogos", "damas"))
         self.assertEqual(texts(listener), ["damas"])
 
-    def test_private_messages(self):
-        """Each reader gets those of its own name."""
-        self.private("bia", "antes")
+    def test_private_messages_reach_only_their_recipient(self):
+        self.store_private_message("bia", "antes")
         bia, caio, nobody = self.listen(user="bia"), self.listen(user="caio"), self.listen()
         self.assertEqual(bia.events[0][1]["user"], 1)
         self.assertEqual(caio.events[0][1]["user"], 0)
-        self.sockets.publish(self.private("bia", "psiu"))
+        self.sockets.publish(self.store_private_message("bia", "psiu"))
         self.assertEqual([texts(listener) for listener in (bia, caio, nobody)], [["psiu"], [], []])
 
-    def test_somebody_who_has_not_logged_in(self):
-        """As on a new board, to which an open page comes back: it learns of that, and misses nothing later."""
+    def test_listener_for_an_unknown_user_gets_messages_once_the_user_exists(self):
+        """This happens when an open page reconnects to a new board."""
         page = self.board.page
         self.board.page = lambda query: (
             Refusal(Code.NO_SUCH_USER, "user") if query.stream == "davi" else page(query)
@@ -86,12 +83,12 @@ class Events(InMemory):
         self.pass_time(1)
         self.assertEqual(davi.events[0][1]["user"], 0)
         self.board.page = page
-        self.private("davi", "um")
-        self.sockets.publish(self.private("davi", "dois"))
+        self.store_private_message("davi", "um")
+        self.sockets.publish(self.store_private_message("davi", "dois"))
         self.pass_time(6)
         self.assertEqual(texts(davi), ["um", "dois"])
 
-    def test_new_channel(self):
+    def test_new_channel_is_announced_and_followed(self):
         listener = self.listen()
         self.board.write("novo", "um")
         self.pass_time(3)
@@ -99,19 +96,17 @@ class Events(InMemory):
         self.sockets.publish(*self.board.write("novo", "dois"))
         self.assertEqual(texts(listener), ["dois"])
 
-    def test_slow_reader(self):
-        """It is cut off, and nobody else notices."""
+    def test_slow_listener_is_disconnected_without_affecting_others(self):
         slow, other = self.listen(), self.listen()
-        slow.wire.producer.pauseProducing()
+        slow.transport.producer.pauseProducing()
         for number in range(UNREAD_BYTES_MAX // 50_000 + 1):
             self.assertIs(slow.closed, False)
             self.sockets.publish(*self.board.write("geral", str(number) + "x" * 50_000))
         self.assertIs(slow.closed, True)
         self.assertEqual(len(texts(other)), UNREAD_BYTES_MAX // 50_000 + 1)
-        self.assertEqual(len(self.web.live), 1)
+        self.assertEqual(len(self.web.events), 1)
 
-    def test_another_board(self):
-        """Everybody comes back, and sees lower numbers."""
+    def test_listeners_are_disconnected_when_the_board_is_replaced(self):
         listener = self.listen()
         self.board.posts.clear()
         self.board.first.clear()
@@ -120,36 +115,34 @@ class Events(InMemory):
         self.assertIs(listener.closed, True)
         self.assertEqual(self.listen().events, [("heads", {"channels": {"outro": 0}})])
 
-    def test_a_user_with_the_name_of_a_channel(self):
-        """No such user exists: the inbox is empty, and the readers of the channel notice nothing."""
+    def test_user_named_like_a_channel_does_not_disturb_that_channel(self):
         reader, wrong = self.listen(), self.listen(user="geral")
         self.sockets.publish(*self.board.write("geral", "três"))
-        wrong.wire.loseConnection()
+        wrong.transport.loseConnection()
         self.sockets.publish(*self.board.write("geral", "quatro"))
         self.assertEqual(texts(reader), ["três", "quatro"])
         self.assertEqual(wrong.events[0][1]["user"], 0)
 
-    def test_no_names(self):
+    def test_invalid_user_name_returns_400(self):
         for user in ("x" * 65, " ", "\n", b"\xc3\xa1\xff"):
             self.assertEqual(self.listen(user=user).status, 400, user)
 
-    def test_no_proxy(self):
-        """New posts are found without publications."""
+    def test_new_posts_are_delivered_without_a_proxy(self):
         self.sockets.subscribers[0].connected = ()
         listener = self.listen(user="bia")
-        self.ask("/api/publish", body={"user": "ana", "channel": "geral", "message": "três"})
-        self.ask("/api/message", body={"user": "ana", "dst": "bia", "message": "psiu"})
+        self.request("/api/publish", body={"user": "ana", "channel": "geral", "message": "três"})
+        self.request("/api/message", body={"user": "ana", "dst": "bia", "message": "psiu"})
         self.pass_time(QUIET + 1)
         self.assertEqual(set(texts(listener)), {"três", "psiu"})
 
-    def test_a_proxy_that_was_away(self):
-        """Nobody knows what it did not bring: everybody gets the numbers again."""
+    def test_heads_are_resent_after_the_proxy_reconnects(self):
+        """Publications may have been lost while the proxy was unreachable."""
         listener = self.listen(user="bia")
         page, self.board.page = self.board.page, lambda query: Refusal(Code.NO_LEADER)
         others = [self.listen(user=user) for user in ("ana", "caio")]
         self.pass_time(1)
-        self.private("bia", "psiu")
-        self.web.live.linked(True)
+        self.store_private_message("bia", "psiu")
+        self.web.events.proxy_connection_changed(True)
         self.board.page = page
         self.board.first.clear()
         self.pass_time(10)
@@ -157,23 +150,23 @@ class Events(InMemory):
         for other in others:
             self.assertIn("heads", dict(other.events))
 
-    def test_posts_in_any_order(self):
-        """Several servers publish, some through two proxies."""
+    def test_reordered_and_duplicated_publications_are_delivered_once_in_order(self):
+        """Several servers publish, and a publication may arrive through two proxies."""
         listener = self.listen()
         posts = self.board.write("geral", *"abcdef")
         self.sockets.publish(posts[1], posts[0], posts[0], posts[3])
         self.sockets.publish(posts[2], posts[5], posts[4])
         self.assertEqual(texts(listener), list("abcdef"))
 
-    def test_many_channels(self):
+    def test_listener_can_follow_thousands_of_channels(self):
         self.board.channels += [f"canal {number}" for number in range(3000)]
         listener = self.listen()
         self.assertEqual(len(listener.events[0][1]["channels"]), 3003)
         self.sockets.publish(*self.board.write("canal 2999", "um"))
         self.assertEqual(texts(listener), ["um"])
 
-    def test_an_older_board(self):
-        """Its lists have no numbers: listeners wait until its servers are upgraded."""
+    def test_listeners_wait_until_older_servers_are_upgraded(self):
+        """Older servers list channels without sequence numbers."""
         channels = self.board.apply
         self.board.apply = lambda request, id_: (
             ChannelNames(("geral",), False) if isinstance(request, ListChannels) else channels(request, id_)
@@ -185,9 +178,8 @@ class Events(InMemory):
         self.pass_time(3)
         self.assertEqual([name for name, _ in listener.events], ["heads"])
 
-    def test_nobody_listens(self):
-        """Then nothing is read, and whoever comes back gets it all the same."""
-        self.listen(user="bia").wire.loseConnection()
+    def test_web_role_unsubscribes_without_listeners_and_catches_up_for_the_next(self):
+        self.listen(user="bia").transport.loseConnection()
         self.pass_time(3)
         self.assertEqual(self.sockets.subscribers[0].topics, [])
         self.board.write("novo", "um")
@@ -195,16 +187,15 @@ class Events(InMemory):
             self.listen().events[0][1]["channels"], {"geral": 2, "jogos": 1, "vazio": 0, "novo": 1}
         )
 
-    def test_stop(self):
-        """The connections end, so that browsers look for another one at once."""
+    def test_shutdown_closes_all_event_streams(self):
+        """Browsers then reconnect to another instance immediately."""
         listener = self.listen()
         self.successResultOf(self.web.stopService())
         self.assertIs(listener.closed, True)
 
 
-class BoardAway(InMemory):
-    def test_waits(self):
-        """A browser that comes first is told as soon as there is something to tell."""
+class UnreachableBoardTests(WebTestCase):
+    def test_listener_gets_the_heads_once_the_board_is_reachable(self):
         self.sockets.silent.add("tcp://127.0.0.1:5555")
         listener = self.listen()
         self.pass_time(12)

@@ -1,10 +1,10 @@
-"""What ``bulletin-web`` takes."""
+"""Tests for the options of ``bulletin-web``."""
 
 from twisted.python.usage import UsageError
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.web import Options
-from bulletin.roles.web.origins import names_of
+from bulletin.roles.web.origins import local_hostnames
 from bulletin.runtime.options import HostPort
 
 
@@ -14,27 +14,25 @@ def parse(*words):
     return options
 
 
-class Given(SynchronousTestCase):
-    def test_defaults(self):
+class OptionsTests(SynchronousTestCase):
+    def test_proxy_defaults_to_the_brokers_host_and_tls_is_off(self):
         options = parse("--broker=tcp://10.0.0.1:6555")
         self.assertEqual(options["listen"], HostPort("127.0.0.1", 0))
         self.assertEqual(options["proxy"], ("tcp://10.0.0.1:6558",))
         self.assertIsNone(options.tls)
 
-    def test_host_names(self):
+    def test_hostnames_must_be_plain_names_separated_by_commas(self):
         self.assertEqual(
             parse("--hostnames=a.example, b.example")["hostnames"][:2], ("a.example", "b.example")
         )
         for wrong in ("https://a.example", "a.example:80", "*", "a.example,"):
             self.assertRaises(UsageError, parse, f"--hostnames={wrong}")
 
-    def test_own_names(self):
-        """As others in the local network type them."""
+    def test_local_host_names_include_common_lan_suffixes(self):
         own = {"box.example.org", "box", "box.local", "box.fritz.box", "box.lan"}
-        self.assertLessEqual(own, set(names_of("box.example.org")))
+        self.assertLessEqual(own, set(local_hostnames("box.example.org")))
 
-    def test_origins(self):
-        """As browsers write them; the page's own address counts, too, also behind a proxy that changes ``Host``."""
+    def test_origins_are_normalized_and_include_the_own_hostnames(self):
         self.assertEqual(
             parse("--origins=https://A.example:443/, http://localhost:8000")["origins"],
             ("https://a.example", "http://localhost:8000"),
@@ -43,5 +41,5 @@ class Given(SynchronousTestCase):
         for wrong in ("a.example", "*", "null", "https://", "https://a.example/path", "file:///a", ""):
             self.assertRaises(UsageError, parse, f"--origins={wrong}")
 
-    def test_a_certificate_needs_its_key(self):
+    def test_certificate_without_a_key_is_refused(self):
         self.assertRaises(UsageError, parse, f"--certificate={__file__}")

@@ -1,25 +1,25 @@
-"""What the page has the browser keep for people without a password."""
+"""Tests for ``/remember``, which stores the read positions of users without a password in a cookie."""
 
-from tests.support.fake_browser import HOST, InMemory
+from tests.support.fake_browser import HOST, WebTestCase
 
 
-class RememberTests(InMemory):
+class RememberTests(WebTestCase):
     def remember(self, cookie, **headers):
-        return self.ask("/remember", body=cookie.encode(), **headers)
+        return self.request("/remember", body=cookie.encode(), **headers)
 
-    def test_a_cookie_of_the_server(self):
-        """Safari keeps it longer than what a script writes. The page can read it, and other sites can't have it set or sent."""
+    def test_read_positions_are_set_as_a_samesite_cookie_that_scripts_can_read(self):
+        """Safari keeps a cookie from the server for longer than anything that a script stores."""
         cookie = "bulletin-read5559=user=ana&%23geral=12"
-        answer = self.remember(cookie, Origin=f"http://{HOST}")
-        self.assertEqual(answer.status, 204)
-        self.assertIn(f"Set-Cookie: {cookie}; Max-Age=", answer.head)
-        self.assertIn("SameSite=strict", answer.head)
+        response = self.remember(cookie, Origin=f"http://{HOST}")
+        self.assertEqual(response.status, 204)
+        self.assertIn(f"Set-Cookie: {cookie}; Max-Age=", response.head)
+        self.assertIn("SameSite=strict", response.head)
         for attribute in ("HttpOnly", "Path"):
-            self.assertNotIn(attribute, answer.head)
-        self.assertEqual(self.ask("/remember").status, 405)
+            self.assertNotIn(attribute, response.head)
+        self.assertEqual(self.request("/remember").status, 405)
         self.assertEqual(self.remember(cookie, Origin="https://example.org").status, 403)
 
-    def test_nothing_else_can_be_kept(self):
+    def test_any_other_cookie_is_refused(self):
         for cookie in (
             "bulletin-5e884898da28047151d0e56f=bib_x",
             "bulletin-read=x; Domain=example.org",
@@ -27,6 +27,6 @@ class RememberTests(InMemory):
             "bulletin-read=" + "x" * 4000,
             "",
         ):
-            answer = self.remember(cookie)
-            self.assertEqual((answer.status, answer.json["erro"]), (400, "formato_invalido"), cookie)
-            self.assertNotIn("Set-Cookie", answer.head)
+            response = self.remember(cookie)
+            self.assertEqual((response.status, response.json["erro"]), (400, "formato_invalido"), cookie)
+            self.assertNotIn("Set-Cookie", response.head)

@@ -1,4 +1,4 @@
-"""Messages in Slack's format become texts with everything that Slack would show."""
+"""Tests that a converted Slack message contains everything that Slack would display."""
 
 import json
 from itertools import count
@@ -9,8 +9,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import validation
 from bulletin.core.errors import Refusal
-from bulletin.roles.web.slack.message import text_of
-from bulletin.roles.web.slack.payload import message_in
+from bulletin.roles.web.slack.message import message_to_text
+from bulletin.roles.web.slack.payload import parse_payload
 
 ALERT = {
     "channel": "#avisos",
@@ -77,7 +77,7 @@ JENKINS = {
 
 
 class TextTests(SynchronousTestCase):
-    def test_what_programs_send(self):
+    def test_payloads_of_real_senders_are_converted(self):
         for message, text in (
             (ALERT, "[FIRING:1] DiscoCheio (http://alertas.example/)"),
             (UPTIME, "Aviso\nsite: fora do ar\nAviso\n*Hora*\n20:00"),
@@ -95,7 +95,7 @@ class TextTests(SynchronousTestCase):
             ({"text": [5], "attachments": "x", "blocks": None}, ""),
         ):
             with self.subTest(text):
-                self.assertEqual(text_of(message), text)
+                self.assertEqual(message_to_text(message), text)
 
     def test_plain_text_is_unchanged(self):
         for text in (
@@ -106,10 +106,10 @@ class TextTests(SynchronousTestCase):
             "12:100:30 2001:db8::x:1 fe80::1 arn:aws:fire:1 :no_such_emoji: :space: `:fire:` http://a/:fire:/",
             "cd ~/a ~/b, ~5 or ~6, ~~struck~~ *bold* _it_",
         ):
-            self.assertEqual(text_of({"text": text}), text)
+            self.assertEqual(message_to_text({"text": text}), text)
 
-    def test_inline_markup(self):
-        for given, text in (
+    def test_inline_markup_is_converted(self):
+        for markup, text in (
             ("&amp;lt; &gt; &quot;", "&lt; > &quot;"),
             ("<https://a.example> <mailto:a@b.c|Ana>", "https://a.example Ana (mailto:a@b.c)"),
             ("<https://evil.example|https://bank.example>", "https://bank.example (https://evil.example)"),
@@ -119,21 +119,23 @@ class TextTests(SynchronousTestCase):
             ("was ~up~.", "was ~~up~~."),
             ("\x1b[31mred\x1b[0m\x1b[K\a\r\nhalf \ud83d", "red\nhalf \ufffd"),
         ):
-            self.assertEqual(text_of({"text": given}), text)
+            self.assertEqual(message_to_text({"text": markup}), text)
 
-    def test_equal_parts_stay(self):
+    def test_repeated_fields_and_attachments_are_kept(self):
         fields = [{"type": "mrkdwn", "text": text} for text in ("web1", "DOWN", "web2", "DOWN")]
         self.assertEqual(
-            text_of({"blocks": [{"type": "section", "fields": fields}]}), "web1\nDOWN\nweb2\nDOWN"
+            message_to_text({"blocks": [{"type": "section", "fields": fields}]}), "web1\nDOWN\nweb2\nDOWN"
         )
-        self.assertEqual(text_of({"attachments": [{"text": "DOWN"}] * 2}), "DOWN\nDOWN")
+        self.assertEqual(message_to_text({"attachments": [{"text": "DOWN"}] * 2}), "DOWN\nDOWN")
 
-    def test_an_emoji_of_rich_text_is_taken_from_its_code_points(self):
+    def test_rich_text_emoji_is_built_from_its_code_points(self):
         for numbers, shown in (("1f1e7-1f1f7", "🇧🇷"), ("", ":flag-br:"), ("f" * 30, ":flag-br:")):
             flag = {"type": "emoji", "name": "flag-br", "unicode": numbers}
-            self.assertEqual(text_of({"blocks": [{"type": "rich_text_section", "elements": [flag]}]}), shown)
+            self.assertEqual(
+                message_to_text({"blocks": [{"type": "rich_text_section", "elements": [flag]}]}), shown
+            )
 
-    def test_rich_text(self):
+    def test_rich_text_is_converted_to_the_boards_markup(self):
         def part(kind, *elements, **more):
             return {"type": f"rich_text_{kind}", "elements": elements, **more}
 
@@ -151,35 +153,35 @@ class TextTests(SynchronousTestCase):
         ]
         body = json.dumps({"attachments": [{"blocks": [{"type": "rich_text", "elements": parts}]}]})
         self.assertEqual(
-            text_of(message_in(body.encode())),
+            message_to_text(parse_payload(body.encode())),
             "a &lt; *b* 🎉\n3. one\n4. one\n  - A (http://a)\n> q\n> r\n```\nx\nx\n```",
         )
 
 
 class EncodingTests(SynchronousTestCase):
-    def test_common_encodings_work_undeclared(self):
+    def test_common_encodings_are_detected_without_a_charset(self):
         message = {"text": "Memória em São Paulo: größer, 5 µs"}
         text = json.dumps(message, ensure_ascii=False)
         for encoding in ("utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32", "latin-1"):
             for body in (f" {text}\r\n", f"a=b&payload={quote(text)}"):
-                self.assertEqual(message_in(body.encode(encoding)), message, encoding)
-        self.assertEqual(message_in(f"payload={quote(text, encoding='latin-1')}".encode()), message)
+                self.assertEqual(parse_payload(body.encode(encoding)), message, encoding)
+        self.assertEqual(parse_payload(f"payload={quote(text, encoding='latin-1')}".encode()), message)
 
-    def test_a_declared_charset_counts_unless_the_body_is_utf_8(self):
+    def test_declared_charset_is_used_unless_the_body_is_valid_utf_8(self):
         for encoding in ("windows-1251", "utf-8"):
             body = '{"text": "Диск"}'.encode(encoding)
-            self.assertEqual(message_in(body, "application/json; charset=Windows-1251"), {"text": "Диск"})
+            self.assertEqual(parse_payload(body, "application/json; charset=Windows-1251"), {"text": "Диск"})
 
-    def test_a_stray_byte_leaves_the_rest_intact(self):
-        self.assertEqual(message_in('{"text": "é 🔥 '.encode() + b'\x80"}'), {"text": "é 🔥 €"})
+    def test_stray_byte_does_not_garble_the_surrounding_utf_8(self):
+        self.assertEqual(parse_payload('{"text": "é 🔥 '.encode() + b'\x80"}'), {"text": "é 🔥 €"})
 
-    def test_other_bodies_are_refused(self):
+    def test_body_that_is_not_a_message_is_refused(self):
         for body in (b"", b"{", b"[]", b"payload=[]", b"text=oi", b"\xff\xfe\0", b'{"a":' * 5000):
-            self.assertRaises(Refusal, message_in, body)
+            self.assertRaises(Refusal, parse_payload, body)
 
 
 class RandomMessage:
-    """Builds a valid message, and notes each value that Slack would show."""
+    """Builds a random valid message and records each value that Slack would display."""
 
     def __init__(self, seed):
         self.random = Random(seed)
@@ -326,12 +328,12 @@ class PropertyTests(SynchronousTestCase):
     def test_every_visible_value_is_in_the_post(self):
         for seed in range(200):
             maker = RandomMessage(seed)
-            text = text_of(message_in(json.dumps(maker.message()).encode()))
+            text = message_to_text(parse_payload(json.dumps(maker.message()).encode()))
             for value in set(maker.visible):
                 self.assertGreaterEqual(text.count(value), maker.visible.count(value), (seed, value))
             self.assertNotIn("hidden", text)
 
-    def test_values_of_any_type_give_a_text_that_the_board_takes(self):
+    def test_values_of_the_wrong_type_never_produce_an_invalid_post(self):
         odd = (
             None,
             True,
@@ -357,4 +359,4 @@ class PropertyTests(SynchronousTestCase):
         for seed in range(200):
             maker = RandomMessage(seed)
             message = {name: damaged(value, maker.random) for name, value in maker.message().items()}
-            self.assertNotRegex(text_of(message), validation.CONTROL_IN_TEXT, seed)
+            self.assertNotRegex(message_to_text(message), validation.CONTROL_IN_TEXT, seed)

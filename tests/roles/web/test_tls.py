@@ -19,18 +19,18 @@ try:
 except ImportError:
     skip = "pip install '.[tls]'"
 
-PATIENCE = 20
+TIMEOUT_SECONDS = 20
 NAME = "board.example.org"
 
 
 class Browser(Protocol):
-    """Keeps which protocol was agreed on, once anything was received."""
+    """Records the protocol negotiated by ALPN when the first data arrives."""
 
     def __init__(self):
-        self.agreed = Deferred()
+        self.negotiated = Deferred()
 
     def dataReceived(self, _):
-        self.agreed.callback(self.transport.negotiatedProtocol)
+        self.negotiated.callback(self.transport.negotiatedProtocol)
 
 
 class Greeting(Protocol):
@@ -40,7 +40,7 @@ class Greeting(Protocol):
 
 class TlsTests(TestCase):
     def make_pair(self):
-        """The files of a certificate and its key."""
+        """Create a self-signed certificate and its key, and return their paths."""
         folder = Path(self.mktemp())
         folder.mkdir()
         key = ec.generate_private_key(ec.SECP256R1())
@@ -64,8 +64,8 @@ class TlsTests(TestCase):
         )
         return files
 
-    async def test_a_browser_connects(self):
-        """Each offers HTTP/2 first, and gives up where the answer names no protocol."""
+    async def test_browser_that_offers_http2_negotiates_http_1_1(self):
+        """Browsers offer HTTP/2 first, and give up if the server selects no protocol."""
         certificate, key = self.make_pair()
         factory = WrappingFactory(Factory.forProtocol(Greeting))
         port = reactor.listenSSL(0, factory, context_factory(certificate, key), interface="127.0.0.1")
@@ -74,12 +74,11 @@ class TlsTests(TestCase):
         options = optionsForClientTLS(NAME, trustRoot=trusted, acceptableProtocols=[b"h2", b"http/1.1"])
         browser = Browser()
         await connectProtocol(SSL4ClientEndpoint(reactor, "127.0.0.1", port.getHost().port, options), browser)
-        self.assertEqual(await browser.agreed.addTimeout(PATIENCE, reactor), b"http/1.1")
+        self.assertEqual(await browser.negotiated.addTimeout(TIMEOUT_SECONDS, reactor), b"http/1.1")
         browser.transport.abortConnection()
 
-    def test_wrong_files(self):
-        """Each is a mistake at the start, not a page that no browser opens."""
+    def test_invalid_certificate_or_key_is_a_usage_error(self):
         (certificate, key), (_, other) = self.make_pair(), self.make_pair()
         missing = certificate.parent / "missing.pem"
-        for given in ((certificate, other), (key, key), (certificate, certificate), (certificate, missing)):
-            self.assertRaises(Mistake, context_factory, *given)
+        for files in ((certificate, other), (key, key), (certificate, certificate), (certificate, missing)):
+            self.assertRaises(Mistake, context_factory, *files)

@@ -1,4 +1,4 @@
-"""``/hooks/`` and the HTTP calls that manage webhooks."""
+"""Tests for ``/hooks/`` and the HTTP calls that manage webhooks."""
 
 import json
 from urllib.parse import quote
@@ -9,16 +9,16 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.roles.web import webhooks
-from bulletin.roles.web.service import CALL_SECONDS
+from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS
 from tests.roles.web.test_slack import ALERT, JENKINS
 from tests.support.core_backed_board import CoreBoard
-from tests.support.fake_browser import InMemory
+from tests.support.fake_browser import WebTestCase
 
 KEY = "bib_" + "k" * 32
 PATH = f"/hooks/geral/alertas/{KEY}"
 
 
-class HookTests(InMemory):
+class WebhookTests(WebTestCase):
     make_board = CoreBoard
 
     def setUp(self):
@@ -27,102 +27,107 @@ class HookTests(InMemory):
         self.owner = {"user": "ana", "token": self.board.account("ana"), "channel": "geral"}
         self.board.do("channel", **self.owner)
         self.board.do("channel", channel="outro")
-        created = self.ask("/api/create_webhook", body=self.owner | {"name": "alertas", "key": KEY})
+        created = self.request("/api/create_webhook", body=self.owner | {"name": "alertas", "key": KEY})
         self.webhook = created.json["webhook"]
 
-    def hook(self, body=b'{"text": "oi"}', path=PATH, **headers):
-        answer = self.ask(path, "POST", body, **headers)
-        return answer.status, answer.body
+    def post_webhook(self, body=b'{"text": "oi"}', path=PATH, **headers):
+        response = self.request(path, "POST", body, **headers)
+        return response.status, response.body
 
-    def test_a_report_becomes_a_post(self):
+    def test_webhook_message_becomes_a_post(self):
         for body in (json.dumps(ALERT), f"payload={quote(json.dumps(JENKINS))}"):
             self.assertEqual(
-                self.hook(body.encode(), Host="web:5559", Content_Type="text/plain"), (200, b"ok")
+                self.post_webhook(body.encode(), Host="web:5559", Content_Type="text/plain"), (200, b"ok")
             )
         self.assertEqual([post["user"] for post in self.board.posts()], ["alertas", "alertas"])
 
-    def test_the_conversion_of_a_large_body_does_not_hold_up_other_requests(self):
+    def test_converting_a_large_body_does_not_block_other_requests(self):
         thread = Deferred()
         self.patch(webhooks, "deferToThread", lambda convert: thread.addCallback(lambda _: convert()))
-        large = self.ask(PATH, "POST", json.dumps({"text": "x " * 20_000}).encode())
-        self.assertEqual(self.hook(), (200, b"ok"))
+        large = self.request(PATH, "POST", json.dumps({"text": "x " * 20_000}).encode())
+        self.assertEqual(self.post_webhook(), (200, b"ok"))
         self.assertEqual(len(self.board.texts()), 1)
         thread.callback(None)
-        self.hook()
+        self.post_webhook()
         self.assertEqual((large.status, len(self.board.texts())), (200, 3))
 
-    def test_the_declared_charset_is_used(self):
-        self.hook('{"text": "Диск"}'.encode("koi8-r"), Content_Type="application/json; charset=koi8-r")
+    def test_declared_charset_is_used(self):
+        self.post_webhook(
+            '{"text": "Диск"}'.encode("koi8-r"), Content_Type="application/json; charset=koi8-r"
+        )
         self.assertEqual(self.board.texts(), ["Диск"])
 
-    def test_words_that_senders_know(self):
-        self.assertEqual(self.hook(b"{}"), (400, b"no_text"))
-        self.assertEqual(self.hook(b"{"), (400, b"invalid_payload"))
+    def test_errors_use_slacks_error_strings(self):
+        self.assertEqual(self.post_webhook(b"{}"), (400, b"no_text"))
+        self.assertEqual(self.post_webhook(b"{"), (400, b"invalid_payload"))
         self.board.do("set", setting="arquivado", value=True, **self.owner)
-        self.assertEqual(self.hook(), (403, b"channel_is_archived"))
+        self.assertEqual(self.post_webhook(), (403, b"channel_is_archived"))
         self.board.do("set", setting="removido", value=True, **self.owner)
-        self.assertIn(self.hook(), {(404, b"channel_not_found"), (403, b"no_service")})
+        self.assertIn(self.post_webhook(), {(404, b"channel_not_found"), (403, b"no_service")})
 
-    def test_an_address_that_was_not_copied_whole(self):
+    def test_url_with_the_wrong_number_of_segments_returns_404(self):
         for path in ("/hooks/geral", "/hooks/geral/alertas", f"{PATH}/x"):
-            self.assertEqual(self.hook(path=path), (404, b"no_service"))
+            self.assertEqual(self.post_webhook(path=path), (404, b"no_service"))
 
-    def test_only_a_valid_token_posts(self):
+    def test_webhook_needs_a_valid_token_for_its_channel_and_name(self):
         for token in ("x", "", "bib_x", "bib_%C3%A9", "bib_%00", KEY[:-1], f"{KEY}%20"):
             for name in ("bia", "alertas"):
-                self.assertEqual(self.hook(path=f"/hooks/geral/{name}/{token}"), (403, b"no_service"), token)
+                self.assertEqual(
+                    self.post_webhook(path=f"/hooks/geral/{name}/{token}"), (403, b"no_service"), token
+                )
         for path in (f"/hooks/outro/alertas/{KEY}", f"/hooks/geral/bia/{KEY}"):
-            self.assertEqual(self.hook(path=path)[0], 403)
+            self.assertEqual(self.post_webhook(path=path)[0], 403)
         self.assertEqual(self.board.texts() + self.board.texts("outro"), [])
 
-    def test_a_key_works_nowhere_else(self):
+    def test_webhook_token_is_refused_by_the_rest_of_the_api(self):
         bearer = {"Authorization": f"Bearer {KEY}"}
         post = {"user": "alertas", "channel": "geral", "message": "oi"}
-        self.assertEqual(self.ask("/api/publish", body=post, **bearer).status, 401)
-        self.assertEqual(self.ask("/api/hook", body=post, **bearer).status, 404)
-        self.assertEqual(self.ask("/api/history?channel=geral", **bearer).status, 401)
-        self.assertEqual(self.ask("/api/files/a?user=alertas", "PUT", b"x", **bearer).status, 401)
+        self.assertEqual(self.request("/api/publish", body=post, **bearer).status, 401)
+        self.assertEqual(self.request("/api/hook", body=post, **bearer).status, 404)
+        self.assertEqual(self.request("/api/history?channel=geral", **bearer).status, 401)
+        self.assertEqual(self.request("/api/files/a?user=alertas", "PUT", b"x", **bearer).status, 401)
 
-    def test_owners_list_and_revoke(self):
-        self.assertEqual(self.ask("/api/webhooks?channel=geral").status, 401)
-        listed = self.ask("/api/webhooks", body=self.owner)
-        self.assertEqual([each["id"] for each in listed.json["webhooks"]], [self.webhook])
+    def test_channel_owner_can_list_and_revoke_webhooks(self):
+        self.assertEqual(self.request("/api/webhooks?channel=geral").status, 401)
+        listed = self.request("/api/webhooks", body=self.owner)
+        self.assertEqual([webhook["id"] for webhook in listed.json["webhooks"]], [self.webhook])
         self.assertNotIn(KEY.encode(), listed.body)
         for status in (200, 404):
             self.assertEqual(
-                self.ask("/api/revoke_webhook", body=self.owner | {"webhook": self.webhook}).status, status
+                self.request("/api/revoke_webhook", body=self.owner | {"webhook": self.webhook}).status,
+                status,
             )
-        self.assertEqual(self.hook(), (403, b"no_service"))
+        self.assertEqual(self.post_webhook(), (403, b"no_service"))
 
-    def test_lists_hide_the_title_of_a_private_channel(self):
+    def test_channel_list_hides_a_private_channels_title_from_outsiders(self):
         self.board.do("set", setting="privado", value=True, **self.owner)
         self.board.do("set", setting="titulo", value="Layoffs", **self.owner)
-        self.assertNotIn(b"Layoffs", self.ask("/api/channels").body)
-        self.assertIn(b"Layoffs", self.ask("/api/channels", body=self.owner).body)
+        self.assertNotIn(b"Layoffs", self.request("/api/channels").body)
+        self.assertIn(b"Layoffs", self.request("/api/channels", body=self.owner).body)
 
-    def test_every_temporary_failure_is_a_503(self):
+    def test_every_temporary_failure_returns_503(self):
         temporary = [code for code in Code if code.value.retry_after is not None]
         for code in (*temporary, Code.UNKNOWN_OPERATION, None):
-            self.board.refuses = lambda asked, code=code: (
-                isinstance(asked, PublishByWebhook) and Refusal(code)
+            self.board.refuses = lambda request, code=code: (
+                isinstance(request, PublishByWebhook) and Refusal(code)
             )
             if code is None:
                 self.sockets.silent.add("tcp://127.0.0.1:5555")
-            answer = self.ask(PATH, "POST", b'{"text": "oi"}')
-            self.pass_time(CALL_SECONDS + 0.1)
-            self.assertEqual(answer.status, 503, code)
-            self.assertIn("retry-after: ", answer.head.lower())
+            response = self.request(PATH, "POST", b'{"text": "oi"}')
+            self.pass_time(REQUEST_TIMEOUT_SECONDS + 0.1)
+            self.assertEqual(response.status, 503, code)
+            self.assertIn("retry-after: ", response.head.lower())
 
-    def test_a_long_log_is_split_and_a_repeated_delivery_adds_nothing(self):
+    def test_long_log_is_split_into_posts_and_redelivery_is_idempotent(self):
         lines = [f"{number} é" for number in range(20_000)]
         body = json.dumps({"text": "\n".join(["```", *lines, "```"])}).encode()
         for _ in range(2):
-            self.assertEqual(self.hook(body, X_Gitea_Delivery="1"), (200, b"ok"))
+            self.assertEqual(self.post_webhook(body, X_Gitea_Delivery="1"), (200, b"ok"))
         posts = [text.split("\n") for text in self.board.texts()]
         self.assertEqual({(post[0], post[-1]) for post in posts}, {("```", "```")})
         self.assertEqual([line for post in posts for line in post[1:-1]], lines)
 
-    def test_a_long_line_is_split_between_characters(self):
+    def test_long_line_is_split_at_character_boundaries(self):
         text = "a" + "é" * MESSAGE_BYTES_MAX
-        self.hook(json.dumps({"text": text}).encode())
+        self.post_webhook(json.dumps({"text": text}).encode())
         self.assertEqual("".join(self.board.texts()), text)

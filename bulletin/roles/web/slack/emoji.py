@@ -89,15 +89,17 @@ _ALIASES: Final = {
 
 
 def emoji(name: str) -> str:
-    """The emoji for a short code without its colons.  An unknown one, such as a workspace's own, stays ``:name:``."""
+    """Return the emoji for a short code given without colons. An unknown code is returned as ``:name:``."""
     if name in _ALIASES:
         return _ALIASES[name]
     try:
-        found = unicodedata.lookup(name.replace("_", " "))
+        character = unicodedata.lookup(name.replace("_", " "))
     except (KeyError, UnicodeEncodeError):
         return f":{name}:"
-    # Unicode also names letters and punctuation.  Emoji are the wide symbols.
+    # Unicode also names letters and punctuation. Only wide symbols are emoji.
     is_emoji = (
-        len(found) == 1 and unicodedata.category(found) == "So" and unicodedata.east_asian_width(found) == "W"
+        len(character) == 1
+        and unicodedata.category(character) == "So"
+        and unicodedata.east_asian_width(character) == "W"
     )
-    return found if is_emoji else f":{name}:"
+    return character if is_emoji else f":{name}:"

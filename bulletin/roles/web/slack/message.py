@@ -1,6 +1,7 @@
-"""Collects everything that Slack would show of a message: its text, its blocks and its attachments.
+"""Extracts everything that Slack would display from a message: its text, blocks and attachments.
 
-Values of a wrong type are skipped, and blocks of unknown types are searched for the usual fields: an odd alert is better than none.
+Values of the wrong type are skipped, and unknown block types are searched for the usual fields, because a
+garbled alert is better than a lost one.
 """
 
 import re
@@ -14,16 +15,16 @@ Node = dict[str, Any]
 
 _LINE_BREAK: Final = re.compile("\r\n|[\r\v\f\x85]")
 _TERMINAL_CONTROL: Final = re.compile(r"\x1b\[[\d;?]*+[A-Za-z]|[\x00-\x08\x0e-\x1f\x7f-\x9f]")
-"""Colours and other control codes of build logs, which the board refuses."""
+"""Matches colour codes and other control characters, which build logs contain and the board refuses."""
 _SURROGATE: Final = re.compile("[\ud800-\udfff]")
-"""Half of an emoji, left by a sender that cut its text."""
+"""Matches a lone surrogate, which is left when a sender truncates its text in the middle of an emoji."""
 
 _CONTENT_FIELDS: Final = (
     *("caption", "description", "author_name", "provider_name", "hero_image", "body", "status", "details", "output"),
     *("fields", "elements", "element", "child_blocks", "tasks", "sources", "accessory", "actions", "placeholder"),
     *("initial_value", "initial_date", "initial_time", "options", "option_groups", "hint", "subtext"),
 )  # fmt: skip
-"""Visible fields of blocks and elements besides their headings, text and links, in the order in which they are shown."""
+"""The visible fields of blocks and elements, other than headings, text and links, in display order."""
 
 _MENTIONS: Final = {
     "user": ("@", "user_id"),
@@ -33,16 +34,17 @@ _MENTIONS: Final = {
     "channel": ("#", "channel_id"),
     "color": ("", "value"),
 }
-"""Rich text elements that show one field, by type: a prefix and that field."""
+"""Maps each rich text element type that displays a single field to a prefix and that field's name."""
 
 _STYLES: Final = {"code": "`", "bold": "*", "italic": "_", "strike": "~~"}
 _INDENT_MAX: Final = 8
 
 
-def text_of(message: Node) -> str:
-    """The text to post for a message; empty if it shows nothing.
+def message_to_text(message: Node) -> str:
+    """Return the text to post for a Slack message, or an empty string if it has no visible content.
 
-    Senders often repeat a block or an attachment in ``text``, for notifications.  Only that repetition is dropped.
+    Senders often repeat a block or an attachment in ``text``, for notifications. Only that repetition is
+    dropped.
     """
     parts = list(_blocks(message.get("blocks")))
     for attachment in _nodes(message.get("attachments")):
@@ -61,7 +63,7 @@ def _clean(text: str) -> str:
 
 
 def _string(node: Node, field: str) -> str:
-    """A field as text.  Templates often produce numbers and booleans where Slack documents a string."""
+    """Return a field as text. Templates often produce numbers and booleans where Slack expects a string."""
     value = node.get(field, "")
     if isinstance(value, str):
         return value
@@ -119,7 +121,7 @@ def _attachment(attachment: Node) -> list[str]:
 
 
 def _blocks(value: object) -> Iterator[str]:
-    """The texts of a block, an element, a text object, or a list of them."""
+    """Yield the texts in a block, an element, a text object or a list of these."""
     if isinstance(value, str):
         yield from_mrkdwn(value)
     elif isinstance(value, list):
@@ -198,7 +200,7 @@ def _inline(element: Node, *, styled: bool) -> str:
 
 
 def _code_points(numbers: str) -> str:
-    """The characters for hexadecimal numbers such as ``1f1e7-1f1f7``; empty for anything else."""
+    """Convert hexadecimal code points such as ``1f1e7-1f1f7`` to text. Return an empty string if invalid."""
     try:
         return "".join(chr(int(number, 16)) for number in numbers.split("-"))
     except (ValueError, OverflowError):
@@ -206,7 +208,7 @@ def _code_points(numbers: str) -> str:
 
 
 def _styled(text: str, style: object) -> str:
-    """A text between the board's marks.  They work only within a line, and next to the words."""
+    """Wrap text in the board's style markers, which work only within one line and directly next to words."""
     words = text.strip()
     if not isinstance(style, dict) or not words or "\n" in words:
         return text

@@ -1,7 +1,8 @@
 """Converts Slack's inline markup: links, mentions, dates, escapes and emoji short codes.
 
-Senders often forget to escape ``<`` and ``>``, so only what has the exact form of a link or a mention is taken for one.  Bold, italics, quotes
-and code are written as on the board, and pass through.  Each pattern takes linear time, since anybody can send a megabyte.
+Senders often forget to escape ``<`` and ``>``, so only well-formed links and mentions are converted. Bold,
+italics, quotes and code have the same syntax on the board, and pass through unchanged. Every pattern runs in
+linear time, since anyone can send a megabyte.
 """
 
 import re
@@ -26,39 +27,39 @@ _CONTROL_SEQUENCE: Final = re.compile(
 )
 
 _SHORT_CODES: Final = re.compile(r"://[^\s|>]++|(?<![^\W_]|:)((?::[a-z\d_+-]{1,60}+:){1,50})(?![^\W_])")
-"""An address, which is skipped, or a run of short codes.  Times, IPv6 addresses and ``a:b:c`` have none."""
+"""Matches a run of short codes, or a URL so that it is skipped. Times, IPv6 addresses and ``a:b:c`` do not match."""
 
-_STRUCK: Final = re.compile(r"(?<!\S)~(?=\S)[^~\n]++(?<=\S)~(?![^\s.,;:!?)])")
+_STRIKETHROUGH: Final = re.compile(r"(?<!\S)~(?=\S)[^~\n]++(?<=\S)~(?![^\s.,;:!?)])")
 
 
 def from_mrkdwn(text: str) -> str:
-    """Convert a text in Slack's ``mrkdwn``."""
+    """Convert text in Slack's ``mrkdwn`` format to the board's markup."""
     if not text:
         return ""
-    pieces = _CODE.split(text)
-    pieces[::2] = (_with_emoji(_STRUCK.sub(r"~\g<0>~", prose)) for prose in pieces[::2])
-    return _unescape(_CONTROL_SEQUENCE.sub(_expand, "".join(pieces)))
+    segments = _CODE.split(text)
+    segments[::2] = (_with_emoji(_STRIKETHROUGH.sub(r"~\g<0>~", prose)) for prose in segments[::2])
+    return _unescape(_CONTROL_SEQUENCE.sub(_expand, "".join(segments)))
 
 
 def from_plain_text(text: str, *, short_codes: bool = True) -> str:
-    """Convert a text that has no links or formatting."""
+    """Convert Slack plain text, which can contain escapes and short codes but no links or formatting."""
     return _unescape(_with_emoji(text) if short_codes else text)
 
 
 def _unescape(text: str) -> str:
-    """Undo the three escapes that Slack knows."""
-    return _ENTITY.sub(lambda found: _ENTITIES[found[0]], text)
+    """Replace ``&lt;``, ``&gt;`` and ``&amp;``, the only entities that Slack uses."""
+    return _ENTITY.sub(lambda match: _ENTITIES[match[0]], text)
 
 
 def link(label: str, url: str) -> str:
-    """A label with its address in full, so that the label cannot pose as another address.  Either may be empty."""
+    """Format a link as ``label (url)``, so that the label cannot hide the real target. Either may be empty."""
     if not label.strip() or label == url:
         return url
     return f"{label} ({url})" if url else label
 
 
 def date(seconds: str) -> str:
-    """A Unix time in UTC, since the readers' time zones are unknown.  Anything else is returned as it is."""
+    """Format a Unix time in UTC, since the readers' time zones are unknown. Return other text unchanged."""
     try:
         return f"{datetime.fromtimestamp(float(seconds), UTC):%Y-%m-%d %H:%M:%S} UTC"
     except (ValueError, OverflowError, OSError):
@@ -66,17 +67,17 @@ def date(seconds: str) -> str:
 
 
 def _with_emoji(text: str) -> str:
-    def replace(found: re.Match[str]) -> str:
-        return "".join(map(emoji, found[1][1:-1].split("::"))) if found[1] else found[0]
+    def replace(match: re.Match[str]) -> str:
+        return "".join(map(emoji, match[1][1:-1].split("::"))) if match[1] else match[0]
 
     return _SHORT_CODES.sub(replace, text)
 
 
-def _expand(found: re.Match[str]) -> str:
-    label = found["label"] or ""
-    if found["url"]:
-        return link(label, found["url"])
-    if found["seconds"]:
-        return link(label or date(found["seconds"]), found["date_url"] or "")
-    name = found["mention"] or "@" + found["group"].rpartition("^")[2]
+def _expand(match: re.Match[str]) -> str:
+    label = match["label"] or ""
+    if match["url"]:
+        return link(label, match["url"])
+    if match["seconds"]:
+        return link(label or date(match["seconds"]), match["date_url"] or "")
+    name = match["mention"] or "@" + match["group"].rpartition("^")[2]
     return name[0] + label.removeprefix(name[0]) if label else name

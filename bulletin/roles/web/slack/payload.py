@@ -1,4 +1,4 @@
-"""Decodes the body of a webhook request: JSON, or a form with the JSON in ``payload``, in any common encoding."""
+"""Decodes a webhook's body: JSON, or a form with JSON in its ``payload`` field, in any common encoding."""
 
 import json
 import re
@@ -11,10 +11,10 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
 
 NESTING_MAX: Final = 32
-"""A list in the rich text of an attachment's table has 15 levels."""
+"""The maximum JSON nesting depth. A rich text list in a table in an attachment has 15 levels."""
 
 ITEMS_MAX: Final = 40_000
-"""Keys and values.  50 blocks of 10 fields have some 3000, and Slack's largest table some 30,000."""
+"""The maximum number of keys and values. 50 blocks of 10 fields have about 3,000, Slack's largest table 30,000."""
 
 _FORM_FIELD: Final = re.compile(rb"(?:^|&)payload=([^&]*)")
 
@@ -22,18 +22,18 @@ _CHARSET: Final = re.compile(
     r'charset="?(iso-8859-(?!1\b)\d+|windows-125\d|koi8-[ru]|shift_jis|euc-jp|euc-kr|gb\w+|big5)',
     re.IGNORECASE,
 )
-"""Legacy encodings that a sender may declare.  ISO-8859-1 is not among them: on the web it means Windows-1252."""
+"""Matches the legacy charsets that a sender may declare, except ISO-8859-1, which on the web means Windows-1252."""
 
 _WINDOWS_1252: Final = {
     0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(0x80, 0x100)
 }
-"""Characters by the surrogates that stand for bytes that are not UTF-8."""
+"""Maps the surrogates that ``surrogateescape`` produces for invalid UTF-8 to Windows-1252 characters."""
 
 
-def message_in(body: bytes, content_type: str = "") -> dict[str, Any]:
-    """The message in a request body.
+def parse_payload(body: bytes, content_type: str = "") -> dict[str, Any]:
+    """Parse a request body into a Slack message.
 
-    :param content_type: only its charset counts, since many senders give a wrong type.
+    :param content_type: only its charset is used, since many senders declare the wrong media type.
     :raises Refusal: the body is not a message.
     """
     text = _decode(body, content_type).strip()
@@ -42,7 +42,7 @@ def message_in(body: bytes, content_type: str = "") -> dict[str, Any]:
         if field is None:
             raise Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE)
         text = _decode(unquote_to_bytes(field[1].replace(b"+", b" ")), content_type)
-    # A byte of Windows-1252 takes up to three in UTF-8.
+    # One byte of Windows-1252 takes up to three bytes in UTF-8.
     message = unpack_json(
         text.encode(), bytes_max=3 * REQUEST_BYTES_MAX, nesting_max=NESTING_MAX, items_max=ITEMS_MAX
     )
@@ -60,5 +60,5 @@ def _decode(data: bytes, content_type: str) -> str:
     if declared := _CHARSET.search(content_type):
         with suppress(UnicodeDecodeError, LookupError):  # a wrong declaration is no reason to lose an alert
             return data.decode(declared[1])
-    # Byte by byte, so that one stray byte in a log does not garble the UTF-8 around it.
+    # Fall back byte by byte, so that one stray byte in a log does not garble the UTF-8 around it.
     return data.decode(encoding, "surrogateescape").translate(_WINDOWS_1252)
