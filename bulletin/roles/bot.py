@@ -20,20 +20,11 @@ from bulletin.core.errors import Code
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, gauge
 from bulletin.runtime import shutdown
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.escape import harmless
 from bulletin.runtime.key_options import BOARD_KEY
-from bulletin.runtime.options import (
-    BROKER,
-    FILE,
-    HTTP,
-    NAME,
-    PROXY,
-    Mistake,
-    Option,
-    RoleOptions,
-    integer,
-    real,
-)
+from bulletin.runtime.option_types import FILE, NAME, Option, integer, real
+from bulletin.runtime.options import BROKER, HTTP, PROXY, RoleOptions
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError
 from bulletin.transport.endpoints import proxies_beside

@@ -13,7 +13,8 @@ from bulletin.core.limits import MIB
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, ServingOptions
-from bulletin.runtime.options import HTTP, Option, integer, listening
+from bulletin.runtime.option_types import Option, integer
+from bulletin.runtime.options import HTTP, listening
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role
 from bulletin.transport.bounds import BROKER_TO_SERVERS, FACING_CLIENTS

@@ -14,7 +14,8 @@ from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import harmless
 from bulletin.runtime.key_options import KEYS
-from bulletin.runtime.options import DIRECTORY, HTTP, Option, RoleOptions, listening
+from bulletin.runtime.option_types import DIRECTORY, Option
+from bulletin.runtime.options import HTTP, RoleOptions, listening
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError
 from bulletin.storage.reference_state import RankStore

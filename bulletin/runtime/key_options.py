@@ -13,7 +13,9 @@ from zmq.utils import z85
 
 from bulletin.core import invocation
 from bulletin.language import N_
-from bulletin.runtime.options import FILE, FLAG, Kind, Mistake, Option, RoleOptions
+from bulletin.runtime.errors import Mistake
+from bulletin.runtime.option_types import FILE, FLAG, Kind, Option
+from bulletin.runtime.options import RoleOptions
 from bulletin.storage.filesystem import replace_durably
 from bulletin.transport.curve import Keys, encrypted
 from bulletin.transport.endpoints import parse_endpoint, shown

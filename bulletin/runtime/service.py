@@ -1,8 +1,6 @@
 """The base class of all roles. It manages sockets, timers, health endpoints and graceful shutdown."""
 
-import time
 from collections.abc import Callable, Iterable, Iterator
-from functools import partial
 from typing import TYPE_CHECKING, Any, ClassVar, Final, TypeVar
 
 from twisted.application.service import Service
@@ -21,7 +19,9 @@ from bulletin.core.clocks import Instant
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counters, gauge
 from bulletin.runtime import shutdown
-from bulletin.runtime.options import HostPort, version
+from bulletin.runtime.clock import system_instant
+from bulletin.runtime.option_types import HostPort
+from bulletin.runtime.version import version
 from bulletin.transport.endpoints import EndpointError
 from bulletin.transport.rate_limit import RateLimitedLog
 
@@ -52,47 +52,6 @@ _log = Logger()
 
 class StartError(Exception):
     """The role cannot start. The message says why, in one line."""
-
-
-class SteadyClock:
-    """A monotonic clock that NTP does not slew: ``CLOCK_MONOTONIC_RAW`` plus the time spent suspended.
-
-    An NTP client that corrects the wall clock also changes the rate of ``CLOCK_MONOTONIC`` and
-    ``CLOCK_BOOTTIME``, by more than 1% while systemd-timesyncd corrects 100 ms. The error bounds on post
-    timestamps allow for only 0.02%.
-    """
-
-    def __init__(self, read: Callable[[int], float] = time.clock_gettime) -> None:
-        self._read = read
-        self._slept = 0.0
-
-    def __call__(self) -> float:
-        """Return the seconds since an arbitrary origin. The value never decreases."""
-        # If the process is preempted between these two reads, the difference is too small, never too large.
-        slept = self._read(time.CLOCK_BOOTTIME) - self._read(time.CLOCK_MONOTONIC)
-        self._slept = max(self._slept, slept)
-        return self._read(time.CLOCK_MONOTONIC_RAW) + self._slept
-
-
-_steady_clock: Final = SteadyClock()
-"""All roles in a process share one clock, because their readings are compared with each other."""
-
-
-def system_instant() -> Instant:
-    """Return the current monotonic and wall-clock time."""
-    return Instant(_steady_clock(), time.time())
-
-
-def take_reactor() -> Any:
-    """Return the global reactor, with its timers switched to a monotonic clock.
-
-    Twisted's timers use the wall clock, so setting that back by an hour would stall them for an hour.
-    """
-    from twisted.internet import reactor  # noqa: PLC0415 - importing it installs the default reactor
-
-    untyped_reactor: Any = reactor
-    untyped_reactor.seconds = partial(time.clock_gettime, time.CLOCK_BOOTTIME)
-    return untyped_reactor
 
 
 class Role(Service):
@@ -254,3 +213,6 @@ class Role(Service):
         self._timers.clear()
         self._watched.clear()
         self.transport.shutdown()
+
+
+from bulletin.runtime.clock import take_reactor  # noqa: E402, F401 - MOVED

@@ -16,7 +16,7 @@ from typing import Final, TextIO
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.texts import with_line_feeds
 from bulletin.language import N_
-from bulletin.runtime.options import Mistake
+from bulletin.runtime.errors import Mistake
 
 STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16
 """The most bytes to read from standard input. In UTF-16, a CRLF line break takes four bytes."""

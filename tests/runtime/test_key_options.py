@@ -8,8 +8,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.commands import Options as ClientOptions
 from bulletin.roles import broker, proxy
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.key_options import create, read
-from bulletin.runtime.options import Mistake
 from bulletin.transport.curve import Keys
 
 

@@ -12,23 +12,22 @@ from twisted.python import usage
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.runtime.options import (
+from bulletin.runtime.errors import Mistake
+from bulletin.runtime.option_types import (
     DIRECTORY,
     FILE,
     FLAG,
     HOST_PORT,
-    HTTP,
     NAME,
     HostPort,
-    Mistake,
     Option,
-    RoleOptions,
     choice,
     endpoint,
     endpoints,
     integer,
     real,
 )
+from bulletin.runtime.options import HTTP, RoleOptions
 
 ROOT = Path(__file__).parent.parent.parent
 

@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.monitoring.metrics import gauge, render_metrics
-from bulletin.runtime.options import HostPort
+from bulletin.runtime.option_types import HostPort
 from bulletin.runtime.service import CLOSE_TIMEOUT_SECONDS, DRAIN_TIMEOUT_SECONDS, Role, StartError
 from tests.support.memory_transport import Network
 
@@ -202,7 +202,7 @@ SET_BACK = """
 import time
 from twisted.internet.base import ReactorBase
 ReactorBase.seconds = staticmethod(lambda: -time.monotonic())  # a wall clock that keeps going backwards
-from bulletin.runtime.service import take_reactor
+from bulletin.runtime.clock import take_reactor
 reactor = take_reactor()
 reactor.callLater(0.01, reactor.stop)
 reactor.run()

@@ -13,7 +13,7 @@ from bulletin.client.connection import Reach
 from bulletin.core.clocks import Instant
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, Web
-from bulletin.runtime.options import HostPort
+from bulletin.runtime.option_types import HostPort
 from tests.support.fake_board import WALL, FakeBoard, MemorySockets
 
 HOST = "127.0.0.1:5559"

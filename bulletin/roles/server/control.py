@@ -27,7 +27,7 @@ from bulletin.core.server.membership import Answer, ListServers, ServerRow, Serv
 from bulletin.monitoring.control_socket import SOCKET, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.server.service import ServerRole
-from bulletin.runtime.options import version
+from bulletin.runtime.version import version
 
 _log = Logger()
 

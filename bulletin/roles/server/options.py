@@ -12,25 +12,22 @@ from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, MEMBERS_MAX, MIB, RETAIN_SECONDS
 from bulletin.core.store.interface import StoreError
+from bulletin.runtime.errors import Mistake, write_execute_error_message
 from bulletin.runtime.key_options import KEYS
-from bulletin.runtime.options import (
+from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
     DIRECTORY,
-    HTTP,
     NAME,
     Kind,
-    Mistake,
     Option,
-    RoleOptions,
     choice,
     endpoint,
     endpoints,
     integer,
-    listening,
     with_scheme_and_port,
-    write_execute_error_message,
 )
+from bulletin.runtime.options import HTTP, RoleOptions, listening
 from bulletin.storage.data_pool import Place, take_place
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 

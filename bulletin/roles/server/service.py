@@ -25,20 +25,20 @@ from bulletin.core.wire.replies import refuse
 from bulletin.core.wire.requests import read
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import RecentMaximum, Sample, gauge
-from bulletin.roles.server.links import ServerSockets
 from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
+from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import version
 from bulletin.runtime.service import Role, StartError
+from bulletin.runtime.version import version
 from bulletin.storage.store import Store as Disk, Tuning
 from bulletin.transport.endpoints import EndpointError, with_port
 
 if TYPE_CHECKING:
     from random import Random
 
-    from bulletin.roles.server.etcd import EtcdClient
+    from bulletin.roles.server.etcd_client import EtcdClient
 
 DISK_CHECK_INTERVAL_SECONDS: Final = 5.0
 """How often free disk space is measured, and how often startup is retried while the disk is full."""
@@ -161,7 +161,7 @@ class ServerRole(Role):
             raise StartError(mismatch)
         etcd = None
         if address is not None:
-            from bulletin.roles.server.etcd import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
+            from bulletin.roles.server.etcd_client import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
 
             self._etcd_client = EtcdClient(self.reactor, address, options.etcd_tls)
             etcd = Etcd(address.name, address.members, self._rng, self._etcd_client.send)

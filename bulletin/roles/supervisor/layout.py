@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.runtime.options import Mistake
+from bulletin.runtime.errors import Mistake
 from bulletin.storage.filesystem import replace_durably
 from bulletin.transport.curve import ENCRYPTED_PORTS_ON, encrypted
 

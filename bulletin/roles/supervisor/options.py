@@ -19,20 +19,12 @@ from bulletin.roles.supervisor.layout import (
     required_ports,
     reserve_port,
 )
-from bulletin.roles.web import Options as WebOptions
+from bulletin.roles.web.options import Options as WebOptions
 from bulletin.runtime import shutdown
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read
-from bulletin.runtime.options import (
-    CLOCK_DRIFT,
-    CLOCK_OFFSET,
-    DIRECTORY,
-    FLAG,
-    Kind,
-    Mistake,
-    Option,
-    RoleOptions,
-    integer,
-)
+from bulletin.runtime.option_types import CLOCK_DRIFT, CLOCK_OFFSET, DIRECTORY, FLAG, Kind, Option, integer
+from bulletin.runtime.options import RoleOptions
 from bulletin.storage.directory import DirectoryLock, lock_file
 
 

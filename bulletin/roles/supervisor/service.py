@@ -39,10 +39,10 @@ from bulletin.roles.supervisor.layout import (
     plan_roles,
 )
 from bulletin.roles.supervisor.options import Options
+from bulletin.runtime.clock import take_reactor
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import version
 from bulletin.runtime.process import Process, make_process_service
-from bulletin.runtime.service import take_reactor
+from bulletin.runtime.version import version
 from bulletin.storage.directory import lock_file
 from bulletin.storage.server_directory import DAMAGED
 

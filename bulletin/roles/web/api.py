@@ -12,8 +12,8 @@ from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.requests import BY_NAME, Write
+from bulletin.roles.web.cookies import bearer_token, cookie_token, set_token_cookie
 from bulletin.roles.web.errors import HttpResponse, refusal_response
-from bulletin.roles.web.origins import bearer_token, cookie_token, set_token_cookie
 from bulletin.runtime.text_input import decode
 
 _FORM_START: Final = re.compile(r"[\w.-]+=")

@@ -20,8 +20,8 @@ from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Download, ReadLevel
 from bulletin.roles.web.api import query_fields
+from bulletin.roles.web.cookies import bearer_token, cookie_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response
-from bulletin.roles.web.origins import bearer_token, cookie_token
 
 INLINE_TYPES: Final = frozenset(
     (

@@ -10,7 +10,9 @@ from functools import partial
 from typing import Any, Final
 
 import attrs
+from twisted.internet.interfaces import IPushProducer
 from twisted.logger import Logger
+from zope.interface import implementer
 
 from bulletin.client.connection import Link
 from bulletin.core.board.outcome import StreamKind
@@ -29,6 +31,9 @@ ALL_TOPICS: Final = b""
 
 PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENT_SECONDS
 """A user is shown as away after this long without a presence announcement."""
+
+UNREAD_BYTES_MAX: Final = 256 * 1024
+"""A listener that falls further behind is disconnected. It reconnects and catches up from the history."""
 
 _log = Logger()
 
@@ -298,3 +303,37 @@ class EventHub:
         for listener in tuple(self._listeners):
             if listener.has_heads and (stream is None or listener.is_following(stream)):
                 listener.write(data)
+
+
+@implementer(IPushProducer)
+class EventStream:
+    """Writes events to a listener's connection, and aborts it if the client falls too far behind."""
+
+    def __init__(self, request: Any) -> None:
+        self._request = request
+        self._paused = False
+        self._unread = 0
+        request.registerProducer(self, True)
+
+    def write(self, data: bytes) -> None:
+        if self._paused:
+            self._unread += len(data)
+            if self._unread > UNREAD_BYTES_MAX:
+                self.abort()
+                return
+        self._request.write(data)
+
+    def abort(self) -> None:
+        """Abort the connection."""
+        if self._request.channel is not None:
+            self._request.channel.transport.abortConnection()
+
+    def pauseProducing(self) -> None:
+        self._paused = True
+
+    def resumeProducing(self) -> None:
+        self._paused = False
+        self._unread = 0
+
+    def stopProducing(self) -> None:
+        """Do nothing: the listener is removed when its request finishes."""

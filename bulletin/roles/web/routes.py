@@ -10,11 +10,9 @@ from typing import Any, Final
 
 import attrs
 from twisted.internet.defer import Deferred
-from twisted.internet.interfaces import IPushProducer
 from twisted.logger import Logger
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
-from zope.interface import implementer
 
 from bulletin.client.cluster_status import Cluster
 from bulletin.client.connection import Link
@@ -25,6 +23,7 @@ from bulletin.core.limits import REQUEST_BYTES_MAX
 from bulletin.core.wire.requests import BY_NAME, PublishByWebhook
 from bulletin.roles.web.api import call_operation, query_fields
 from bulletin.roles.web.body import Disconnected
+from bulletin.roles.web.cookies import set_read_positions_cookie
 from bulletin.roles.web.downloads import download
 from bulletin.roles.web.errors import (
     INTERNAL_ERROR,
@@ -34,16 +33,13 @@ from bulletin.roles.web.errors import (
     error_response,
     refusal_response,
 )
-from bulletin.roles.web.events import EventHub, Listener
-from bulletin.roles.web.origins import OriginCheck, set_read_positions_cookie
+from bulletin.roles.web.events import EventHub, EventStream, Listener
+from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
 
 LISTENERS_MAX: Final = 2000
 """The maximum number of concurrent event stream connections."""
-
-UNREAD_BYTES_MAX: Final = 256 * 1024
-"""A listener that falls further behind is disconnected. It reconnects and catches up from the history."""
 
 RETRY_FIELD: Final = b"retry: 500\n\n"
 """The server-sent events field that tells browsers to reconnect after 500 ms."""
@@ -108,40 +104,6 @@ def static_routes(directory: Path) -> dict[str, Route]:
 
 async def _serve_file(file: HttpResponse, etag: bytes, request: Any) -> HttpResponse:
     return attrs.evolve(file, status=304, body=b"") if request.setETag(etag) else file
-
-
-@implementer(IPushProducer)
-class EventStream:
-    """Writes events to a listener's connection, and aborts it if the client falls too far behind."""
-
-    def __init__(self, request: Any) -> None:
-        self._request = request
-        self._paused = False
-        self._unread = 0
-        request.registerProducer(self, True)
-
-    def write(self, data: bytes) -> None:
-        if self._paused:
-            self._unread += len(data)
-            if self._unread > UNREAD_BYTES_MAX:
-                self.abort()
-                return
-        self._request.write(data)
-
-    def abort(self) -> None:
-        """Abort the connection."""
-        if self._request.channel is not None:
-            self._request.channel.transport.abortConnection()
-
-    def pauseProducing(self) -> None:
-        self._paused = True
-
-    def resumeProducing(self) -> None:
-        self._paused = False
-        self._unread = 0
-
-    def stopProducing(self) -> None:
-        """Do nothing: the listener is removed when its request finishes."""
 
 
 class RootResource(Resource):

@@ -18,7 +18,7 @@ from bulletin.roles.web.events import EventHub, encode_event
 from bulletin.roles.web.http_channel import StreamingChannel, StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.routes import RootResource
-from bulletin.runtime.options import HostPort
+from bulletin.runtime.option_types import HostPort
 from bulletin.runtime.service import Role
 
 PAGE_DIRECTORY: Final = Path(__file__).parent / "page"

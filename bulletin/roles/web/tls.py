@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from bulletin.runtime.options import Mistake, write_execute_error_message
+from bulletin.runtime.errors import Mistake, write_execute_error_message
 
 
 def context_factory(certificate: Path, key: Path) -> Any:

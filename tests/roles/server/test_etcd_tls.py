@@ -13,9 +13,9 @@ from twisted.trial.unittest import TestCase
 
 from bulletin.core.etcd.keys import TXN, Keys
 from bulletin.core.etcd.requests import Ask
-from bulletin.roles.server.etcd import EtcdClient
+from bulletin.roles.server.etcd_client import EtcdClient
 from bulletin.roles.server.options import LOG, tls_options
-from bulletin.runtime.options import Mistake
+from bulletin.runtime.errors import Mistake
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.etcd import WITHOUT, installed
 from bulletin.torture.waiting import until

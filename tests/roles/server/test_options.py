@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.language import Complaint
 from bulletin.roles.server import Options, options as server_options
 from bulletin.roles.server.options import LOG, EtcdAddress, detect_advertised_endpoint
-from bulletin.runtime.options import Mistake
+from bulletin.runtime.errors import Mistake
 
 
 class OptionsTests(SynchronousTestCase):

@@ -3,7 +3,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.supervisor.layout import REMEMBERED, plan_roles, recall, remember, required_ports
-from bulletin.runtime.options import Mistake
+from bulletin.runtime.errors import Mistake
 from bulletin.transport.curve import Keys
 
 KEYS = Keys(b"public", b"secret", Path("/data/keys"))

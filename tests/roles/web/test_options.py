@@ -3,9 +3,9 @@
 from twisted.python.usage import UsageError
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.roles.web import Options
+from bulletin.roles.web.options import Options
 from bulletin.roles.web.origins import local_hostnames
-from bulletin.runtime.options import HostPort
+from bulletin.runtime.option_types import HostPort
 
 
 def parse(*words):

@@ -10,7 +10,7 @@ from bulletin.client.connection import Reach
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.routes import static_routes
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, TCP_USER_TIMEOUT_SECONDS, Web
-from bulletin.runtime.options import HostPort
+from bulletin.runtime.option_types import HostPort
 from tests.support.fake_board import FakeBoard, MemorySockets
 
 

@@ -9,7 +9,7 @@ from twisted.protocols.policies import WrappingFactory
 from twisted.trial.unittest import TestCase
 
 from bulletin.roles.web.tls import context_factory
-from bulletin.runtime.options import Mistake
+from bulletin.runtime.errors import Mistake
 
 try:
     from cryptography import x509

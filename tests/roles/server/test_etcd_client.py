@@ -11,7 +11,7 @@ from twisted.web.server import NOT_DONE_YET, Site
 from bulletin.core.etcd.keys import GRANT, KEEP, TXN, WATCH, Keys
 from bulletin.core.etcd.requests import Ask
 from bulletin.core.log.interface import EntryKind
-from bulletin.roles.server.etcd import LOGIN_PATH, EtcdClient
+from bulletin.roles.server.etcd_client import LOGIN_PATH, EtcdClient
 from bulletin.roles.server.options import EtcdAddress
 from tests.support.fake_etcd import MemoryEtcd
 

@@ -10,8 +10,9 @@ from twisted.internet.testing import MemoryReactorClock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.monitoring.health import Health
-from bulletin.runtime.process import Process, SystemdNotifier
+from bulletin.runtime.process import Process
 from bulletin.runtime.service import Role
+from bulletin.runtime.systemd import SystemdNotifier
 from tests.support.memory_transport import Network
 
 

@@ -6,7 +6,7 @@ from functools import partial
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import CorrectedClock, Instant, Measured
-from bulletin.runtime.service import SteadyClock
+from bulletin.runtime.clock import SteadyClock
 
 WALL = 1.7e9
 ROUND_TRIP_ERROR = 0.0002

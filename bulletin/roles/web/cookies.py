@@ -1,0 +1,69 @@
+"""Reads tokens from requests, and sets the web role's cookies.
+
+A token arrives in the ``Authorization`` header or in an HttpOnly cookie. There is one cookie per user,
+because each tab may have its own user, and per board, because browsers send cookies to all ports of a host.
+Behind a proxy, boards may differ only by path, so the cookie gets the request's path, such as
+``/class-a/api``.
+"""
+
+import re
+from hashlib import blake2b
+from typing import Any, Final
+
+from bulletin.core.limits import TOKEN_DAYS
+from bulletin.roles.web.errors import header
+
+_READ_POSITIONS_COOKIE: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")
+_BEARER: Final = "bearer "
+_SECONDS_PER_DAY: Final = 86_400
+
+
+def _token_cookie_name(request: Any, user: str) -> str:
+    scope = f"{header(request, 'host')} {user}".encode(errors="backslashreplace")
+    return f"bulletin-{blake2b(scope, digest_size=12).hexdigest()}"
+
+
+def bearer_token(request: Any) -> str | None:
+    """Return the bearer token in the ``Authorization`` header, or None."""
+    authorization = header(request, "authorization") or ""
+    return authorization[len(_BEARER) :].strip() if authorization.lower().startswith(_BEARER) else None
+
+
+def cookie_token(request: Any, user: str) -> str | None:
+    """Return the token in a user's cookie, or None if there is none or a bearer token overrides it."""
+    if bearer_token(request):
+        return None
+    prefix = _token_cookie_name(request, user) + "="
+    cookies = (part.strip() for part in (header(request, "cookie") or "").split(";"))
+    # Browsers send the cookie with the longest path first. Earlier versions set all cookies with the path
+    # "/".
+    return next((part.removeprefix(prefix) for part in cookies if part.startswith(prefix)), None)
+
+
+def set_token_cookie(request: Any, user: str, token: str) -> None:
+    """Store a user's token in an HttpOnly cookie, or delete the cookie if the token is empty."""
+    _set_cookie(request, _token_cookie_name(request, user), token, httpOnly=True)
+    if not token:
+        _set_cookie(
+            request, _token_cookie_name(request, user), "", path="/", httpOnly=True
+        )  # as set by earlier versions
+
+
+def set_read_positions_cookie(request: Any, cookie: bytes) -> bool:
+    """Store the read positions of a user without a password in a cookie.
+
+    The server sets the cookie because Safari deletes whatever scripts store after seven days without a visit.
+
+    :param cookie: the cookie as ``NAME=VALUE``.
+    :returns: whether it was a valid read-positions cookie. Anything else is not set.
+    """
+    match = _READ_POSITIONS_COOKIE.fullmatch(cookie)
+    if match:
+        _set_cookie(request, match[1].decode(), match[2].decode())
+    return match is not None
+
+
+def _set_cookie(request: Any, name: str, value: str, **attributes: Any) -> None:
+    secure = request.isSecure() or (header(request, "origin") or "").startswith("https:")
+    age = TOKEN_DAYS * _SECONDS_PER_DAY if value else 0
+    request.addCookie(name, value, max_age=str(age), secure=secure, sameSite="strict", **attributes)

@@ -1,0 +1,49 @@
+"""The system's clocks, as the roles and the reactor's timers read them."""
+
+import time
+from collections.abc import Callable
+from functools import partial
+from typing import Any, Final
+
+from bulletin.core.clocks import Instant
+
+
+class SteadyClock:
+    """A monotonic clock that NTP does not slew: ``CLOCK_MONOTONIC_RAW`` plus the time spent suspended.
+
+    An NTP client that corrects the wall clock also changes the rate of ``CLOCK_MONOTONIC`` and
+    ``CLOCK_BOOTTIME``, by more than 1% while systemd-timesyncd corrects 100 ms. The error bounds on post
+    timestamps allow for only 0.02%.
+    """
+
+    def __init__(self, read: Callable[[int], float] = time.clock_gettime) -> None:
+        self._read = read
+        self._slept = 0.0
+
+    def __call__(self) -> float:
+        """Return the seconds since an arbitrary origin. The value never decreases."""
+        # If the process is preempted between these two reads, the difference is too small, never too large.
+        slept = self._read(time.CLOCK_BOOTTIME) - self._read(time.CLOCK_MONOTONIC)
+        self._slept = max(self._slept, slept)
+        return self._read(time.CLOCK_MONOTONIC_RAW) + self._slept
+
+
+_steady_clock: Final = SteadyClock()
+"""All roles in a process share one clock, because their readings are compared with each other."""
+
+
+def system_instant() -> Instant:
+    """Return the current monotonic and wall-clock time."""
+    return Instant(_steady_clock(), time.time())
+
+
+def take_reactor() -> Any:
+    """Return the global reactor, with its timers switched to a monotonic clock.
+
+    Twisted's timers use the wall clock, so setting that back by an hour would stall them for an hour.
+    """
+    from twisted.internet import reactor  # noqa: PLC0415 - importing it installs the default reactor
+
+    untyped_reactor: Any = reactor
+    untyped_reactor.seconds = partial(time.clock_gettime, time.CLOCK_BOOTTIME)
+    return untyped_reactor

@@ -1,0 +1,37 @@
+"""Lays out ``--help`` text for the terminal's width."""
+
+import shutil
+import textwrap
+from collections.abc import Sequence
+from typing import Final
+
+from bulletin.language import N_, Language
+from bulletin.runtime.option_types import Option
+
+WIDTH_MIN: Final = 50
+
+
+def table_of_options(table: Sequence[Option], language: Language) -> list[str]:
+    """Return the lines of the options section of ``--help``."""
+    rows = [
+        (f"--{option.name}" + ("" if option.kind.flag else "="), option.help(language)) for option in table
+    ]
+    rows.append(("--help", language.say(N_("show this help"))))
+    rows.append(("--version", language.say(N_("show the version"))))
+    return [language.say(N_("Options:")), *in_columns(rows)]
+
+
+def wrapped(text: str) -> list[str]:
+    """Wrap a paragraph to the terminal's width."""
+    return textwrap.wrap(text, max(shutil.get_terminal_size().columns, WIDTH_MIN))
+
+
+def in_columns(rows: Sequence[tuple[str, str]]) -> list[str]:
+    """Format names and descriptions in two columns, wrapped to the terminal's width."""
+    left = max(len(name) for name, _ in rows) + 4
+    width = max(shutil.get_terminal_size().columns, WIDTH_MIN, left + 20)
+    lines: list[str] = []
+    for name, text in rows:
+        first = f"  {name:{left - 2}}"
+        lines += textwrap.wrap(text, width, initial_indent=first, subsequent_indent=left * " ")
+    return lines

@@ -1,0 +1,192 @@
+"""The declaration of an option, and the types of option values: numbers, names, paths and endpoints."""
+
+import ipaddress
+import math
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, Final
+
+import attrs
+
+from bulletin.core.limits import NAME_BYTES_MAX
+from bulletin.language import N_, Language
+from bulletin.runtime.errors import Mistake
+from bulletin.transport.binding import interface_of
+from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, shown
+
+_TRUE: Final = frozenset({"1", "true", "yes", "on", "sim"})
+_FALSE: Final = frozenset({"0", "false", "no", "off", "nao", "não"})
+
+
+@attrs.frozen
+class HostPort:
+    """An address for an HTTP server. The host ``*`` means all interfaces, and port 0 means any free port."""
+
+    host: str
+    port: int
+
+    @property
+    def interface(self) -> str:
+        """The host in the form that Twisted's ``listenTCP`` expects."""
+        return interface_of(self.host)
+
+    def __str__(self) -> str:
+        return f"{self.host}:{self.port}"
+
+
+@attrs.frozen
+class Kind:
+    """The type of an option's value.
+
+    :param parse: converts the option's text to its value, or raises `Mistake`.
+    :param flag: whether the option takes no value on the command line.
+    :param endpoints: whether the value consists of endpoints, to which a missing scheme or port is added.
+    :param many: whether the option may be repeated. Its values reach ``parse`` joined by NUL characters.
+    """
+
+    parse: Callable[[str], Any]
+    flag: bool = False
+    endpoints: bool = False
+    many: bool = False
+
+
+@attrs.frozen
+class Option:
+    """The declaration of one command-line option.
+
+    :param doc: the text for ``--help``, marked with ``N_`` if it is translated.
+    :param default: the default as text, which is parsed like user input. Without one, the value is None.
+    :param port: the port for endpoints that lack one. If not given, the port of ``default`` is used.
+    """
+
+    name: str
+    kind: Kind
+    doc: str
+    default: str | None = None
+    port: int | None = None
+
+    @property
+    def variable(self) -> str:
+        return "BULLETIN_" + self.name.upper().replace("-", "_")
+
+    def help(self, language: Language) -> str:
+        doc, name, default = language.say(self.doc), self.variable, self.default
+        if default is None:
+            return language.say(N_("{doc} (variable: {variable})"), doc=doc, variable=name)
+        template = N_("{doc} (default: {default}; variable: {variable})")
+        return language.say(template, doc=doc, variable=name, default=default)
+
+    def parse(self, text: str) -> Any:
+        if self.kind.endpoints:
+            port = self.port or (self.default or "").rpartition(":")[2]
+            text = ",".join(with_scheme_and_port(part.strip(), port) for part in text.split(","))
+        return self.kind.parse(text)
+
+
+def with_scheme_and_port(endpoint: str, port: int | str) -> str:
+    """Add ``tcp://`` and a port where an endpoint such as ``10.0.0.1``, ``board.local:6555`` or ``::1`` lacks them."""
+    address = endpoint.removeprefix(TCP)
+    if not address or "://" in address:
+        return endpoint
+    with suppress(ValueError):
+        if ipaddress.ip_address(address).version == 6:
+            address = f"[{address}]"
+    return f"{TCP}{address}:{port}" if ":" not in address or address.endswith("]") else TCP + address
+
+
+def endpoints(*, listen: bool) -> Kind:
+    """Return an option type that parses comma-separated endpoints into a tuple."""
+    return Kind(lambda text: parse_endpoints(text, listen=listen), endpoints=True)
+
+
+def endpoint(*, listen: bool) -> Kind:
+    """Return an option type for a single endpoint."""
+    return Kind(lambda text: parse_endpoint(text, listen=listen), endpoints=True)
+
+
+def _number(convert: Callable[[str], float], minimum: float, maximum: float, template: str) -> Kind:
+    def parse(text: str) -> float:
+        value = math.nan
+        with suppress(ValueError):
+            value = convert(text)
+        if not minimum <= value <= maximum:
+            raise Mistake(template, given=shown(text), least=minimum, most=maximum)
+        return value
+
+    return Kind(parse)
+
+
+def integer(minimum: int, maximum: int) -> Kind:
+    """Return an option type for an integer in an inclusive range."""
+    return _number(int, minimum, maximum, N_("{given} is not a whole number from {least} to {most}"))
+
+
+def real(minimum: float, maximum: float) -> Kind:
+    """Return an option type for a float in an inclusive range."""
+    return _number(float, minimum, maximum, N_("{given} is not a number from {least:g} to {most:g}"))
+
+
+def choice(*words: str) -> Kind:
+    """Return an option type that accepts only the given words."""
+
+    def parse(text: str) -> str:
+        if text not in words:
+            raise Mistake(N_("{given} is not one of {words}"), given=shown(text), words=", ".join(words))
+        return text
+
+    return Kind(parse)
+
+
+def _parse_name(text: str) -> str:
+    if text == text.strip() and text.isprintable() and 0 < len(text.encode()) <= NAME_BYTES_MAX:
+        return text
+    template = N_("{given} must have 1 to {most} bytes, without spaces around it or invisible characters")
+    raise Mistake(template, given=shown(text), most=NAME_BYTES_MAX)
+
+
+def _parse_path(text: str) -> Path:
+    if not text or "\0" in text:
+        raise ValueError(text)
+    text.encode()  # SQLite needs valid Unicode
+    return Path(text).expanduser().absolute()
+
+
+def _parse_directory(text: str) -> Path:
+    try:
+        path = _parse_path(text)
+        if path.is_dir() or not path.exists():
+            return path
+        template = N_("{given} exists and is not a directory")
+    except PermissionError:
+        template = N_("permission denied: {given}")
+    except (OSError, ValueError, RuntimeError):
+        template = N_("{given} cannot be a directory")
+    raise Mistake(template, given=shown(text))
+
+
+def _parse_file(text: str) -> Path:
+    with suppress(OSError, ValueError, RuntimeError):
+        path = _parse_path(text)
+        if path.parent.is_dir() and not path.is_dir():
+            return path
+    raise Mistake(f"{shown(text)} cannot be a file, or its directory does not exist")
+
+
+def _parse_bool(text: str) -> bool:
+    word = text.lower()
+    if word not in _TRUE | _FALSE:
+        raise Mistake(N_("{given} is neither yes nor no"), given=shown(text))
+    return word in _TRUE
+
+
+NAME: Final = Kind(_parse_name)
+DIRECTORY: Final = Kind(_parse_directory)
+"""Parses a directory, which need not exist yet, into an absolute ``Path``."""
+FILE: Final = Kind(_parse_file)
+"""Parses a file name into an absolute ``Path``. The file need not exist yet, but its directory must."""
+HOST_PORT: Final = Kind(lambda text: HostPort(*parse_host_port(text, listen=True)))
+FLAG: Final = Kind(_parse_bool, flag=True)
+"""A boolean option. Its environment variable takes words such as ``yes`` and ``no``."""
+CLOCK_OFFSET: Final = real(-1e9, 1e9)
+CLOCK_DRIFT: Final = real(-1e6, 1e6)
