@@ -28,7 +28,7 @@ class BoundedRequest(Request):
     def requestReceived(self, command: bytes, path: bytes, version: bytes) -> None:  # noqa: N802 - Twisted's name
         """Drop ``Content-Type`` so that Twisted does not parse forms: a large one blocks for a second."""
         self.requestHeaders.removeHeader(b"content-type")
-        super().requestReceived(command, path, version)  # Twisted is untyped here
+        super().requestReceived(command, path, version)  # type: ignore[no-untyped-call]  # Twisted is untyped
 
     def gotLength(self, _length: int | None) -> None:  # noqa: N802 - Twisted's name
         """Buffer the body in memory. Twisted would write a large one to a temporary file."""
@@ -44,7 +44,7 @@ class BoundedRequest(Request):
 
 class _MonitoringResource(Resource):
     def __init__(self, health: Callable[[], Health], samples: Callable[[], Iterable[Sample]]) -> None:
-        super().__init__()  # Twisted is untyped here
+        super().__init__()  # type: ignore[no-untyped-call]  # Twisted is untyped
         self.isLeaf = True
         self._health = health
         self._samples = samples
@@ -111,6 +111,6 @@ def make_bounded_site(
     untyped_site: Any = _QuietSite
     site = untyped_site(resource, requestFactory=request, timeout=IDLE_TIMEOUT_SECONDS, reactor=reactor)
     site.protocol = channel
-    factory = _ConnectionLimiter(site)  # Twisted is untyped here
+    factory = _ConnectionLimiter(site)  # type: ignore[no-untyped-call]  # Twisted is untyped
     factory.connections_max = connections_max
     return factory

@@ -85,7 +85,7 @@ class Option:
 
 
 def with_scheme_and_port(endpoint: str, port: int | str) -> str:
-    """Add ``tcp://`` and a port where an endpoint such as ``10.0.0.1``, ``board.local:6555`` or ``::1`` lacks them."""
+    """Add a missing scheme and port to an endpoint such as ``10.0.0.1``, ``board.local:6555`` or ``::1``."""
     address = endpoint.removeprefix(TCP)
     if not address or "://" in address:
         return endpoint

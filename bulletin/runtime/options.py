@@ -170,7 +170,7 @@ class RoleOptions(dict[str, Any]):
                 list(words), "", [name if name in flags else f"{name}=" for name in names]
             )
         except getopt.GetoptError as error:
-            raise self._explain_getopt_error(error.opt, words, table) from None
+            raise self._wrong_option(error.opt, words, table) from None
         values = {name.removeprefix("--"): text for name, text in options}
         for option in table:
             if option.kind.many and option.name in values:
@@ -202,19 +202,19 @@ class RoleOptions(dict[str, Any]):
         except Complaint as error:
             raise Mistake("{source}: {why}", source=source, why=self.language.tell(error)) from None
 
-    def _explain_getopt_error(self, name: str, words: Sequence[str], table: Sequence[Option]) -> Mistake:
+    def _wrong_option(self, name: str, words: Sequence[str], table: Sequence[Option]) -> Mistake:
         """Return the usage error for an option that getopt rejected."""
         flags = {"help", "version", *(option.name for option in table if option.kind.flag)}
         names = sorted({option.name for option in table} | flags)
         typed = (word.partition("=")[0] for word in words if word.startswith("-") and name in word)
-        given = next(typed, f"--{name}")
+        as_typed = next(typed, f"--{name}")
         candidates = [name] if name in names else [known for known in names if known.startswith(name)]
-        if not candidates or not given.startswith("--"):
+        if not candidates or not as_typed.startswith("--"):
             template = N_("unknown option {option}. {help} lists the options")
-            return Mistake(template, option=shown(given), help=self.help_line)
+            return Mistake(template, option=shown(as_typed), help=self.help_line)
         if len(candidates) > 1:
             options = ", ".join(f"--{known}" for known in candidates)
-            return Mistake(N_("{option} is ambiguous. It may be {options}"), option=given, options=options)
+            return Mistake(N_("{option} is ambiguous. It may be {options}"), option=as_typed, options=options)
         template = (
             N_("--{option} takes no value") if candidates[0] in flags else N_("--{option} needs a value")
         )

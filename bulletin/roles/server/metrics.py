@@ -82,7 +82,7 @@ def server_samples(server: Server, store: Store) -> Iterator[Sample]:
     ):
         yield _sample(*row)
     rounds = attrs.asdict(server.timekeeping.counters)
-    for row in (
+    for family in (
         (
             "server_refused_total",
             "code",
@@ -106,7 +106,7 @@ def server_samples(server: Server, store: Store) -> Iterator[Sample]:
         ),
         ("clock_rounds_total", "what", rounds, "Clock checks by the reference, by result."),
     ):
-        yield from _labelled_samples(*row)
+        yield from _labelled_samples(*family)
     yield disk_full_sample(full=server.is_full)
     if not is_empty:
         yield from _log_samples(server)
@@ -145,7 +145,7 @@ def _log_samples(server: Server) -> Iterator[Sample]:
     followers = {server.cluster.name(follower.member) or "": follower for follower in log.followers()}
     behind = {name: follower.behind for name, follower in followers.items()}
     silent = {name: max(0.0, server.now.monotonic - follower.heard) for name, follower in followers.items()}
-    for row in (
+    for family in (
         ("log_role", "role", roles, "1 for the server's current role."),
         ("log_leader", "leader", {server.leader or "": 1.0}, "1 for the current leader."),
         ("log_follower_behind_entries", "follower", behind, "Log entries that it lacks; leader only."),
@@ -157,4 +157,4 @@ def _log_samples(server: Server) -> Iterator[Sample]:
             "Index of the data with this digest.",
         ),
     ):
-        yield from _labelled_samples(*row)
+        yield from _labelled_samples(*family)

@@ -165,7 +165,8 @@ class Supervisor(Service):
         super().startService()
         self._reactor = self._reactor or take_reactor()
         self._started_at = self._reactor.seconds()
-        # Every role inherits this lock.  If this process is killed, the next start waits until all roles have released it.
+        # Every role inherits this lock. If this process is killed, the next start waits until all roles have
+        # released it.
         lock_file(self._data / REMEMBERED)
         self.report(f"Starting BulletInBoard {version()}. Its data is in {self._data}.")
         roles, first = plan_roles(self._options), self._options["http-base-port"]

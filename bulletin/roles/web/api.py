@@ -14,6 +14,7 @@ from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
 from bulletin.core.wire.requests import BY_NAME, Write
 from bulletin.roles.web.cookies import bearer_token, cookie_token, set_token_cookie
 from bulletin.roles.web.errors import HttpResponse, refusal_response
+from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.runtime.text_input import decode
 
 _FORM_START: Final = re.compile(r"[\w.-]+=")
@@ -49,7 +50,7 @@ def parse_form(text: str) -> list[tuple[str, str]]:
     ]
 
 
-def query_fields(request: Any) -> list[tuple[str, str]]:
+def query_fields(request: StreamingRequest) -> list[tuple[str, str]]:
     """Return the name-value pairs in a request's query string."""
     return parse_form(request.uri.partition(b"?")[2].decode())
 
@@ -63,7 +64,7 @@ def _convert_numbers(name: str, fields: list[tuple[str, str]]) -> dict[str, Any]
     }
 
 
-def _request_fields(request: Any, name: str) -> dict[str, Any]:
+def _request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
     """Return an operation's fields, from the body of a POST or else from the query string.
 
     :raises Refusal: the body is too large, or neither a JSON object nor a form.
@@ -84,7 +85,7 @@ def _request_fields(request: Any, name: str) -> dict[str, Any]:
 
 
 async def call_operation(
-    link: Link, name: str, request: Any, fields: dict[str, Any] | None = None
+    link: Link, name: str, request: StreamingRequest, fields: dict[str, Any] | None = None
 ) -> HttpResponse:
     """Send an operation to the board on behalf of the user it names, and return the HTTP response.
 

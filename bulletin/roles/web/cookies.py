@@ -10,6 +10,8 @@ import re
 from hashlib import blake2b
 from typing import Any, Final
 
+from twisted.web.server import Request
+
 from bulletin.core.limits import TOKEN_DAYS
 from bulletin.roles.web.errors import header
 
@@ -18,18 +20,18 @@ _BEARER: Final = "bearer "
 _SECONDS_PER_DAY: Final = 86_400
 
 
-def _token_cookie_name(request: Any, user: str) -> str:
+def _token_cookie_name(request: Request, user: str) -> str:
     scope = f"{header(request, 'host')} {user}".encode(errors="backslashreplace")
     return f"bulletin-{blake2b(scope, digest_size=12).hexdigest()}"
 
 
-def bearer_token(request: Any) -> str | None:
+def bearer_token(request: Request) -> str | None:
     """Return the bearer token in the ``Authorization`` header, or None."""
     authorization = header(request, "authorization") or ""
     return authorization[len(_BEARER) :].strip() if authorization.lower().startswith(_BEARER) else None
 
 
-def cookie_token(request: Any, user: str) -> str | None:
+def cookie_token(request: Request, user: str) -> str | None:
     """Return the token in a user's cookie, or None if there is none or a bearer token overrides it."""
     if bearer_token(request):
         return None
@@ -40,7 +42,7 @@ def cookie_token(request: Any, user: str) -> str | None:
     return next((part.removeprefix(prefix) for part in cookies if part.startswith(prefix)), None)
 
 
-def set_token_cookie(request: Any, user: str, token: str) -> None:
+def set_token_cookie(request: Request, user: str, token: str) -> None:
     """Store a user's token in an HttpOnly cookie, or delete the cookie if the token is empty."""
     _set_cookie(request, _token_cookie_name(request, user), token, httpOnly=True)
     if not token:
@@ -49,7 +51,7 @@ def set_token_cookie(request: Any, user: str, token: str) -> None:
         )  # as set by earlier versions
 
 
-def set_read_positions_cookie(request: Any, cookie: bytes) -> bool:
+def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:
     """Store the read positions of a user without a password in a cookie.
 
     The server sets the cookie because Safari deletes whatever scripts store after seven days without a visit.
@@ -63,7 +65,7 @@ def set_read_positions_cookie(request: Any, cookie: bytes) -> bool:
     return match is not None
 
 
-def _set_cookie(request: Any, name: str, value: str, **attributes: Any) -> None:
+def _set_cookie(request: Request, name: str, value: str, **attributes: Any) -> None:
     secure = request.isSecure() or (header(request, "origin") or "").startswith("https:")
     age = TOKEN_DAYS * _SECONDS_PER_DAY if value else 0
     request.addCookie(name, value, max_age=str(age), secure=secure, sameSite="strict", **attributes)

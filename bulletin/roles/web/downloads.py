@@ -7,7 +7,7 @@ audio and video to be shown inline, and forbid content sniffing and scripts.
 import re
 from base64 import b64decode
 from collections.abc import Awaitable, Callable
-from typing import Any, Final
+from typing import Final
 from urllib.parse import quote
 
 import attrs
@@ -22,6 +22,7 @@ from bulletin.core.wire.requests import UNKNOWN_TYPE, Download, ReadLevel
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.cookies import bearer_token, cookie_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response
+from bulletin.roles.web.http_channel import StreamingRequest
 
 INLINE_TYPES: Final = frozenset(
     (
@@ -39,7 +40,7 @@ _RANGE: Final = re.compile(r"bytes=(\d*)-(\d*)")
 class _FlowControl:
     """Applies backpressure, so that a coroutine writes no faster than the client reads."""
 
-    def __init__(self, request: Any) -> None:
+    def __init__(self, request: StreamingRequest) -> None:
         self._resumed: Deferred[None] | None = None
         request.registerProducer(self, True)
 
@@ -74,13 +75,13 @@ def _parse_range(range_header: str | None, size: int) -> tuple[int, int] | None:
     return (first, end) if first < end else None
 
 
-def user_and_token(request: Any) -> tuple[str, str | None]:
+def user_and_token(request: StreamingRequest) -> tuple[str, str | None]:
     """Return the user named in the query string, and that user's token if the request has one."""
     user = dict(query_fields(request)).get("user", "")
     return user, cookie_token(request, user) or bearer_token(request)
 
 
-async def download(link: Link, request: Any) -> HttpResponse | None:
+async def download(link: Link, request: StreamingRequest) -> HttpResponse | None:
     """Stream a file, or the requested range of it, one piece at a time to keep memory use constant."""
     user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]
@@ -110,7 +111,10 @@ async def download(link: Link, request: Any) -> HttpResponse | None:
 
 
 async def _send_range(
-    request: Any, pieces: tuple[str, ...], span: tuple[int, int], read: Callable[[int], Awaitable[FileRead]]
+    request: StreamingRequest,
+    pieces: tuple[str, ...],
+    span: tuple[int, int],
+    read: Callable[[int], Awaitable[FileRead]],
 ) -> bool:
     """Write a byte range of a file at the client's pace, and return whether all of it was sent.
 

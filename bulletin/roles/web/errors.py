@@ -1,9 +1,10 @@
 """HTTP error responses. Each has a status, an error code for programs and a translated message for people."""
 
 from html import escape
-from typing import Any, Final
+from typing import Final
 
 import attrs
+from twisted.web.server import Request
 
 from bulletin.client.connection import NoAnswer, Refused, without_effect
 from bulletin.core.codec import pack_json
@@ -140,13 +141,13 @@ _ERROR_PAGE: Final = """<!doctype html>
 """
 
 
-def header(request: Any, name: str) -> str | None:
+def header(request: Request, name: str) -> str | None:
     """Return the value of a request header, or None if it is missing."""
     value = request.getHeader(name)
     return value.decode("latin-1") if isinstance(value, bytes) else value
 
 
-def preferred_language(request: Any) -> str:
+def preferred_language(request: Request) -> str:
     """Return the first supported language in ``Accept-Language``, or English."""
     for part in (header(request, "accept-language") or "").lower().split(","):
         code = part.partition(";")[0].strip().partition("-")[0]
@@ -160,7 +161,7 @@ def _error_json(refusal: Refusal, message: str, id_: str | None = None) -> bytes
     return pack_json(replies.fields_of_refusal(heading, refusal, message)) + b"\n"
 
 
-def error_response(request: Any, error: HttpError, **values: str) -> HttpResponse:
+def error_response(request: Request, error: HttpError, **values: str) -> HttpResponse:
     """Return the response for one of the web role's own errors: HTML for browsers, JSON for other clients.
 
     :param values: fill the placeholders in the error's message.
@@ -181,7 +182,7 @@ def unparsable_request_body(error: HttpError) -> bytes:
 
 
 def refusal_response(
-    request: Any, error: Refusal | Refused | NoAnswer, id_: str | None = None
+    request: Request, error: Refusal | Refused | NoAnswer, id_: str | None = None
 ) -> HttpResponse:
     """Return the response for a request that the board refused or did not answer.
 

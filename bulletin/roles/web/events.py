@@ -25,6 +25,7 @@ from bulletin.core.wire import publications
 from bulletin.core.wire.publications import Changes, Heads, Presence, Published, flat
 from bulletin.core.wire.replies import ChannelNames
 from bulletin.core.wire.requests import PRESENT_SECONDS, ListChannels, ReadLevel
+from bulletin.roles.web.http_channel import StreamingRequest
 
 ALL_TOPICS: Final = b""
 """The empty prefix, which subscribes to every topic."""
@@ -309,7 +310,7 @@ class EventHub:
 class EventStream:
     """Writes events to a listener's connection, and aborts it if the client falls too far behind."""
 
-    def __init__(self, request: Any) -> None:
+    def __init__(self, request: StreamingRequest) -> None:
         self._request = request
         self._paused = False
         self._unread = 0

@@ -9,7 +9,7 @@ explanation.
 """
 
 from http import HTTPStatus
-from typing import Any, Final
+from typing import IO, Any, Final
 from urllib.parse import quote_from_bytes
 
 from twisted.web.http import HTTPChannel, _MalformedChunkedDataError
@@ -44,7 +44,10 @@ class StreamingRequest(BoundedRequest):
     """A request that is dispatched while its body may still be arriving."""
 
     body: Body
+    content: IO[bytes]
     content_type = ""
+    channel: Any
+    """The connection's channel, or None once the client has disconnected. Twisted's type omits None."""
 
     def requestReceived(self, command: bytes, path: bytes, version: bytes) -> None:
         self.content_type = header(self, "content-type") or ""
@@ -128,7 +131,7 @@ class StreamingChannel(HTTPChannel):
         else:
             body.wake_reader()
 
-    def requestDone(self, request: Any) -> None:
+    def requestDone(self, request: StreamingRequest) -> None:
         if request.body.complete:
             super().requestDone(request)
             return

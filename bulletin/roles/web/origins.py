@@ -8,8 +8,10 @@
 
 import ipaddress
 from collections.abc import Iterable
-from typing import Any, Final
+from typing import Final
 from urllib.parse import urlsplit
+
+from twisted.web.server import Request
 
 from bulletin.roles.web.errors import (
     FILE_ORIGIN,
@@ -62,7 +64,7 @@ class OriginCheck:
         self._names = {"localhost", *(name.lower().removesuffix(".") for name in names)}
         self._origins = frozenset(origins)
 
-    def check(self, request: Any, *, public: bool) -> HttpResponse | None:
+    def check(self, request: Request, *, public: bool) -> HttpResponse | None:
         """Return None if the request may proceed, or else the error or preflight response to send.
 
         :param public: whether the resource is the same for all users, so that any origin may load it.

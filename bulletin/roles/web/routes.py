@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from io import BytesIO
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
 import attrs
 from twisted.internet.defer import Deferred
@@ -34,6 +34,7 @@ from bulletin.roles.web.errors import (
     refusal_response,
 )
 from bulletin.roles.web.events import EventHub, EventStream, Listener
+from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.uploads import Uploads
 from bulletin.roles.web.webhooks import handle_webhook
@@ -71,7 +72,7 @@ class Route:
     """
 
     methods: tuple[str, ...]
-    handler: Callable[[Any], Awaitable[HttpResponse | None]]
+    handler: Callable[[StreamingRequest], Awaitable[HttpResponse | None]]
     public: bool = False
     skip_origin_check: bool = False
     streams_body: bool = False
@@ -102,7 +103,7 @@ def static_routes(directory: Path) -> dict[str, Route]:
     return routes
 
 
-async def _serve_file(file: HttpResponse, etag: bytes, request: Any) -> HttpResponse:
+async def _serve_file(file: HttpResponse, etag: bytes, request: StreamingRequest) -> HttpResponse:
     return attrs.evolve(file, status=304, body=b"") if request.setETag(etag) else file
 
 
@@ -149,11 +150,11 @@ class RootResource(Resource):
         }
         """Routes that match every path with the given prefix."""
 
-    def render(self, request: Any) -> int:
+    def render(self, request: StreamingRequest) -> int:
         Deferred.fromCoroutine(self._respond(request))
         return NOT_DONE_YET
 
-    async def _respond(self, request: Any) -> None:
+    async def _respond(self, request: StreamingRequest) -> None:
         for name, text in SECURITY_HEADERS.items():
             request.setHeader(name, text)
         try:
@@ -176,7 +177,7 @@ class RootResource(Resource):
         request.write(response.body)
         request.finish()
 
-    async def _dispatch(self, request: Any) -> HttpResponse | None:
+    async def _dispatch(self, request: StreamingRequest) -> HttpResponse | None:
         path = request.path.decode("utf-8", "replace")
         route = self._routes.get(path) or next(
             (route for prefix, route in self._prefix_routes.items() if path.startswith(prefix)), None
@@ -193,15 +194,15 @@ class RootResource(Resource):
             request.content = BytesIO(await request.body.read_all(REQUEST_BYTES_MAX))
         return await route.handler(request)
 
-    async def _store_read_positions(self, request: Any) -> HttpResponse:
+    async def _store_read_positions(self, request: StreamingRequest) -> HttpResponse:
         if set_read_positions_cookie(request, request.content.read()):
             return HttpResponse(204)
         raise Refusal(Code.MALFORMED)
 
-    async def _cluster_state(self, _request: Any) -> HttpResponse:
+    async def _cluster_state(self, _request: StreamingRequest) -> HttpResponse:
         return HttpResponse(200, pack_json(await self._cluster.state()) + b"\n")
 
-    async def _open_event_stream(self, request: Any) -> HttpResponse | None:
+    async def _open_event_stream(self, request: StreamingRequest) -> HttpResponse | None:
         fields = query_fields(request)
         user = dict(fields).get("user") or None
         if user is not None:

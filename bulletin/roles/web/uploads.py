@@ -34,6 +34,7 @@ from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.body import Body, Disconnected
 from bulletin.roles.web.downloads import user_and_token
 from bulletin.roles.web.errors import HttpResponse, header, refusal_response
+from bulletin.roles.web.http_channel import StreamingRequest
 
 SPOOLED_UPLOADS_MAX: Final = 4
 """The maximum number of concurrent uploads without a ``Content-Length``.
@@ -53,7 +54,7 @@ class Uploads:
         self._now = now
         self._spooled = 0
 
-    async def put(self, request: Any) -> HttpResponse:
+    async def put(self, request: StreamingRequest) -> HttpResponse:
         """Upload the body as a file, and post it if the query string names a channel."""
         fields = dict(query_fields(request))
         user, token = user_and_token(request)
@@ -141,12 +142,12 @@ def _too_large() -> Refusal:
     return Refusal(Code.TOO_LARGE, "tamanho", Reason.FILE_TOO_LARGE)
 
 
-def _file_name(request: Any) -> str:
+def _file_name(request: StreamingRequest) -> str:
     segment = unquote_to_bytes(request.path.rpartition(b"/")[2]).decode("utf-8", "replace")
     return validation.file_name(segment, "nome")
 
 
-def _build_post(request: Any, user: str, channel: str, id_: str, name: str) -> Publish:
+def _build_post(request: StreamingRequest, user: str, channel: str, id_: str, name: str) -> Publish:
     scheme = "https" if request.isSecure() else "http"
     line = line_of(f"{scheme}://{header(request, 'host')}", id_, name)
     text = "\n".join(filter(None, (dict(query_fields(request)).get("message"), line)))

@@ -8,7 +8,7 @@ a 5xx status.
 from collections.abc import Iterator
 from hashlib import sha256
 from math import ceil
-from typing import Any, Final
+from typing import Final
 from urllib.parse import unquote
 
 from twisted.internet.threads import deferToThread
@@ -20,6 +20,7 @@ from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.replies import TOKEN_MARK, Posted
 from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.roles.web.errors import HttpResponse, header
+from bulletin.roles.web.http_channel import StreamingRequest
 from bulletin.roles.web.slack.message import message_to_text
 from bulletin.roles.web.slack.payload import parse_payload
 
@@ -41,7 +42,7 @@ _INLINE_BYTES_MAX: Final = 16 * KIB
 _FENCE: Final = "```"
 
 
-async def handle_webhook(link: Link, request: Any) -> HttpResponse:
+async def handle_webhook(link: Link, request: StreamingRequest) -> HttpResponse:
     """Convert a webhook request to one or more posts and publish them."""
     parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
     if len(parts) != 3:  # the URL was not copied correctly

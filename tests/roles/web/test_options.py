@@ -1,6 +1,6 @@
 """Tests for the options of ``bulletin-web``."""
 
-from twisted.python.usage import UsageError
+from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.web.options import Options
@@ -26,7 +26,7 @@ class OptionsTests(SynchronousTestCase):
             parse("--hostnames=a.example, b.example")["hostnames"][:2], ("a.example", "b.example")
         )
         for wrong in ("https://a.example", "a.example:80", "*", "a.example,"):
-            self.assertRaises(UsageError, parse, f"--hostnames={wrong}")
+            self.assertRaises(usage.UsageError, parse, f"--hostnames={wrong}")
 
     def test_local_host_names_include_common_lan_suffixes(self):
         own = {"box.example.org", "box", "box.local", "box.fritz.box", "box.lan"}
@@ -39,7 +39,7 @@ class OptionsTests(SynchronousTestCase):
         )
         self.assertIn("https://b.example", parse("--hostnames=b.example")["origins"])
         for wrong in ("a.example", "*", "null", "https://", "https://a.example/path", "file:///a", ""):
-            self.assertRaises(UsageError, parse, f"--origins={wrong}")
+            self.assertRaises(usage.UsageError, parse, f"--origins={wrong}")
 
     def test_certificate_without_a_key_is_refused(self):
-        self.assertRaises(UsageError, parse, f"--certificate={__file__}")
+        self.assertRaises(usage.UsageError, parse, f"--certificate={__file__}")

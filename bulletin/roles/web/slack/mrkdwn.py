@@ -27,7 +27,10 @@ _CONTROL_SEQUENCE: Final = re.compile(
 )
 
 _SHORT_CODES: Final = re.compile(r"://[^\s|>]++|(?<![^\W_]|:)((?::[a-z\d_+-]{1,60}+:){1,50})(?![^\W_])")
-"""Matches a run of short codes, or a URL so that it is skipped. Times, IPv6 addresses and ``a:b:c`` do not match."""
+"""Matches a run of short codes, or a URL so that it is skipped.
+
+Times, IPv6 addresses and ``a:b:c`` do not match.
+"""
 
 _STRIKETHROUGH: Final = re.compile(r"(?<!\S)~(?=\S)[^~\n]++(?<=\S)~(?![^\s.,;:!?)])")
 

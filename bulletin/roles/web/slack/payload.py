@@ -14,7 +14,10 @@ NESTING_MAX: Final = 32
 """The maximum JSON nesting depth. A rich text list in a table in an attachment has 15 levels."""
 
 ITEMS_MAX: Final = 40_000
-"""The maximum number of keys and values. 50 blocks of 10 fields have about 3,000, Slack's largest table 30,000."""
+"""The maximum number of JSON keys and values.
+
+50 blocks of 10 fields have about 3,000, and Slack's largest table has about 30,000.
+"""
 
 _FORM_FIELD: Final = re.compile(rb"(?:^|&)payload=([^&]*)")
 
@@ -22,7 +25,10 @@ _CHARSET: Final = re.compile(
     r'charset="?(iso-8859-(?!1\b)\d+|windows-125\d|koi8-[ru]|shift_jis|euc-jp|euc-kr|gb\w+|big5)',
     re.IGNORECASE,
 )
-"""Matches the legacy charsets that a sender may declare, except ISO-8859-1, which on the web means Windows-1252."""
+"""Matches the legacy charsets that a sender may declare.
+
+ISO-8859-1 is left out, because on the web it means Windows-1252.
+"""
 
 _WINDOWS_1252: Final = {
     0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(0x80, 0x100)
