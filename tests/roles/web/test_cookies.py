@@ -1,0 +1,32 @@
+"""Tests for ``/remember``, which stores the read positions of users without a password in a cookie."""
+
+from tests.support.fake_browser import HOST, WebTestCase
+
+
+class RememberTests(WebTestCase):
+    def remember(self, cookie, **headers):
+        return self.request("/remember", body=cookie.encode(), **headers)
+
+    def test_read_positions_are_set_as_a_samesite_cookie_that_scripts_can_read(self):
+        """Safari keeps a cookie from the server for longer than anything that a script stores."""
+        cookie = "bulletin-read5559=user=ana&%23geral=12"
+        response = self.remember(cookie, Origin=f"http://{HOST}")
+        self.assertEqual(response.status, 204)
+        self.assertIn(f"Set-Cookie: {cookie}; Max-Age=", response.head)
+        self.assertIn("SameSite=strict", response.head)
+        for attribute in ("HttpOnly", "Path"):
+            self.assertNotIn(attribute, response.head)
+        self.assertEqual(self.request("/remember").status, 405)
+        self.assertEqual(self.remember(cookie, Origin="https://example.org").status, 403)
+
+    def test_any_other_cookie_is_refused(self):
+        for cookie in (
+            "bulletin-5e884898da28047151d0e56f=bib_x",
+            "bulletin-read=x; Domain=example.org",
+            "bulletin-read=x\r\nX: y",
+            "bulletin-read=" + "x" * 4000,
+            "",
+        ):
+            response = self.remember(cookie)
+            self.assertEqual((response.status, response.json["erro"]), (400, "formato_invalido"), cookie)
+            self.assertNotIn("Set-Cookie", response.head)
