@@ -7,7 +7,7 @@
     database.py        creates, checks and opens the database file; ``upgrade.py`` converts data of earlier versions
     search.py          the full-text index
     copies.py          copies the tables to other servers
-    log_files.py       the files of the log; ``old_log.py`` reads those of earlier versions
+    log_files.py       the files of the log; ``load_legacy_log.py`` reads those of earlier versions
     directory.py       locks a directory; ``server_directory.py`` knows a server's files, its free space and its damage
     machine.py         time, threads and files (``files.py``), which tests replace
     backup.py          backups, and new boards from a backup or from old disks; ``remains.py`` reads a server's directory

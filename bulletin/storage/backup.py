@@ -28,28 +28,28 @@ from bulletin.storage.directory import (
     lock_file,
     missing_directories,
     sync,
-    sync_name,
+    sync_parent,
 )
-from bulletin.storage.filesystem import SYSTEM_FILES, coming
-from bulletin.storage.migrations import last_entry, member_of, upgrade
+from bulletin.storage.filesystem import SYSTEM_FILES, atomic_write
+from bulletin.storage.migrations import last_entry, read_member_of_any_version, upgrade
 from bulletin.storage.offline_reader import (
-    ASIDE,
-    DAMAGED_SERVER,
-    SPARE_BYTES,
+    DAMAGED_SERVER_MESSAGE,
+    FREE_BYTES_MIN,
+    RETIRED_SUFFIX,
     Contents,
-    Remains,
+    OfflineData,
     apply,
-    board_of,
-    contents_of,
-    no_room,
-    remains_of,
+    disk_full_error,
+    load_state_machine,
+    open_offline_data,
     replay,
+    report_damage,
+    report_io_errors,
     servers_in,
-    usable,
-    whole,
+    summarise_posts,
 )
-from bulletin.storage.reference_state import FILE_NAME as RANKS
-from bulletin.storage.server_directory import DATABASE, JOURNALS, ServerDirectory
+from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE
+from bulletin.storage.server_directory import DATABASE, JOURNAL_SUFFIXES, ServerDirectory
 from bulletin.storage.snapshots import copy_tables
 from bulletin.storage.tables import (
     check,
@@ -60,99 +60,111 @@ from bulletin.storage.tables import (
 )
 
 APPLICATION_ID: Final = 0x42756C4B
-"""``BulK``, in the file's header.  Since a server's database has another id, no server opens a backup."""
+"""This application id (``BulK``) marks a backup.  It differs from a live database's, so no server opens a backup."""
 
-DRAFT: Final = ".part"
-"""Suffix of a backup's file name until the backup is complete."""
+PARTIAL_SUFFIX: Final = ".part"
+"""A backup's file name has this suffix until the backup is complete."""
 
-REFERENCE: Final = "reference"
-"""The reference's directory, beside those of the servers."""
+REFERENCE_DIRECTORY: Final = "reference"
+"""The reference keeps its data in a directory of this name, next to the servers' directories."""
 
 COPYING: Final = N_("Copying")
 CHECKING: Final = N_("Checking")
 
-DAMAGED_BACKUP: Final = N_("The backup {place} is damaged ({why}). Copy it here again, or use another one.")
+DAMAGED_BACKUP_MESSAGE: Final = N_(
+    "The backup {place} is damaged ({why}). Copy it here again, or use another one."
+)
 
 _HEADER: Final = struct.Struct(">16sH10xI36xI")
-"""SQLite's magic string, page size in bytes (1 means 65,536), number of pages, application id."""
+"""The fields are SQLite's magic string, the page size in bytes (1 means 65,536), the page count and the application id."""
 
 Progress = Callable[[str, int, int], object]
-"""Called with the current step's name, the amount done, and the total."""
+"""A progress callback receives the name of the current step, the amount done and the total."""
 
 
 # Backups
 
 
 def back_up(directory: Path, file: Path, progress: Progress) -> Contents:
-    """Make a backup.
+    """Write a backup of a server's data to a file.
 
-    :param directory: of a server, which may be running.
-    :param file: must not exist yet.
-    :raises Complaint: the backup failed; no file is left.
+    :param directory: the server's data directory. The server may be running.
+    :param file: the file to create. It must not exist yet.
+    :raises Complaint: the backup failed. No file is left behind.
     """
-    with usable(file), whole(directory, DAMAGED_SERVER), _coming(file) as draft:
-        with remains_of(directory) as remains:
-            if remains.lacks:
+    with (
+        report_io_errors(file),
+        report_damage(directory, DAMAGED_SERVER_MESSAGE),
+        _atomic_backup_file(file) as draft,
+    ):
+        with open_offline_data(directory) as offline_data:
+            if offline_data.lacks:
                 raise Damaged("the end of the log")
-            connection, contents = _copy(remains, draft, progress)
-        with database.closed_on_failure(connection):
+            connection, contents = copy_and_verify(offline_data, draft, progress)
+        with database.close_on_failure(connection):
             connection.pragma("application_id", APPLICATION_ID)
         connection.close()
     return contents
 
 
 def restore(file: Path, directory: Path, name: str, progress: Progress) -> Contents:
-    """Make a new board of one server from a backup.
+    """Create a new single-server board from a backup.
 
-    :param directory: of the new server; it must have no data.
-    :param name: of the new server.
-    :raises Complaint: the board could not be made; the directory is as it was.
+    :param directory: the new server's data directory, which must be empty or missing.
+    :param name: the new server's name.
+    :raises Complaint: the restore failed. The directory is unchanged.
     """
-    with usable(directory), whole(file, DAMAGED_BACKUP), _opened(file) as remains:
-        return _found_again(remains, directory, name, progress)
+    with (
+        report_io_errors(directory),
+        report_damage(file, DAMAGED_BACKUP_MESSAGE),
+        _open_backup(file) as offline_data,
+    ):
+        return bootstrap_from(offline_data, directory, name, progress)
 
 
-def _copy(remains: Remains, draft: Path, progress: Progress) -> tuple[apsw.Connection, Contents]:
-    """Copy the tables into one file, add what only the log has, and check everything.
+def copy_and_verify(
+    offline_data: OfflineData, draft: Path, progress: Progress
+) -> tuple[apsw.Connection, Contents]:
+    """Copy the tables to a file, replay the log entries that they lack, and verify the result.
 
-    :param draft: an empty file.
-    :returns: a connection to the copy.
-    :raises Complaint: there is no room for it.
+    :param draft: the empty file to write to.
+    :returns: an open connection to the copy, and a summary of its posts.
+    :raises Complaint: the disk has too little free space.
     """
-    source = remains.connection
+    source = offline_data.connection
     size = source.pragma("page_count") * source.pragma("page_size")
-    lacking = size + SPARE_BYTES - SYSTEM_FILES.free(draft.parent)
-    if lacking > 0:
-        raise no_room(draft, lacking)
+    missing_bytes = size + FREE_BYTES_MIN - SYSTEM_FILES.free(draft.parent)
+    if missing_bytes > 0:
+        raise disk_full_error(draft, missing_bytes)
     copy_tables(source, draft, SYSTEM_FILES, partial(progress, COPYING))
     connection = apsw.Connection(str(draft))
-    with database.closed_on_failure(connection):
-        connection.pragma("synchronous", "off")  # the whole file is synced in the end
+    with database.close_on_failure(connection):
+        connection.pragma("synchronous", "off")  # the caller syncs the finished file
         connection.pragma("secure_delete", True)
         upgrade(connection)
-        contents = contents_of(replay(connection, remains.entries))
+        contents = summarise_posts(replay(connection, offline_data.entries))
         progress(CHECKING, 0, contents.posts)
         check(connection, OPERATIONS_REMEMBERED, lambda posts: progress(CHECKING, posts, contents.posts))
     return connection, contents
 
 
 @contextmanager
-def _coming(file: Path) -> Iterator[Path]:
-    """Yield a draft file to write to.  It gets its final name once it is complete and synced."""
-    draft = file.with_name(file.name + DRAFT)
-    _refuse_another(file)
+def _atomic_backup_file(file: Path) -> Iterator[Path]:
+    """Yield a locked temporary file, and rename it to ``file`` once it is complete and synced."""
+    draft = file.with_name(file.name + PARTIAL_SUFFIX)
+    _require_absent(file)
     try:
         descriptor = lock_file(draft)
     except StoreBusy as error:
         raise Complaint(N_("Another backup is writing {file}. Choose another name."), file=file) from error
     try:
-        _remove_journals(draft)  # of a backup that was killed
+        _remove_journals(draft)  # left behind by a backup that was killed
         os.ftruncate(descriptor, 0)
         yield draft
         sync(draft)
-        _refuse_another(file)
+        _require_absent(file)
         draft.rename(file)
-        sync_name(file)
+        sync_parent(file)
     except BaseException:
         with suppress(OSError):
             draft.unlink(missing_ok=True)
@@ -162,7 +174,7 @@ def _coming(file: Path) -> Iterator[Path]:
         os.close(descriptor)
 
 
-def _refuse_another(file: Path) -> None:
+def _require_absent(file: Path) -> None:
     if file.is_dir():
         raise Complaint(N_("{file} is a directory. Add the name of a file."), file=file)
     if file.exists():
@@ -170,103 +182,103 @@ def _refuse_another(file: Path) -> None:
 
 
 def _remove_journals(draft: Path) -> None:
-    for suffix in (*JOURNALS, "-journal"):
+    for suffix in (*JOURNAL_SUFFIXES, "-journal"):
         draft.with_name(draft.name + suffix).unlink(missing_ok=True)
 
 
 @contextmanager
-def _opened(file: Path) -> Iterator[Remains]:
-    """Read a backup.
+def _open_backup(file: Path) -> Iterator[OfflineData]:
+    """Open a backup for reading.
 
-    :raises Complaint: the file is no backup, or not complete.
+    :raises Complaint: the file is not a backup, or is truncated.
     """
     if file.is_dir():
         raise Complaint(N_("{file} is a directory. Name the file of the backup."), file=file)
-    with usable(file), whole(file, DAMAGED_BACKUP):
+    with report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
         _check_header(file)
-        uri = f"file:{quote(str(file))}?immutable=1"  # nothing is written beside it
+        uri = f"file:{quote(str(file))}?immutable=1"  # immutable: SQLite creates no journal files
         connection = apsw.Connection(uri, flags=apsw.SQLITE_OPEN_READONLY | apsw.SQLITE_OPEN_URI)
-        with database.closed_on_failure(connection):
+        with database.close_on_failure(connection):
             database.check_version(connection, file)
             connection.execute("BEGIN")
             document = read_document(connection)
             if document is None:
                 raise Damaged("the founding document")
-            remains = Remains(connection, document, last_entry(connection))
+            offline_data = OfflineData(connection, document, last_entry(connection))
     with closing(connection):
-        yield remains
+        yield offline_data
 
 
 def _check_header(file: Path) -> None:
     with file.open("rb") as opened_file:
         head = opened_file.read(_HEADER.size)
-    mark, page, pages, application = _HEADER.unpack(head.ljust(_HEADER.size, b"\0"))
-    if mark != b"SQLite format 3\0" or application != APPLICATION_ID:
-        sentence = N_("{file} is not a backup of a board. If it is packed, unpack it first.")
-        raise Complaint(sentence, file=file)
-    size, whole = file.stat().st_size, pages * (page if page > 1 else 1 << 16)
-    if size < whole:
-        sentence = N_("{file} is not complete: {size} of {whole} bytes are there. Copy it again.")
-        raise Complaint(sentence, file=file, size=size, whole=whole)
+    magic, page_size, page_count, application = _HEADER.unpack(head.ljust(_HEADER.size, b"\0"))
+    if magic != b"SQLite format 3\0" or application != APPLICATION_ID:
+        message = N_("{file} is not a backup of a board. If it is packed, unpack it first.")
+        raise Complaint(message, file=file)
+    size, expected_size = file.stat().st_size, page_count * (page_size if page_size > 1 else 1 << 16)
+    if size < expected_size:
+        message = N_("{file} is not complete: {size} of {whole} bytes are there. Copy it again.")
+        raise Complaint(message, file=file, size=size, whole=expected_size)
 
 
 # New boards
 
 
-def _found_again(remains: Remains, directory: Path, name: str, progress: Progress) -> Contents:
-    """Found a new board, with this directory for its only server.
+def bootstrap_from(offline_data: OfflineData, directory: Path, name: str, progress: Progress) -> Contents:
+    """Bootstrap a new single-server board from existing data.
 
-    The database gets its name last, so that no server starts with an incomplete one.
+    The database is renamed into place last, so a server never starts with an incomplete one.
 
-    :param remains: the data that the board begins with.
-    :param directory: made if it does not exist; it must have no data.
-    :param name: the server's.
-    :raises Complaint: the directory has data, or there is no room.
+    :param offline_data: the new board's initial data.
+    :param directory: the server's data directory, created if necessary. It must be empty.
+    :param name: the server's name.
+    :raises Complaint: the directory is not empty, or the disk has too little free space.
     """
-    made = missing_directories(directory)
-    owner = (made[0].parent if made else directory).stat()
-    place = ServerDirectory(directory, SYSTEM_FILES)
-    place.acquire()
+    created = missing_directories(directory)
+    owner = (created[0].parent if created else directory).stat()
+    server_directory = ServerDirectory(directory, SYSTEM_FILES)
+    server_directory.acquire()
     try:
         refuse_data(directory)
         try:
-            with coming(place.database, SYSTEM_FILES) as draft:
-                SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would make it readable for others
-                connection, contents = _copy(remains, draft, progress)
-                with database.closed_on_failure(connection):
-                    document = _document(remains.document, name)
-                    _put(connection, document)
+            with atomic_write(server_directory.database, SYSTEM_FILES) as draft:
+                SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would create it world-readable
+                connection, contents = copy_and_verify(offline_data, draft, progress)
+                with database.close_on_failure(connection):
+                    document = _new_document(offline_data.document, name)
+                    _write_identity(connection, document)
                     connection.pragma("application_id", database.APPLICATION_ID)
                     connection.pragma("journal_mode", "wal")
                 connection.close()
-                _give((*made, *directory.iterdir()), owner)
+                change_owner((*created, *directory.iterdir()), owner)
         except BaseException:
             _remove_all(directory)
             raise
     finally:
-        place.release()
+        server_directory.release()
     return contents
 
 
 def refuse_data(directory: Path) -> None:
-    """Check that a directory has no files that a new server might replace.
+    """Check that a directory holds no files that a new server might overwrite.
 
     :raises Complaint: the directory is not empty.
     """
-    ours = (LOCK_NAME, DATABASE + ".new", "lost+found")
-    if any(not path.name.startswith(ours) for path in directory.iterdir()):
+    ignored_prefixes = (LOCK_NAME, DATABASE + ".new", "lost+found")
+    if any(not path.name.startswith(ignored_prefixes) for path in directory.iterdir()):
         raise Complaint(
             N_("{directory} is not empty. Choose a new directory, or move this one away."),
             directory=directory,
         )
 
 
-def _document(old: FoundingDocument, name: str) -> FoundingDocument:
+def _new_document(old: FoundingDocument, name: str) -> FoundingDocument:
     member = Seat(os.urandom(ID_BYTES), name, "", 1)
     return FoundingDocument(os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max)
 
 
-def _put(connection: apsw.Connection, document: FoundingDocument) -> None:
+def _write_identity(connection: apsw.Connection, document: FoundingDocument) -> None:
     """Write the new board's identity into the tables."""
     (member,) = document.members
     marks = attrs.evolve(read_marks(connection), roster=b"")
@@ -279,18 +291,18 @@ def _put(connection: apsw.Connection, document: FoundingDocument) -> None:
                 (encode_marks(marks), "board"),
             ),
         )
-        set_anew(connection, anew=True)  # the first start begins the log
+        set_anew(connection, anew=True)  # the first start creates the log
 
 
-def _give(paths: Iterable[Path], owner: os.stat_result) -> None:
-    """If root made these files, give them to the server's user."""
+def change_owner(paths: Iterable[Path], owner: os.stat_result) -> None:
+    """Change the owner of these paths to the server's user, if this process is_running as root."""
     if os.geteuid() == 0:
         for path in paths:
             os.chown(path, owner.st_uid, owner.st_gid)
 
 
 def _remove_all(directory: Path) -> None:
-    """Remove everything but the lock file."""
+    """Remove all files in a directory except its lock file."""
     for path in directory.iterdir():
         if path.name != LOCK_NAME:
             with suppress(OSError):
@@ -302,15 +314,15 @@ def _remove_all(directory: Path) -> None:
 
 @attrs.frozen
 class Disk:
-    """The data that is left of a server.
+    """Describes the data that survives in a stopped server's directory.
 
-    :param name: the server's.
-    :param document: the board's founding document.
-    :param end: term and index of the last entry in the server's log.
-    :param contents: of the board, with all entries of the log applied.
-    :param lacks: minimum number of damaged entries at the end of the log, which can't be read.
+    :param name: the server's name.
+    :param document: the board's bootstrap document.
+    :param end: the term and index of the last entry in the server's log.
+    :param contents: a summary of the board's posts after the whole log is applied.
+    :param lacks: a lower bound on the number of unreadable entries at the end of the log.
     :param member: the server's id.
-    :param roster: the servers of its board, as it knows them.
+    :param roster: the cluster's membership as this server last knew it.
     """
 
     directory: Path
@@ -324,43 +336,47 @@ class Disk:
 
 
 class InUse(Complaint):
-    """A server or the reference is running."""
+    """The directory is locked by a running server or reference."""
 
 
 def look(directory: Path) -> Disk:
-    """Read a server's data without changing it.
+    """Inspect a stopped server's data without changing it.
 
     :raises InUse: the server is running.
     :raises Complaint: the data can't be read.
     """
-    with remains_of(directory) as remains, usable(directory), whole(directory, DAMAGED_SERVER):
-        if remains.runs:
-            raise _running(directory)
-        board = board_of(remains.connection)
-        for entry in remains.entries:
+    with (
+        open_offline_data(directory) as offline_data,
+        report_io_errors(directory),
+        report_damage(directory, DAMAGED_SERVER_MESSAGE),
+    ):
+        if offline_data.is_running:
+            raise _in_use_error(directory)
+        board = load_state_machine(offline_data.connection)
+        for entry in offline_data.entries:
             apply(board, entry)
-        index, term = remains.last
-        if remains.entries:
-            index, term = remains.entries[-1].index, remains.entries[-1].term
-        name = remains.connection.execute("SELECT value FROM meta WHERE key = 'name'").get
+        index, term = offline_data.last
+        if offline_data.entries:
+            index, term = offline_data.entries[-1].index, offline_data.entries[-1].term
+        name = offline_data.connection.execute("SELECT value FROM meta WHERE key = 'name'").get
         return Disk(
             directory,
             str(name),
-            remains.document,
+            offline_data.document,
             (term, index),
-            contents_of(board),
-            remains.lacks,
-            member_of(remains.connection),
-            Roster.at(remains.document, board.marks().roster),
+            summarise_posts(board),
+            offline_data.lacks,
+            read_member_of_any_version(offline_data.connection),
+            Roster.at(offline_data.document, board.marks().roster),
         )
 
 
 def best_of(disks: Sequence[Disk]) -> Disk:
-    """The disk with all acknowledged posts that are on any of the disks.
+    """Return the most up-to-date data, which includes every acknowledged post that any of the servers has.
 
-    As in an election, the highest term of the last entry decides, then the longest log.
+    As in a Raft election, the latest term of the last entry wins, then the longest log.
 
-    :raises Complaint: the disks belong to different boards.
+    :raises Complaint: the servers belong to different boards.
     """
     first = disks[0]
     for disk in disks:
@@ -374,51 +390,54 @@ def best_of(disks: Sequence[Disk]) -> Disk:
 
 
 def rescue(best: Disk, place: Path, name: str, data: Path, progress: Progress) -> list[Path]:
-    """Make a new board of one server.  Nothing is changed before the new server is complete.
+    """Create a new single-server board from surviving data.
 
-    :param best: the data that the new board begins with.
-    :param place: the new server's directory; an old one is moved away.
-    :param name: the new server's.
-    :param data: this machine's data directory.  Other servers in it, and the reference, are moved away, too.
-    :returns: where the old directories are now.
-    :raises Complaint: it could not be done.
+    The old directories stay untouched until the new one is complete.
+
+    :param best: the new board's initial data.
+    :param place: the new server's directory. An existing one is moved aside.
+    :param name: the new server's name.
+    :param data: this machine's data directory. The other servers' and the reference's directories in it are
+        moved aside too.
+    :returns: the new paths of the directories that were moved aside.
+    :raises Complaint: the rescue failed.
     """
-    old = [*servers_in(data), *(path.parent for path in data.glob(f"{REFERENCE}/{RANKS}"))]
+    old = [*servers_in(data), *(path.parent for path in data.glob(f"{REFERENCE_DIRECTORY}/{REFERENCE_FILE}"))]
     for path in old:
-        _refuse_running(path)
+        _require_stopped(path)
     draft = place.with_name(place.name + ".new")
-    with usable(place), whole(best.directory, DAMAGED_SERVER):
-        with remains_of(best.directory) as remains:
-            _found_again(remains, draft, name, progress)
+    with report_io_errors(place), report_damage(best.directory, DAMAGED_SERVER_MESSAGE):
+        with open_offline_data(best.directory) as offline_data:
+            bootstrap_from(offline_data, draft, name, progress)
         if place.exists():
-            _give((draft, *draft.iterdir()), place.stat())
-        aside = [_put_aside(path) for path in old]
+            change_owner((draft, *draft.iterdir()), place.stat())
+        aside = [_move_aside(path) for path in old]
         if place.exists():
-            aside.append(_put_aside(place))
+            aside.append(_move_aside(place))
         draft.rename(place)
-        sync_name(place)
+        sync_parent(place)
     return aside
 
 
-def _refuse_running(directory: Path) -> None:
+def _require_stopped(directory: Path) -> None:
     lock = DirectoryLock(directory)
     try:
-        with usable(directory):
+        with report_io_errors(directory):
             lock.acquire()
     except Complaint as error:
         if isinstance(error.__cause__, StoreBusy):
-            raise _running(directory) from error
+            raise _in_use_error(directory) from error
         raise
     lock.release()
 
 
-def _running(directory: Path) -> InUse:
+def _in_use_error(directory: Path) -> InUse:
     return InUse(N_("{directory} is in use. Stop the whole board first."), directory=directory)
 
 
-def _put_aside(path: Path) -> Path:
-    target = path.with_name(path.name + ASIDE)
+def _move_aside(path: Path) -> Path:
+    target = path.with_name(path.name + RETIRED_SUFFIX)
     while target.exists():
-        target = target.with_name(target.name + ASIDE)
+        target = target.with_name(target.name + RETIRED_SUFFIX)
     path.rename(target)
     return target

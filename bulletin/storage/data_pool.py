@@ -1,18 +1,20 @@
-"""A data pool: a directory of servers' directories.  Each process takes one of them, and the server's name with it, until it ends.
+"""Assigns each server process one directory, and with it a name, from a shared data pool.
 
-So any number of servers can be started with the same command line.  ::
+This lets any number of servers start with the same command line. ::
 
-    POOL/lock              held for a moment, while one process chooses
-    POOL/servidor-1        a server's directory
-    POOL/servidor-1.lock   held by the process that is this server now
+    POOL/lock              held briefly while a process chooses a directory
+    POOL/servidor-1        a server's data directory
+    POOL/servidor-1.lock   held by the process that currently runs this server
     POOL/servidor-2 …
 
-Directories of cluster members are taken first, then those of servers that wait to become members, then empty ones.  A new one is made
-only if none is free.  A process that takes the directory of a dead one *is* that server from then on, wherever it runs.
+Directories of cluster members are claimed first, then those of servers waiting to join, then empty ones. A
+new directory is created only if none is free. A process that claims a dead server's directory *becomes* that
+server, wherever it runs.
 
-Among equals, the directory that was taken longest ago comes first.  Otherwise, each restart might choose the same damaged one, and
-intact ones would stay without a server.  A directory that cannot be opened (another user's, after a start as root) is skipped.  If
-no other is free, the start fails with that error.  A new directory would only hide that a server is missing.
+Ties go to the least recently claimed directory. Otherwise every restart might choose the same damaged
+directory while intact ones stay unused. A directory that cannot be opened (for example after a start as root)
+is skipped. If no other is free, the start fails with that error, because a new directory would hide that a
+server is missing.
 """
 
 import os
@@ -40,21 +42,21 @@ from bulletin.storage.tables import read_document
 
 PREFIX: Final = "servidor-"
 
-PLACES_MAX: Final = 1024
-"""Directories in a pool, at most: the reference gives ranks to no more servers."""
+DIRECTORIES_MAX: Final = 1024
+"""A pool holds at most this many directories, because the reference cannot rank more servers."""
 
-TURN: Final = 1_000_000
-"""Minimum difference between the modification times of two lock files, in nanoseconds.  They tell which directory was taken last."""
+CLAIM_TIME_STEP_NANOSECONDS: Final = 1_000_000
+"""The lock files' modification times record the order of claims, and differ by at least this much."""
 
-_PLACE: Final = re.compile(re.escape(PREFIX) + r"([1-9][0-9]{0,3})\Z")
+_DIRECTORY_NAME: Final = re.compile(re.escape(PREFIX) + r"([1-9][0-9]{0,3})\Z")
 
 
 @attrs.frozen
 class Place:
-    """A directory of a pool that this process has taken.
+    """Holds this process's claim on one directory of a pool.
 
-    :param directory: the server's directory.
-    :param lock: descriptor of the lock file.  The kernel closes it when the process ends.
+    :param directory: the server's data directory.
+    :param lock: the lock file's descriptor, which the kernel closes when the process exits.
     """
 
     directory: Path
@@ -62,69 +64,72 @@ class Place:
 
     @property
     def name(self) -> str:
-        """The server's name."""
+        """Return the server's name, which is the directory's name."""
         return self.directory.name
 
     def release(self) -> None:
-        """Release the directory.  Call this once at most; the end of the process does the same."""
+        """Release the directory. Call this at most once; exiting the process also releases it."""
         os.close(self.lock)
 
 
 def take_place(pool: Path) -> Place:
-    """Take a free place; no two processes ever get the same one.
+    """Claim a free directory of the pool. Two processes never get the same one.
 
-    :param pool: made if it does not exist.
-    :raises StoreError: the pool cannot be used, or is full.
+    :param pool: the pool's directory, created if necessary.
+    :raises StoreError: the pool is unusable or full.
     """
     try:
         for directory in missing_directories(pool):
             make_directory(directory)
-        choosing = lock_file(pool / LOCK_NAME, wait=True)
+        pool_lock = lock_file(pool / LOCK_NAME, wait=True)
         try:
             return _choose(pool)
         finally:
-            os.close(choosing)
+            os.close(pool_lock)
     except OSError as error:
         raise StoreError(f"{pool} cannot be used for data: {error.strerror}.") from error
 
 
 def _choose(pool: Path) -> Place:
-    there = {int(found[1]): path for path in pool.iterdir() if (found := _PLACE.match(path.name))}
-    known = [path for _, path in sorted(there.items()) if path.is_dir()]
-    # Later than all earlier times, even within one tick of the clock, or after it was set back.
-    turn = max([time.time_ns(), *(_taken_at(directory) + TURN for directory in known)])
+    existing = {int(match[1]): path for path in pool.iterdir() if (match := _DIRECTORY_NAME.match(path.name))}
+    known = [path for _, path in sorted(existing.items()) if path.is_dir()]
+    # The new timestamp must be the latest, even within one clock tick or after the clock was set back.
+    claim_time = max(
+        [time.time_ns(), *(_last_claim_time(directory) + CLAIM_TIME_STEP_NANOSECONDS for directory in known)]
+    )
     unusable: Exception | None = None
-    for directory in sorted(known, key=lambda directory: (_kind(directory), _taken_at(directory))):
+    for directory in sorted(known, key=lambda directory: (_priority(directory), _last_claim_time(directory))):
         try:
-            place = _take(directory, turn)
+            slot = _try_claim(directory, claim_time)
         except (StoreError, OSError) as error:
             unusable = unusable or error
             continue
-        if place is not None:
-            return place
+        if slot is not None:
+            return slot
     if unusable is not None:
         raise unusable
-    for number in range(1, PLACES_MAX + 1):
-        if number in there:
+    for number in range(1, DIRECTORIES_MAX + 1):
+        if number in existing:
             continue
-        place = _take(pool / f"{PREFIX}{number}", turn)
-        if place is not None:
-            make_directory(place.directory, 0o700)
-            return place
+        slot = _try_claim(pool / f"{PREFIX}{number}", claim_time)
+        if slot is not None:
+            make_directory(slot.directory, 0o700)
+            return slot
     raise StoreError(
-        f"All {PLACES_MAX} server directories in {pool} are in use. Stop a server, or choose another --data-pool."
+        f"All {DIRECTORIES_MAX} server directories in {pool} are in use. Stop a server, or choose another --data-pool."
     )
 
 
-def _take(directory: Path, turn: int) -> Place | None:
-    """Take a directory; None if a process has it already, from the pool or by ``--data``."""
+def _try_claim(directory: Path, claim_time: int) -> Place | None:
+    """Claim a directory, or return None if another process holds it, through the pool or ``--data``."""
     try:
-        descriptor = lock_file(_lock_of(directory))
+        descriptor = lock_file(_lock_path(directory))
     except StoreBusy:
         return None
     try:
-        # Before anything can fail: the next process then tries another directory.
-        os.utime(descriptor, ns=(turn, turn))
+        # Update the timestamp before anything can fail, so that the next process tries another directory
+        # first.
+        os.utime(descriptor, ns=(claim_time, claim_time))
         if not directory.exists() or _is_free(directory):
             return Place(directory, descriptor)
     except BaseException:
@@ -135,17 +140,17 @@ def _take(directory: Path, turn: int) -> Place | None:
 
 
 def _is_free(directory: Path) -> bool:
-    named = DirectoryLock(directory)
+    lock = DirectoryLock(directory)
     try:
-        named.acquire()
+        lock.acquire()
     except StoreBusy:
         return False
-    named.release()
+    lock.release()
     return True
 
 
-def _kind(directory: Path) -> int:
-    """0: a member's directory, or a damaged one; 1: that of a server that waits to become a member; 2: an empty one."""
+def _priority(directory: Path) -> int:
+    """Return 0 for a member's or a damaged directory, 1 for a server waiting to join, and 2 for an empty one."""
     if not (directory / DATABASE).exists():
         return 2
     try:
@@ -155,12 +160,12 @@ def _kind(directory: Path) -> int:
         return 0
 
 
-def _taken_at(directory: Path) -> int:
+def _last_claim_time(directory: Path) -> int:
     try:
-        return _lock_of(directory).stat().st_mtime_ns
+        return _lock_path(directory).stat().st_mtime_ns
     except OSError:
         return 0
 
 
-def _lock_of(directory: Path) -> Path:
+def _lock_path(directory: Path) -> Path:
     return directory.with_name(directory.name + ".lock")

@@ -1,7 +1,7 @@
-"""The database file: created completely or not at all, and opened only if it is this application's and of a known version.
+"""Creates the SQLite database atomically, and opens it after checking its application id and version.
 
-Only one connection writes and checkpoints: before SQLite 3.51.3, two checkpoints at the same time could corrupt the database.  There is no
-busy timeout, since the directory is locked.
+Only one connection writes and checkpoints: before SQLite 3.51.3, concurrent checkpoints could corrupt the
+database. There is no busy timeout, because the directory is locked.
 """
 
 import contextlib
@@ -20,25 +20,27 @@ from bulletin.core.store.records import (
     Damaged,
     seal,
 )
-from bulletin.storage.filesystem import SYSTEM_FILES, Files, coming
-from bulletin.storage.server_directory import JOURNALS, is_full
+from bulletin.storage.filesystem import SYSTEM_FILES, Files, atomic_write
+from bulletin.storage.server_directory import JOURNAL_SUFFIXES, is_disk_full
 from bulletin.storage.tables import COMPATIBLE, CREATE, VERSION, transaction
 
 APPLICATION_ID: Final = 0x42756C42
-"""``BulB``, in the file's header: distinguishes a server's database from other applications' files."""
+"""This application id (``BulB``) distinguishes a server's database from other SQLite files."""
 
-OLDEST: Final = 4
-"""The first version that was released."""
+OLDEST_VERSION: Final = 4
+"""This is the schema version of the first release. Older databases are rejected."""
 
 _HEADER_BYTES: Final = 100
 _HEADER_MAGIC: Final = b"SQLite format 3\0"
-_APPLICATION_ID_AT: Final = 68
-_VERSIONS_AT: Final = 18
-_VERSIONS: Final = bytes((2, 2, 0, 64, 32, 32))
-"""Write and read version 2 (write-ahead log), no reserved bytes in a page, and three constants of the format.  With other values, SQLite
-would refuse the file with errors that look like those of a failing disk."""
-_WAL_BYTES_KEPT: Final = 16 * MIB
-"""Maximum size of the write-ahead log's file after a checkpoint.  A start reads all of it, even if most of it is not in use."""
+_APPLICATION_ID_OFFSET: Final = 68
+_FORMAT_FIELDS_OFFSET: Final = 18
+_FORMAT_FIELDS: Final = bytes((2, 2, 0, 64, 32, 32))
+"""The header must specify write and read version 2 (WAL), no reserved bytes per page, and three format constants.
+
+SQLite rejects other values with errors that look like those of a failing disk.
+"""
+_WAL_BYTES_MAX: Final = 16 * MIB
+"""A checkpoint truncates the write-ahead log to this size, because startup reads the whole file, used or not."""
 _WRITER_CACHE_KIB: Final = 8192
 _READER_CACHE_KIB: Final = 2048
 
@@ -47,17 +49,17 @@ def create(path: Path, member: bytes, name: str, files: Files) -> None:
     """Create a new database, and sync it and its directory.
 
     :param member: the server's id.
-    :param name: the server's label.
-    :raises OSError: it could not be made.
-    :raises apsw.Error: the same.
+    :param name: the server's name.
+    :raises OSError: the file could not be created.
+    :raises apsw.Error: SQLite could not write the file.
     :raises StoreError: the file system does not support a write-ahead log.
     """
-    with coming(path, files) as draft:
-        # SQLite gives its journals the mode of the database.
+    with atomic_write(path, files) as draft:
+        # Create the file first to set its mode, which SQLite copies to its journals.
         files.open(draft, os.O_CREAT | os.O_EXCL).close()
-        _make_journals(draft, files)
+        _create_journal_files(draft, files)
         connection = apsw.Connection(str(draft), vfs=files.vfs)
-        with closed_on_failure(connection):
+        with close_on_failure(connection):
             connection.pragma("journal_mode", "wal")
             connection.pragma("synchronous", "full")
             with transaction(connection):
@@ -69,14 +71,14 @@ def create(path: Path, member: bytes, name: str, files: Files) -> None:
                     "INSERT INTO meta VALUES (?, ?)", (("compatible", COMPATIBLE), ("name", name))
                 )
                 connection.execute("INSERT INTO state VALUES ('member', ?)", (seal_member(member),))
-            # Closing would checkpoint, too, but not report a failure.
+            # Closing also checkpoints, but would not report a failure.
             if connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE) != (0, 0):
                 raise StoreError(f"The file system of {path} cannot hold the database. Use a local disk.")
         connection.close()  # removes the WAL
 
 
 def seal_member(member: bytes) -> bytes:
-    """The row of ``state`` with the server's id."""
+    """Encode the ``state`` row that holds the server's id."""
     return seal("state", "member", (member,))
 
 
@@ -87,34 +89,34 @@ def set_identity(connection: apsw.Connection, member: bytes, name: str) -> None:
 
 
 def open_writer(path: Path, files: Files = SYSTEM_FILES) -> apsw.Connection:
-    """Open the connection that writes, if this version of the server may open the file.
+    """Open the read-write connection, after checking that the schema version is supported.
 
-    :raises StoreError: the file's version or its file system is not supported.
-    :raises apsw.Error: it cannot be opened or read.
-    :raises OSError: the same.
+    :raises StoreError: the schema version or the file system is not supported.
+    :raises apsw.Error: SQLite cannot open or read the file.
+    :raises OSError: the journal files cannot be created.
     """
-    _make_journals(path, files)
+    _create_journal_files(path, files)
     connection = apsw.Connection(str(path), flags=apsw.SQLITE_OPEN_READWRITE, vfs=files.vfs)
-    with closed_on_failure(connection):
+    with close_on_failure(connection):
         connection.config(apsw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
         _configure(connection, _WRITER_CACHE_KIB)
         check_version(connection, path)
         if connection.pragma("journal_mode", "wal") != "wal":
             raise StoreError(f"The file system of {path} cannot hold the database. Use a local disk.")
         connection.pragma("secure_delete", True)  # overwrites deleted texts in the file
-        connection.pragma("journal_size_limit", _WAL_BYTES_KEPT)
+        connection.pragma("journal_size_limit", _WAL_BYTES_MAX)
         connection.pragma("synchronous", "normal")  # see Store.sync
     return connection
 
 
-def _make_journals(path: Path, files: Files) -> None:
-    """Create SQLite's files beside a database.  SQLite itself would not report a full disk as such here."""
-    for suffix in JOURNALS:
+def _create_journal_files(path: Path, files: Files) -> None:
+    """Create the WAL and shared-memory files, because SQLite would misreport a full disk while creating them."""
+    for suffix in JOURNAL_SUFFIXES:
         files.open(path.with_name(path.name + suffix), os.O_RDWR | os.O_CREAT).close()
 
 
 @contextlib.contextmanager
-def closed_on_failure(connection: apsw.Connection) -> Iterator[None]:
+def close_on_failure(connection: apsw.Connection) -> Iterator[None]:
     """Close a new connection if the block fails.
 
     :raises apsw.FullError: the disk is full, even if SQLite reported another error.
@@ -122,7 +124,7 @@ def closed_on_failure(connection: apsw.Connection) -> Iterator[None]:
     try:
         yield
     except BaseException as error:
-        full = isinstance(error, apsw.IOError) and is_full(error, connection)
+        full = isinstance(error, apsw.IOError) and is_disk_full(error, connection)
         connection.close()
         if full:
             raise apsw.FullError(str(error)) from error
@@ -139,16 +141,16 @@ DAMAGE: Final = (
     UnicodeDecodeError,
     JournalDamaged,
 )
-"""Errors that mean damaged data, not a failure of the disk or the system."""
+"""These errors indicate damaged data rather than a failing disk or operating system."""
 
 
 def open_reader(path: Path, files: Files) -> apsw.Connection:
-    """Open a connection that only reads.
+    """Open a read-only connection.
 
-    :raises apsw.Error: it cannot be opened.
+    :raises apsw.Error: the database cannot be opened.
     """
     connection = apsw.Connection(str(path), flags=apsw.SQLITE_OPEN_READONLY, vfs=files.vfs)
-    with closed_on_failure(connection):
+    with close_on_failure(connection):
         connection.config(apsw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
         _configure(connection, _READER_CACHE_KIB)
         connection.pragma("query_only", True)
@@ -156,16 +158,16 @@ def open_reader(path: Path, files: Files) -> apsw.Connection:
 
 
 def check_structure(connection: apsw.Connection) -> None:
-    """Check the B-trees of the tables that a start reads completely: otherwise, a missing row would go unnoticed.
+    """Check the B-trees of the tables that are loaded at startup, where a missing row would go unnoticed.
 
-    ``operations``, the largest table, is left out: its rows are numbered, so that a gap is noticed.
+    The largest of them, ``operations``, is skipped: its rows are numbered, so a gap is detected anyway.
 
     :raises Damaged: a table is damaged.
     """
     for table in ("meta", "state", "streams", "heads", "sessions", "settings"):
-        found = connection.execute(f"PRAGMA quick_check({table})").get
-        if found != "ok":
-            raise Damaged(f"table {table}: {found}")
+        result = connection.execute(f"PRAGMA quick_check({table})").get
+        if result != "ok":
+            raise Damaged(f"table {table}: {result}")
 
 
 def _configure(connection: apsw.Connection, cache_kib: int) -> None:
@@ -178,10 +180,10 @@ def _configure(connection: apsw.Connection, cache_kib: int) -> None:
 
 
 def check_header(path: Path, files: Files) -> None:
-    """Check the header before SQLite opens the file, since that could already change another application's file.
+    """Check the file's header before SQLite opens it, because opening could modify another application's file.
 
     :raises StoreError: the file belongs to another application.
-    :raises Damaged: the file is no database, or its header is damaged.
+    :raises Damaged: the file is not a database, or its header is damaged.
     """
     file = files.open(path, os.O_RDONLY)
     try:
@@ -190,27 +192,30 @@ def check_header(path: Path, files: Files) -> None:
         file.close()
     if len(header) < _HEADER_BYTES or not header.startswith(_HEADER_MAGIC):
         raise Damaged(f"{path.name} is not a database, or its header is damaged")
-    application = struct.unpack_from(">I", header, _APPLICATION_ID_AT)[0]
-    flipped = (application ^ APPLICATION_ID).bit_count()
-    if flipped > 1:
+    application = struct.unpack_from(">I", header, _APPLICATION_ID_OFFSET)[0]
+    flipped_bits = (application ^ APPLICATION_ID).bit_count()
+    if flipped_bits > 1:
         raise StoreError(f"{path} belongs to another application. Choose another --data.")
-    if flipped or header[_VERSIONS_AT : _VERSIONS_AT + len(_VERSIONS)] != _VERSIONS:
+    if (
+        flipped_bits
+        or header[_FORMAT_FIELDS_OFFSET : _FORMAT_FIELDS_OFFSET + len(_FORMAT_FIELDS)] != _FORMAT_FIELDS
+    ):
         raise Damaged(f"the header of {path.name}")
 
 
 def check_version(connection: apsw.Connection, path: Path) -> int:
-    """The version of a database.
+    """Return a database's schema version, after checking that it is supported.
 
-    :raises StoreError: it is newer than this software, or too old.
-    :raises Damaged: it has none.
+    :raises StoreError: the version is too new or too old.
+    :raises Damaged: the version is missing.
     """
     version = connection.pragma("user_version")
     compatible = connection.execute("SELECT value FROM meta WHERE key = 'compatible'").get
     if not isinstance(version, int) or not isinstance(compatible, int):
         raise Damaged(f"{path.name} has no version number")
-    if version < OLDEST:
+    if version < OLDEST_VERSION:
         raise StoreError(
-            f"{path} is from before the first release (format {version}; this version reads {OLDEST} to {VERSION}). Choose another"
+            f"{path} is from before the first release (format {version}; this version reads {OLDEST_VERSION} to {VERSION}). Choose another"
             " --data."
         )
     if compatible > VERSION:

@@ -1,4 +1,4 @@
-"""A role's data directory: used by one process at a time."""
+"""Creates, syncs and locks data directories, so that only one process uses each at a time."""
 
 import contextlib
 import errno
@@ -12,8 +12,8 @@ from bulletin.core.store.errors import StoreBusy, StoreError
 
 LOCK_NAME: Final = "lock"
 
-TRIES: Final = 10
-"""Attempts to make a directory.  One fails if another process removes the parent directory at that moment."""
+LOCK_ATTEMPTS_MAX: Final = 10
+"""Locking is retried because another process may remove the parent directory at the same moment."""
 
 
 def sync(path: Path) -> None:
@@ -28,35 +28,35 @@ def sync(path: Path) -> None:
         os.close(descriptor)
 
 
-_CANNOT_SYNC: Final = (errno.EACCES, errno.EPERM, errno.EINVAL)
-"""Errors for a directory that is writable but not readable, and of file systems that cannot sync directories."""
+_SYNC_UNSUPPORTED_ERRNOS: Final = (errno.EACCES, errno.EPERM, errno.EINVAL)
+"""These errors come from a directory that is writable but not readable, or a file system that cannot sync directories."""
 
 
-def sync_name(path: Path, sync: Callable[[Path], None] = sync) -> None:
-    """Sync the name of a file or directory by syncing its parent directory, if the system supports that.
+def sync_parent(path: Path, sync: Callable[[Path], None] = sync) -> None:
+    """Make a path's directory entry durable by syncing its parent, where the system supports that.
 
-    :raises OSError: the name may or may not be on the disk.
+    :raises OSError: the entry may or may not be on the disk.
     """
     try:
         sync(path.parent)
     except OSError as error:
-        if error.errno not in _CANNOT_SYNC:
+        if error.errno not in _SYNC_UNSUPPORTED_ERRNOS:
             raise
 
 
 def missing_directories(path: Path) -> list[Path]:
-    """The directories of a path that do not exist yet, itself included, the topmost first."""
+    """Return the path and those of its ancestors that do not exist yet, topmost first."""
     return [directory for directory in (*reversed(path.parents), path) if not directory.exists()]
 
 
 def make_directory(path: Path, mode: int = 0o777) -> None:
-    """Make a directory, and sync its name, so that a power cut does not remove the directory with its contents.
+    """Create a directory and sync its parent, so that it survives a power loss.
 
-    :raises OSError: the directory cannot be made or synced.  It is removed again, unless something is in it.
+    :raises OSError: the directory cannot be created or synced. It is removed again if it is still empty.
     """
     path.mkdir(mode, exist_ok=True)
     try:
-        sync_name(path)
+        sync_parent(path)
     except OSError:
         with contextlib.suppress(OSError):  # another process has put something in it
             path.rmdir()
@@ -64,16 +64,17 @@ def make_directory(path: Path, mode: int = 0o777) -> None:
 
 
 def lock_file(path: Path, *, wait: bool = False) -> int:
-    """Lock a file for this process only.
+    """Take an exclusive lock on a file.
 
-    The kernel releases the lock when the process ends, however it ends, unless a forked child still has it.  So no stale
-    lock ever has to be removed by hand.  It also works between containers that share a volume on one machine.
+    The kernel releases the lock when the process exits for any reason, unless a forked child still holds it,
+    so there are no stale locks to clean up. The lock also works between containers that share a volume on one
+    machine.
 
-    :param path: made if it does not exist; its directory must exist.
-    :param wait: until the lock is free.
-    :returns: a descriptor; closing it releases the lock.
-    :raises StoreBusy: another process has it.
-    :raises StoreError: the folder cannot be used.
+    :param path: the lock file, created if necessary. Its directory must exist.
+    :param wait: whether to block until the lock is free.
+    :returns: a file descriptor. Closing it releases the lock.
+    :raises StoreBusy: another process holds the lock.
+    :raises StoreError: the directory cannot be used.
     """
     try:
         descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
@@ -92,46 +93,46 @@ def lock_file(path: Path, *, wait: bool = False) -> int:
 
 
 class DirectoryLock:
-    """Reserves a directory for one process, with :func:`lock_file`.
+    """Reserves a directory for one process, using :func:`lock_file`.
 
-    If the directory is still empty at its release, the lock file is
-    removed, and so are the directories that this object has made.
+    If the directory is still empty on release, the lock file is removed, along with the directories that this
+    object created.
 
-    :param directory: made if it does not exist, for this user only.
+    :param directory: the directory to lock. If missing, it is created with access for this user only.
     """
 
     def __init__(self, directory: Path) -> None:
         self._directory = directory
         self._descriptor: int | None = None
-        self._made: list[Path] = []
+        self._created: list[Path] = []
 
     def acquire(self) -> None:
-        """Take the lock.
+        """Acquire the lock without blocking.
 
-        :raises StoreBusy: another process has it.
+        :raises StoreBusy: another process holds the lock.
         :raises StoreError: the directory cannot be used.
         """
-        for left in reversed(range(TRIES)):
+        for attempts_left in reversed(range(LOCK_ATTEMPTS_MAX)):
             try:
-                while not self._take():
-                    pass  # another process has removed the file between the two calls
+                while not self._try_lock():
+                    pass  # another process removed the lock file between open and flock
             except StoreError as error:
-                if not left or not isinstance(error.__cause__, FileNotFoundError):
+                if not attempts_left or not isinstance(error.__cause__, FileNotFoundError):
                     raise
             else:
                 return
 
-    def _take(self) -> bool:
-        """Open the file and lock it; False if another process has removed it meanwhile."""
+    def _try_lock(self) -> bool:
+        """Open and lock the lock file. Return False if another process removed it in between."""
         path = self._directory / LOCK_NAME
         try:
-            self._make()
+            self._create_directories()
             descriptor = lock_file(path)
         except OSError as error:
-            self._remove_made()
+            self._remove_created()
             raise StoreError(f"Cannot keep data in {self._directory}: {error.strerror}.") from error
         except StoreError:
-            self._remove_made()
+            self._remove_created()
             raise
         if not os.fstat(descriptor).st_nlink:
             os.close(descriptor)
@@ -140,28 +141,28 @@ class DirectoryLock:
         return True
 
     def release(self) -> None:
-        """Release the lock, if this object has it."""
+        """Release the lock if it is held."""
         if self._descriptor is None:
             return
         with contextlib.suppress(OSError):  # a directory that cannot be read or changed is left as it is
             lock = self._directory / LOCK_NAME
-            # Another process may have the directory that is there now.
+            # The directory may have been replaced by one that another process has locked.
             is_own = os.path.samestat(lock.stat(), os.fstat(self._descriptor))
             if is_own and [*self._directory.iterdir()] == [lock]:
                 lock.unlink()
-                self._remove_made()
+                self._remove_created()
         os.close(self._descriptor)
         self._descriptor = None
 
-    def _make(self) -> None:
+    def _create_directories(self) -> None:
         for path in missing_directories(self._directory):
             make_directory(path, 0o700 if path == self._directory else 0o777)
-            self._made.append(path)
+            self._created.append(path)
 
-    def _remove_made(self) -> None:
-        """Remove the directories that this object has made, as far as they are empty."""
-        while self._made:
+    def _remove_created(self) -> None:
+        """Remove the directories that this object created, stopping at the first that is not empty."""
+        while self._created:
             try:
-                self._made.pop().rmdir()
+                self._created.pop().rmdir()
             except OSError:
-                self._made.clear()
+                self._created.clear()

@@ -1,7 +1,7 @@
-"""The file system as a store uses it, with so few operations that a simulated disk can have them all.
+"""Defines the small file system interface that the store uses, so that tests can simulate the disk.
 
-:class:`SystemFiles` is the real one; :mod:`tests.support.simulated_disk` has the simulated one.  SQLite uses the same
-files through the VFS that :attr:`Files.vfs` names.
+:class:`SystemFiles` is the real implementation, and :mod:`tests.support.simulated_disk` has the simulated
+one. SQLite reaches the same files through the VFS named by :attr:`Files.vfs`.
 """
 
 import contextlib
@@ -15,18 +15,18 @@ from bulletin.storage.directory import DirectoryLock, sync
 
 
 class OpenFile(Protocol):
-    """A file that is open."""
+    """Provides positional reads and writes on an open file."""
 
     def read(self, size: int, offset: int) -> bytes:
-        """Read bytes at an offset; fewer if the file ends there.
+        """Read up to ``size`` bytes at an offset.
 
-        :raises OSError: they cannot be read.
+        :raises OSError: the read failed.
         """
 
     def write(self, data: bytes, offset: int) -> None:
         """Write bytes at an offset.
 
-        :raises OSError: any part of them may be written.
+        :raises OSError: the write failed. Any part of the data may have been written.
         """
 
     def sync(self) -> None:
@@ -43,59 +43,59 @@ class Lock(Protocol):
     """Reserves a directory for one process; see :class:`bulletin.storage.directory.DirectoryLock`."""
 
     def acquire(self) -> None:
-        """Take the lock, and make the directory if it does not exist.
+        """Acquire the lock, creating the directory if necessary.
 
-        :raises StoreBusy: another process has it.
+        :raises StoreBusy: another process holds the lock.
         :raises StoreError: the directory cannot be used.
         """
 
     def release(self) -> None:
-        """Release the lock, if this object has it."""
+        """Release the lock if it is held."""
 
 
 class Files(Protocol):
-    """A file system.  All methods raise :class:`OSError` where the system would."""
+    """Abstracts a file system. Every method raises :class:`OSError` where the operating system would."""
 
     @property
     def vfs(self) -> str | None:
-        """Name of the VFS through which SQLite uses these files; None: SQLite's default."""
+        """Return the name of the SQLite VFS for these files, or None for SQLite's default."""
 
     def exists(self, path: Path) -> bool:
-        """Whether a file or directory is there."""
+        """Return whether a file or directory exists."""
 
     def identity(self, path: Path) -> object:
-        """Identify the file that has this name.  No other file has an equal value while this one is open."""
+        """Return a value that identifies the file at this path. It is unique as long as the file is open."""
 
     def names(self, directory: Path) -> list[str]:
-        """The names in a directory."""
+        """Return the names of the entries in a directory."""
 
     def open(self, path: Path, flags: int) -> OpenFile:
-        """Open a file.
+        """Open a file. A newly created file is accessible to this user only.
 
-        :param flags: ``os.O_RDWR`` and the like.  A new file is for this user only.
+        :param flags: the flags of :func:`os.open`, such as ``os.O_RDWR``.
         """
 
     def make_directory(self, path: Path) -> None:
-        """Make a directory, if it does not exist."""
+        """Create a directory if it does not exist."""
 
     def free(self, directory: Path) -> int:
-        """Free bytes on the disk that a directory is on."""
+        """Return the number of free bytes on the disk that holds a directory."""
 
     def remove(self, path: Path) -> None:
         """Remove a file."""
 
     def rename(self, source: Path, target: Path) -> None:
-        """Rename a file; replace the file that has the new name."""
+        """Rename a file, replacing the target if it exists."""
 
     def sync(self, path: Path) -> None:
         """Sync a file's data, or a directory's entries."""
 
     def lock(self, directory: Path) -> Lock:
-        """Return a directory's lock, not taken yet."""
+        """Return a lock for a directory, without acquiring it."""
 
 
 class SystemFile:
-    """Implements :class:`OpenFile` with a descriptor."""
+    """Implements :class:`OpenFile` on a file descriptor."""
 
     def __init__(self, descriptor: int) -> None:
         self._descriptor = descriptor
@@ -116,7 +116,7 @@ class SystemFile:
 
 
 class SystemFiles:
-    """Implements :class:`Files` with the operating system's."""
+    """Implements :class:`Files` on the operating system's file system."""
 
     @property
     def vfs(self) -> str | None:
@@ -126,8 +126,8 @@ class SystemFiles:
         return path.exists()
 
     def identity(self, path: Path) -> object:
-        found = path.stat()
-        return found.st_dev, found.st_ino
+        stats = path.stat()
+        return stats.st_dev, stats.st_ino
 
     def names(self, directory: Path) -> list[str]:
         return sorted(path.name for path in directory.iterdir())
@@ -139,9 +139,9 @@ class SystemFiles:
         path.mkdir(0o700, exist_ok=True)
 
     def free(self, directory: Path) -> int:
-        found = os.statvfs(directory)
+        stats = os.statvfs(directory)
         # Some file systems report no sizes, such as a tmpfs without a limit.  That does not mean that they are full.
-        return found.f_bavail * found.f_frsize if found.f_blocks else sys.maxsize
+        return stats.f_bavail * stats.f_frsize if stats.f_blocks else sys.maxsize
 
     def remove(self, path: Path) -> None:
         path.unlink()
@@ -176,8 +176,8 @@ def replace_durably(path: Path, data: bytes, files: Files = SYSTEM_FILES) -> Non
 
 
 @contextlib.contextmanager
-def coming(path: Path, files: Files) -> Iterator[Path]:
-    """Yield a draft file to write to.  It is renamed to ``path`` once it is complete and synced.
+def atomic_write(path: Path, files: Files) -> Iterator[Path]:
+    """Yield a temporary path to write to, then sync it and rename it to ``path``.
 
     :raises OSError: the file could not be written, renamed or synced.
     """
@@ -187,7 +187,7 @@ def coming(path: Path, files: Files) -> Iterator[Path]:
         yield draft
         files.sync(draft)
     except BaseException:
-        # The next attempt would remove the draft, but until then it may fill the disk.
+        # Remove the partial file now, because it may fill the disk until the next attempt.
         with contextlib.suppress(OSError):
             _remove_draft(draft, files)
         raise
@@ -196,7 +196,7 @@ def coming(path: Path, files: Files) -> Iterator[Path]:
 
 
 def _remove_draft(draft: Path, files: Files) -> None:
-    """Remove an incomplete file, and SQLite's files beside it."""
-    for left in files.names(draft.parent):
-        if left.startswith(draft.name):
-            files.remove(draft.with_name(left))
+    """Remove a partially written file and its SQLite journal files."""
+    for name in files.names(draft.parent):
+        if name.startswith(draft.name):
+            files.remove(draft.with_name(name))

@@ -21,23 +21,23 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, Damaged, decode_post, decode_posts, post_key
 from bulletin.storage.tables import read_removed, read_stream, transaction
 
-_POSTS: Final = "SELECT key, body FROM posts WHERE key BETWEEN ? AND ? ORDER BY key"
-_SIDE: Final = f"""
+_SELECT_POSTS: Final = "SELECT key, body FROM posts WHERE key BETWEEN ? AND ? ORDER BY key"
+_SELECT_SIDE: Final = f"""
     SELECT clock, inbox << {SEQ_BITS} | seq, body FROM conversations LEFT JOIN posts ON key = inbox << {SEQ_BITS} | seq
     WHERE inbox = ? AND sender = ? AND clock BETWEEN ? AND ? ORDER BY clock"""
 _BACKWARD: Final = " DESC"
 
 
 def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[str, int]) -> Page:
-    """One page of history.
+    """Read one page of a stream's or a conversation's history.
 
-    :param numbers: of the streams to read from, by name.
+    :param numbers: maps the names of the streams to read to their numbers.
     :raises Damaged: a row is missing or damaged.
     """
     with transaction(connection), ExitStack() as cursors:
         if query.partner is not None:
             sides = [
-                _side(connection, cursors, side, numbers[side.inbox], query)
+                _read_side(connection, cursors, side, numbers[side.inbox], query)
                 for side in conversation_sides(query)
                 if side.inbox in numbers
             ]
@@ -49,37 +49,39 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
         removed, _ = read_removed(connection, stream.number)
         span = seq_range(attrs.evolve(query, gone=max(query.gone, removed)), stream.seq)
         keys = post_key(stream.number, span.first), post_key(stream.number, span.last)
-        rows: Any = connection.execute(_POSTS + ("" if query.forward else _BACKWARD), keys)
+        rows: Any = connection.execute(_SELECT_POSTS + ("" if query.forward else _BACKWARD), keys)
         cursors.enter_context(closing(rows))
         posts = decode_posts(query.kind, query.stream, rows)
-        wanted = range(span.first, span.last + 1)
-        return trim_page(_complete(posts, wanted if query.forward else wanted[::-1]), query, more=span.more)
+        expected = range(span.first, span.last + 1)
+        return trim_page(
+            _check_sequence(posts, expected if query.forward else expected[::-1]), query, more=span.more
+        )
 
 
-def _complete(posts: Iterator[Post], wanted: range) -> Iterator[Post]:
-    """Yield the posts, and check that they have these numbers.
+def _check_sequence(posts: Iterator[Post], expected: range) -> Iterator[Post]:
+    """Yield the posts, checking that their sequence numbers are exactly the expected ones.
 
-    :raises Damaged: one is missing.
+    :raises Damaged: a post is missing.
     """
-    for seq in wanted:
+    for seq in expected:
         post = next(posts, None)
         if post is None or post.seq != seq:
             raise Damaged(f"a post {seq} in table posts")
         yield post
 
 
-def _side(
+def _read_side(
     connection: apsw.Connection, cursors: ExitStack, side: Side, number: int, query: PageQuery
 ) -> Iterator[Post]:
-    """One side of a conversation, in the query's direction."""
+    """Read the messages that one user sent in a conversation, in the query's order."""
     last = CLOCK_MAX if side.last is None else min(side.last, CLOCK_MAX)
-    wanted = number, side.sender, side.first, last
-    rows: Any = connection.execute(_SIDE + ("" if query.forward else _BACKWARD), wanted)
+    bindings = number, side.sender, side.first, last
+    rows: Any = connection.execute(_SELECT_SIDE + ("" if query.forward else _BACKWARD), bindings)
     cursors.enter_context(closing(rows))
-    return _private(rows, side)
+    return _decode_private_messages(rows, side)
 
 
-def _private(rows: Any, side: Side) -> Iterator[Post]:
+def _decode_private_messages(rows: Any, side: Side) -> Iterator[Post]:
     for clock, key, body in rows:
         post = decode_post(StreamKind.INBOX, side.inbox, key, body)
         if (post.user, post.clock) != (side.sender, clock):

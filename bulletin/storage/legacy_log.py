@@ -1,14 +1,15 @@
-"""Reads the log as earlier versions stored it, in the files ``journal.1``, ``journal.2``, … and ``hard-state``.
+"""Reads the log format of earlier versions: the files ``journal.1``, ``journal.2``, … and ``hard-state``.
 
 ::
 
-    record    bytes of the head 4 | bytes of the entries 4 | CRC-32 of both 4 | head (MessagePack) | entries
-    head      number of the record before, last index of the log, length of each entry, state
-    state     number of this record, hard record, anchor, incarnations
+    record    header size 4 | entries size 4 | CRC-32 of header and entries 4 | header (MessagePack) | entries
+    header    previous record's number, last log index, length of each entry, state
+    state     this record's number, hard state, anchor, incarnations
     entry     term 8 | kind 2 | format 2 | level 2 | hash 32 | body
 
-The entries of a record end at its last index, and replace all entries of the log from the first of them on.  Term and vote are in the hard
-record.  The file ``hard-state`` has a second copy of the latest one, so that a lost end of the journal is noticed.
+A record's entries end at its last log index, and overwrite the log from the first of them onward. The hard
+state holds the term and vote. The file ``hard-state`` duplicates the latest one, so that a truncated journal
+is detected.
 """
 
 import struct
@@ -19,92 +20,94 @@ from typing import Final
 import attrs
 import msgpack
 
-HARD_STATE: Final = "hard-state"
+HARD_STATE_FILE: Final = "hard-state"
 
-_HEAD: Final = struct.Struct(">III")
+_RECORD_PREFIX: Final = struct.Struct(">III")
 _ENTRY: Final = struct.Struct(">QHHH32s")
 _SLOT: Final = struct.Struct(">4sHH")
 _SLOT_BYTES: Final = 4096
 _CRC_BYTES: Final = 4
 
 Entries = dict[int, tuple[int, bytes]]
-"""By index: the term, and one byte for the kind followed by the body."""
+"""Maps each log index to the entry's term and data. The data is a kind byte followed by the body."""
 
 
 @attrs.define
-class OldLog:
-    """A log, with the server's term and vote.
+class LegacyLog:
+    """Holds the entries, term and vote read from a legacy log.
 
-    :param commit: number of the last record.
-    :param last: the last index.
-    :param is_whole: False if the log's end is missing, or if the server knew that its disk had lost something.
+    :param commit: the number of the last record.
+    :param last: the index of the last entry.
+    :param is_complete: False if the log is truncated, or if the server had detected data loss on its disk.
     """
 
     commit: int = 0
     term: int = 0
     vote: bytes = b""
     last: int = 0
-    is_whole: bool = True
+    is_complete: bool = True
     entries: Entries = attrs.Factory(dict)
 
 
-def hard_state(packed: bytes) -> OldLog:
-    """Term, vote and end of the log from a hard record."""
+def decode_hard_state(packed: bytes) -> LegacyLog:
+    """Decode the term, vote and last log index from a hard state record."""
     _, _, commit, _, term, vote, last, _, trusted_from, *_ = msgpack.unpackb(packed)
-    return OldLog(commit, term, vote or b"", last, not trusted_from)
+    return LegacyLog(commit, term, vote or b"", last, not trusted_from)
 
 
-def entry_of(row: bytes) -> tuple[int, bytes]:
-    """The term of an entry, and its kind with its body."""
+def decode_legacy_entry(row: bytes) -> tuple[int, bytes]:
+    """Decode a legacy entry into its term and its data (a kind byte followed by the body)."""
     term, kind, _, _, _ = _ENTRY.unpack_from(row)
     return term, bytes([kind]) + row[_ENTRY.size :]
 
 
-def read_old_log(read: Callable[[str], bytes], names: list[str]) -> OldLog:
-    """Read the log of a server.
+def read_legacy_log(read: Callable[[str], bytes], names: list[str]) -> LegacyLog:
+    """Read a server's legacy log.
 
-    :param read: reads a file, by its name.
-    :param names: of the files in the directory.
+    :param read: returns the content of the file with the given name.
+    :param names: the file names in the server's directory.
     """
-    log = OldLog()
+    log = LegacyLog()
     numbers = [name.removeprefix("journal.") for name in names if name.startswith("journal.")]
     for number in sorted(int(number) for number in numbers if number.isdecimal()):
         _read_file(read(f"journal.{number}"), log)
-    data = read(HARD_STATE)
-    slots = [_slot(data[at : at + _SLOT_BYTES]) for at in range(0, len(data), _SLOT_BYTES)]
+    data = read(HARD_STATE_FILE)
+    slots = [_decode_slot(data[offset : offset + _SLOT_BYTES]) for offset in range(0, len(data), _SLOT_BYTES)]
     latest = max((slot for slot in slots if slot is not None), key=lambda slot: slot.commit, default=None)
-    if latest is None or latest.commit > log.commit or not latest.is_whole:
-        log.is_whole = False
+    if latest is None or latest.commit > log.commit or not latest.is_complete:
+        log.is_complete = False
     return log
 
 
-def _read_file(data: bytes, log: OldLog) -> None:
-    """Take the records of a file, up to one that the power cut off."""
-    at, view = 0, memoryview(data)
-    while at + _HEAD.size <= len(data):
-        head_bytes, entries_bytes, crc = _HEAD.unpack_from(data, at)
-        begin, end = at + _HEAD.size, at + _HEAD.size + head_bytes + entries_bytes
-        if not head_bytes or zlib.crc32(view[begin:end]) != crc:
+def _read_file(data: bytes, log: LegacyLog) -> None:
+    """Add a file's records to the log, stopping at the first torn record."""
+    offset, view = 0, memoryview(data)
+    while offset + _RECORD_PREFIX.size <= len(data):
+        header_bytes, entries_bytes, crc = _RECORD_PREFIX.unpack_from(data, offset)
+        begin, end = offset + _RECORD_PREFIX.size, offset + _RECORD_PREFIX.size + header_bytes + entries_bytes
+        if not header_bytes or zlib.crc32(view[begin:end]) != crc:
             return
-        before, last, lengths, (commit, hard, _, _) = msgpack.unpackb(view[begin : begin + head_bytes])
-        if before != log.commit:
+        previous_record, last, lengths, (commit, hard, _, _) = msgpack.unpackb(
+            view[begin : begin + header_bytes]
+        )
+        if previous_record != log.commit:
             log.entries.clear()  # records are missing in between
-        first, place = last - len(lengths) + 1, begin + head_bytes
+        first, entry_offset = last - len(lengths) + 1, begin + header_bytes
         for index in [index for index in log.entries if index >= first]:
             del log.entries[index]
         for index, length in enumerate(lengths, first):
-            log.entries[index] = entry_of(data[place : place + length])
-            place += length
-        known = hard_state(hard)
-        log.commit, log.term, log.vote = commit, known.term, known.vote
-        log.last, log.is_whole = known.last, known.is_whole
-        at = end
+            log.entries[index] = decode_legacy_entry(data[entry_offset : entry_offset + length])
+            entry_offset += length
+        state = decode_hard_state(hard)
+        log.commit, log.term, log.vote = commit, state.term, state.vote
+        log.last, log.is_complete = state.last, state.is_complete
+        offset = end
 
 
-def _slot(slot: bytes) -> OldLog | None:
-    """A record of the file ``hard-state``; None if it is empty or damaged."""
+def _decode_slot(slot: bytes) -> LegacyLog | None:
+    """Decode one slot of the ``hard-state`` file, or return None if it is empty or damaged."""
     body = slot[:-_CRC_BYTES]
     if len(slot) != _SLOT_BYTES or zlib.crc32(body) != int.from_bytes(slot[-_CRC_BYTES:], "big"):
         return None
     magic, _, length = _SLOT.unpack_from(slot)
-    return hard_state(slot[_SLOT.size :][:length]) if magic == b"BBhs" else None
+    return decode_hard_state(slot[_SLOT.size :][:length]) if magic == b"BBhs" else None

@@ -1,4 +1,4 @@
-"""The files ``log.1``, ``log.2``, … of a server's journal.  A thread of its own syncs them."""
+"""Stores a server's Raft log in the files ``log.1``, ``log.2``, …, and syncs them in a background thread."""
 
 import os
 from collections.abc import Callable
@@ -17,19 +17,20 @@ NAME: Final = "log."
 
 
 def log_paths(directory: Path) -> dict[int, Path]:
-    """The files of the log in a directory, by their numbers."""
+    """Return the log files in a directory, keyed by number."""
     paths = {path.name.removeprefix(NAME): path for path in directory.glob(f"{NAME}*")}
     return {int(number): path for number, path in paths.items() if number.isdecimal()}
 
 
 class SystemLogFiles:
-    """Implements :class:`bulletin.core.raft.journal.LogFiles`.
+    """Implements :class:`bulletin.core.raft.journal.LogFiles` on real files.
 
-    :param call_from_thread: calls a function in the reactor's thread.
-    :param failed: called there if a sync has failed.  It is unknown then what is on the disk, so the process has to end.
+    :param call_from_thread: calls a function in the reactor thread.
+    :param failed: called in the reactor thread if an fsync fails. The state of the disk is then unknown, so
+        the process must exit.
     """
 
-    file_bytes = 4 * MIB  # a sync takes 40 % longer if the file has grown
+    file_bytes = 4 * MIB  # preallocated, because an fsync takes 40 % longer if the file has grown
 
     def __init__(
         self,
@@ -40,11 +41,13 @@ class SystemLogFiles:
         self._directory: Final = directory
         self._call_from_thread: Final = call_from_thread
         self._failed: Final = failed
-        self._open: Final[dict[int, int]] = {}
-        self._changed: dict[int, None] = {}
-        """Files that have something to sync, in order."""
-        self._has_new_names = True  # a killed process may have left names that are not synced
-        self._syncs: Final[SimpleQueue[tuple[list[int], bool, Callable[[], object]] | None]] = SimpleQueue()
+        self._descriptors: Final[dict[int, int]] = {}
+        self._dirty: dict[int, None] = {}
+        """These files have unsynced writes. The dict serves as an ordered set."""
+        self._is_directory_dirty = True  # a killed process may have left unsynced directory entries
+        self._sync_requests: Final[SimpleQueue[tuple[list[int], bool, Callable[[], object]] | None]] = (
+            SimpleQueue()
+        )
         self._thread: Thread | None = None
         self.syncs = 0
         self.seconds = 0.0
@@ -53,11 +56,10 @@ class SystemLogFiles:
         return self._directory.path / f"{NAME}{number}"
 
     def numbers(self) -> list[int]:
-        """See :class:`LogFiles`, also for the following."""
         return sorted(log_paths(self._directory.path))
 
     def content(self, number: int) -> bytes:
-        file = self._open[number] = os.open(self._path(number), os.O_RDWR | os.O_CLOEXEC)
+        file = self._descriptors[number] = os.open(self._path(number), os.O_RDWR | os.O_CLOEXEC)
         # After a failed sync, the page cache may have data that the disk lacks.  So drop it, and read from the disk.
         os.fsync(file)
         os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
@@ -67,72 +69,72 @@ class SystemLogFiles:
     def create(self, number: int, size: int) -> None:
         try:
             file = os.open(self._path(number), os.O_RDWR | os.O_CREAT | os.O_TRUNC | os.O_CLOEXEC, 0o600)
-            self._open[number] = file
+            self._descriptors[number] = file
             os.posix_fallocate(file, 0, size)
         except OSError as error:
-            raise self._directory.refusal(error) from error
-        self._has_new_names = True
+            raise self._directory.to_store_error(error) from error
+        self._is_directory_dirty = True
 
-    def read(self, number: int, place: int, size: int) -> bytes:
-        return os.pread(self._open[number], size, place)
+    def read(self, number: int, offset: int, size: int) -> bytes:
+        return os.pread(self._descriptors[number], size, offset)
 
-    def write(self, number: int, place: int, data: bytes) -> None:
+    def write(self, number: int, offset: int, data: bytes) -> None:
         try:
-            written = os.pwrite(self._open[number], data, place)
+            written = os.pwrite(self._descriptors[number], data, offset)
             while written < len(data):
-                written += os.pwrite(self._open[number], data[written:], place + written)
+                written += os.pwrite(self._descriptors[number], data[written:], offset + written)
         except OSError as error:
-            raise self._directory.refusal(error) from error
-        self._changed[number] = None
+            raise self._directory.to_store_error(error) from error
+        self._dirty[number] = None
 
     def remove(self, number: int) -> None:
-        os.close(self._open.pop(number))
-        self._changed.pop(number, None)
+        os.close(self._descriptors.pop(number))
+        self._dirty.pop(number, None)
         self._path(number).unlink()
-        self._has_new_names = True
+        self._is_directory_dirty = True
 
     def sync(self, done: Callable[[], object]) -> None:
         if self._thread is None:
             self._thread = Thread(target=self._run, name="bulletin-log", daemon=True)
             self._thread.start()
-        self._syncs.put((*self._take_changed(), done))
+        self._sync_requests.put((*self._drain_dirty(), done))
 
     def sync_now(self) -> None:
-        self._sync(*self._take_changed())
+        self._sync(*self._drain_dirty())
 
     def close(self) -> None:
         """Wait for the pending syncs, and close the files."""
         if self._thread is not None:
-            self._syncs.put(None)
+            self._sync_requests.put(None)
             self._thread.join()
-        for number in list(self._open):
-            os.close(self._open.pop(number))
+        for number in list(self._descriptors):
+            os.close(self._descriptors.pop(number))
 
-    def _take_changed(self) -> tuple[list[int], bool]:
-        # A file may be removed, and closed, while it is synced.
-        files = [os.dup(self._open[number]) for number in self._changed]
-        has_new_names, self._has_new_names = self._has_new_names, False
-        self._changed = {}
-        return files, has_new_names
+    def _drain_dirty(self) -> tuple[list[int], bool]:
+        # Duplicate the descriptors, because a file may be removed and closed during the sync.
+        files = [os.dup(self._descriptors[number]) for number in self._dirty]
+        is_directory_dirty, self._is_directory_dirty = self._is_directory_dirty, False
+        self._dirty = {}
+        return files, is_directory_dirty
 
-    def _sync(self, files: list[int], has_new_names: bool) -> None:
+    def _sync(self, files: list[int], is_directory_dirty: bool) -> None:
         for file in files:
             try:
                 os.fdatasync(file)
             finally:
                 os.close(file)
-        if has_new_names:
+        if is_directory_dirty:
             sync(self._directory.path)
 
     def _run(self) -> None:
-        while asked := self._syncs.get():
-            files, has_new_names, done = asked
-            begun = monotonic()
+        while request := self._sync_requests.get():
+            files, is_directory_dirty, done = request
+            started_at = monotonic()
             try:
-                self._sync(files, has_new_names)
+                self._sync(files, is_directory_dirty)
             except OSError as error:
-                self._call_from_thread(self._failed, self._directory.refusal(error))
+                self._call_from_thread(self._failed, self._directory.to_store_error(error))
                 return
             self.syncs += 1
-            self.seconds += monotonic() - begun
+            self.seconds += monotonic() - started_at
             self._call_from_thread(done)

@@ -1,7 +1,7 @@
-"""What a store needs from its machine: files, random bytes, time and threads.
+"""Bundles the store's dependencies on the system (files, randomness, time, threads) so that tests can replace them.
 
-The store's workers do not depend on threads: each is an object whose ``step`` does one thing.  On a real machine, a thread
-calls ``step`` in a loop; a simulation calls it at moments of its choice.
+The store's workers do not depend on threads: each has a ``step`` method that does one unit of work. In
+production a thread calls ``step`` in a loop; a simulation calls it whenever it chooses.
 """
 
 import os
@@ -19,40 +19,40 @@ from bulletin.storage.log_files import SystemLogFiles
 from bulletin.storage.server_directory import ServerDirectory
 
 CallFromThread = Callable[..., object]
-"""``reactor.callFromThread``."""
+"""This is the type of ``reactor.callFromThread``."""
 
 
 class ClosingLogFiles(LogFiles, Protocol):
-    """The files of a log, which can be closed."""
+    """Extends :class:`LogFiles` with a ``close`` method."""
 
     def close(self) -> None:
         """Wait for the pending syncs, and close the files."""
 
 
-MakeLogFiles = Callable[[ServerDirectory, CallFromThread, Callable[[StoreError], object]], ClosingLogFiles]
-"""Given the server's directory, ``reactor.callFromThread``, and a function that is called if a sync has failed."""
+LogFilesFactory = Callable[[ServerDirectory, CallFromThread, Callable[[StoreError], object]], ClosingLogFiles]
+"""A factory takes the server's directory, ``reactor.callFromThread`` and a callback for failed syncs."""
 
 
-class Stepping(Protocol):
-    """Work that is done step by step."""
+class Steppable(Protocol):
+    """Represents a worker that runs one step at a time."""
 
     def step(self, *, wait: bool) -> bool:
-        """Do one thing.
+        """Do one unit of work.
 
-        :param wait: whether to wait if there is nothing to do.
-        :returns: False if there was nothing to do; with ``wait``, False if the work has ended.
+        :param wait: whether to block while there is nothing to do.
+        :returns: False if there was nothing to do or, with ``wait``, if the worker has stopped.
         """
 
 
-Run = Callable[[str, Stepping], Callable[[], None]]
-"""Runs work under a name until it ends; returns a function that waits for the end."""
+WorkerRunner = Callable[[str, Steppable], Callable[[], None]]
+"""A runner starts a named worker, and returns a function that waits for the worker to stop."""
 
 
-def run_in_thread(name: str, work: Stepping) -> Callable[[], None]:
-    """Run work in its own thread."""
+def run_in_thread(name: str, worker: Steppable) -> Callable[[], None]:
+    """Run a worker in its own thread, and return the thread's ``join``."""
 
     def steps() -> None:
-        while work.step(wait=True):
+        while worker.step(wait=True):
             pass
 
     thread = threading.Thread(target=steps, name=name, daemon=True)
@@ -62,19 +62,19 @@ def run_in_thread(name: str, work: Stepping) -> Callable[[], None]:
 
 @attrs.frozen
 class Machine:
-    """A machine; by default the real one.
+    """Holds the system services that a store uses. The defaults are the real ones.
 
-    :param files: its file system.
-    :param log_files: makes the files of a server's log.
-    :param random_bytes: returns this many random bytes.
-    :param monotonic: a clock that never goes back, in seconds.
-    :param run: runs the store's workers.
-    :param pause: waits for this many seconds.
+    :param files: the file system.
+    :param log_files: the factory for a server's log files.
+    :param random_bytes: returns the given number of random bytes.
+    :param monotonic: a monotonic clock, in seconds.
+    :param run: starts each of the store's workers.
+    :param pause: sleeps for the given number of seconds.
     """
 
     files: Files = SYSTEM_FILES
-    log_files: MakeLogFiles = SystemLogFiles
+    log_files: LogFilesFactory = SystemLogFiles
     random_bytes: Callable[[int], bytes] = os.urandom
     monotonic: Callable[[], float] = time.monotonic
-    run: Run = run_in_thread
+    run: WorkerRunner = run_in_thread
     pause: Callable[[float], object] = time.sleep

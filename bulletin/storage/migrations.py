@@ -1,15 +1,18 @@
-"""Converts the data of earlier versions.
+"""Migrates data that earlier versions stored to the current format.
 
 ::
 
-    version   4                 6, 7                       8        9
-    log       in the database   journal.*, hard-state      log.*    log.*, with a watermark in each new file
-    posts     a hash of each post stays for ever; new texts of edited posts are in ``amendments`` (6, 7)        posts change in place
+    version   log                                           posts
+    4         in the database                               the hash of every post is kept forever
+    6, 7      journal.*, hard-state                         as in 4; edited texts are in ``amendments``
+    8         log.*                                         edited in place
+    9         log.*, with a watermark in each new file      as in 8
 
-Version 10 adds the table ``attachments``, and webhooks, which earlier versions cannot read in posts and in the log.
+Version 10 adds the ``attachments`` table, and webhooks, which earlier versions cannot read in posts or in the
+log.
 
-First the log is copied to the new files, and synced.  Then the tables are changed, in one transaction.  Finally, the old files are removed.
-After an interruption, the next start begins again.
+A migration first copies the log to the new files and syncs them, then changes the tables in one transaction,
+and finally removes the old files. If it is interrupted, the next start repeats it.
 """
 
 import contextlib
@@ -37,8 +40,14 @@ from bulletin.core.store.records import (
     post_key,
     unseal,
 )
-from bulletin.storage.database import OLDEST, seal_member
-from bulletin.storage.legacy_log import HARD_STATE, OldLog, entry_of, hard_state, read_old_log
+from bulletin.storage.database import OLDEST_VERSION, seal_member
+from bulletin.storage.legacy_log import (
+    HARD_STATE_FILE,
+    LegacyLog,
+    decode_hard_state,
+    decode_legacy_entry,
+    read_legacy_log,
+)
 from bulletin.storage.server_directory import ServerDirectory
 from bulletin.storage.tables import (
     COMPATIBLE,
@@ -50,46 +59,48 @@ from bulletin.storage.tables import (
     write_attachments,
 )
 
-_NEW: Final = {6: ("settings",), 8: ("removed", "changed"), 10: ("attachments",)}
-"""New tables, by the version that introduced them."""
+_NEW_TABLES: Final = {6: ("settings",), 8: ("removed", "changed"), 10: ("attachments",)}
+"""Maps each schema version to the tables that it introduced."""
 
-_READ_BYTES: Final = 16 * MIB
+_READ_CHUNK_BYTES: Final = 16 * MIB
 
 
-def old_log(
+def load_legacy_log(
     connection: apsw.Connection, directory: ServerDirectory, *, salvage: bool = False
-) -> OldLog | None:
-    """The log as an earlier version stored it; None if there is no such log.
+) -> LegacyLog | None:
+    """Load the log that an earlier version stored, or return None if there is none.
 
-    :param salvage: return what is left of a log whose end is missing.
-    :raises Damaged: the log is damaged, or its end is missing.
+    :param salvage: whether to return the readable part of a truncated log instead of raising.
+    :raises Damaged: the log is damaged or truncated.
     """
-    if connection.pragma("user_version") == OLDEST:
-        log = hard_state(*unseal("state", "hard", _state(connection, "hard")))
-        log.entries = {index: entry_of(row) for index, row in connection.execute("SELECT idx, body FROM log")}
+    if connection.pragma("user_version") == OLDEST_VERSION:
+        log = decode_hard_state(*unseal("state", "hard", _read_state(connection, "hard")))
+        log.entries = {
+            index: decode_legacy_entry(row) for index, row in connection.execute("SELECT idx, body FROM log")
+        }
         return log
     names = directory.files.names(directory.path)
-    if HARD_STATE not in names or not any(name.startswith("journal.") for name in names):
+    if HARD_STATE_FILE not in names or not any(name.startswith("journal.") for name in names):
         return None
 
     def read(name: str) -> bytes:
         file = directory.files.open(directory.path / name, os.O_RDONLY)
         data = b""
         try:
-            while part := file.read(_READ_BYTES, len(data)):
-                data += part
+            while chunk := file.read(_READ_CHUNK_BYTES, len(data)):
+                data += chunk
         finally:
             file.close()
         return data
 
-    log = read_old_log(read, names)
-    if not (log.is_whole or salvage):
+    log = read_legacy_log(read, names)
+    if not (log.is_complete or salvage):
         raise Damaged("the end of the log")
     return log
 
 
-def take_over(log: OldLog, connection: apsw.Connection, journal: Journal) -> None:
-    """Copy an old log to the journal: term, vote, and the entries that the tables lack.
+def import_legacy_log(log: LegacyLog, connection: apsw.Connection, journal: Journal) -> None:
+    """Copy a legacy log's term, vote and unapplied entries to the journal.
 
     :raises Damaged: an entry is missing.
     """
@@ -103,11 +114,11 @@ def take_over(log: OldLog, connection: apsw.Connection, journal: Journal) -> Non
         journal.append(pack(index, *log.entries[index]))
 
 
-def remove_old_log(directory: ServerDirectory) -> None:
-    """Remove the old files: first ``hard-state``, since the others are ignored without it."""
+def remove_legacy_log(directory: ServerDirectory) -> None:
+    """Remove the legacy log files. ``hard-state`` goes first, because the others are ignored without it."""
     files, path = directory.files, directory.path
     with contextlib.suppress(FileNotFoundError):
-        files.remove(path / HARD_STATE)
+        files.remove(path / HARD_STATE_FILE)
         files.sync(path)
     for name in files.names(path):
         if name.startswith("journal."):
@@ -115,27 +126,29 @@ def remove_old_log(directory: ServerDirectory) -> None:
 
 
 def last_entry(connection: apsw.Connection) -> tuple[int, int]:
-    """Index and term of the last entry in the tables, of any version."""
-    applied = decode_marks(_state(connection, "board")).applied
+    """Return the index and term of the last entry applied to the tables, in any schema version."""
+    applied = decode_marks(_read_state(connection, "board")).applied
     if not applied:
         return FOUNDING_INDEX, FOUNDING_TERM
-    body = _state(connection, "anchor")
+    body = _read_state(connection, "anchor")
     index, term = (0, 0) if body is None else decode_last(body)
-    if index != applied:  # in version 4, this was where the log began
-        term, _ = entry_of(connection.execute("SELECT body FROM log WHERE idx = ?", (applied,)).get)
+    if index != applied:  # in version 4, the anchor marked the start of the log
+        term, _ = decode_legacy_entry(
+            connection.execute("SELECT body FROM log WHERE idx = ?", (applied,)).get
+        )
     return applied, term
 
 
-def member_of(connection: apsw.Connection) -> bytes:
-    """The server's id in a database of any version."""
-    if connection.pragma("user_version") != OLDEST:
+def read_member_of_any_version(connection: apsw.Connection) -> bytes:
+    """Return the server's id from a database of any schema version."""
+    if connection.pragma("user_version") != OLDEST_VERSION:
         return read_member(connection)
-    (hard,) = unseal("state", "hard", _state(connection, "hard"))
+    (hard,) = unseal("state", "hard", _read_state(connection, "hard"))
     return bytes(msgpack.unpackb(hard)[0])
 
 
 def upgrade(connection: apsw.Connection) -> None:
-    """Upgrade a database, or a copy of one, such as a backup.
+    """Migrate a database, or a backup of one, to the current schema version.
 
     :raises Damaged: a row is damaged.
     """
@@ -143,53 +156,53 @@ def upgrade(connection: apsw.Connection) -> None:
     if version == VERSION:
         return
     with transaction(connection):
-        if _state(connection, "founding") is not None:
+        if _read_state(connection, "founding") is not None:
             index, term = last_entry(connection)
-            marks = attrs.evolve(decode_marks(_state(connection, "board")), applied=index)
+            marks = attrs.evolve(decode_marks(_read_state(connection, "board")), applied=index)
             rows = ("anchor", encode_last(index, term)), ("board", encode_marks(marks))
             connection.executemany("INSERT OR REPLACE INTO state VALUES (?, ?)", rows)
-        if version == OLDEST:
-            member = seal_member(member_of(connection))
+        if version == OLDEST_VERSION:
+            member = seal_member(read_member_of_any_version(connection))
             connection.execute("INSERT INTO state VALUES ('member', ?)", (member,))
             connection.execute("DELETE FROM state WHERE key = 'hard'")
             for table in ("log", "terms", "incarnations"):
                 connection.execute(f"DROP TABLE {table}")
-        missing = {table for since, tables in _NEW.items() if version < since for table in tables}
+        missing = {table for since, tables in _NEW_TABLES.items() if version < since for table in tables}
         for statement in CREATE:
             if statement.split()[2] in missing:
                 connection.execute(statement)
         if version < 8:
-            _change_in_place(connection, amended=version >= min(_NEW))
+            _migrate_to_in_place_edits(connection, has_edits=version >= min(_NEW_TABLES))
         if version < 10:
-            write_attachments(connection, _settings(connection, FILE))
+            write_attachments(connection, _read_settings(connection, FILE))
         connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (COMPATIBLE,))
         connection.pragma("user_version", VERSION)
 
 
-def _state(connection: apsw.Connection, key: str) -> Any:
+def _read_state(connection: apsw.Connection, key: str) -> Any:
     return connection.execute("SELECT body FROM state WHERE key = ?", (key,)).get
 
 
-def _settings(connection: apsw.Connection, what: str) -> list[SettingRow]:
+def _read_settings(connection: apsw.Connection, what: str) -> list[SettingRow]:
     rows: Any = connection.execute("SELECT key, body FROM settings WHERE key GLOB ?", (f"{what}\n*",))
     return [decode_setting(key, body) for key, body in rows]
 
 
-def _change_in_place(connection: apsw.Connection, *, amended: bool) -> None:
-    """Put changed texts into the posts' rows, and remove the rows of removed posts.
+def _migrate_to_in_place_edits(connection: apsw.Connection, *, has_edits: bool) -> None:
+    """Move edited texts into the posts' rows, and delete the rows of removed posts.
 
-    :param amended: whether there are changed texts.
+    :param has_edits: whether the database has the ``amendments`` table.
     """
-    _drop_unfinished(connection)
-    if amended:
-        for setting in _settings(connection, GONE):
+    _drop_partial_transfer(connection)
+    if has_edits:
+        for setting in _read_settings(connection, GONE):
             remove_posts(connection, *setting.value)
-        # The first text is gone already, and its hash is in place of the salt.
+        # The original text is already erased, and its hash has replaced the salt.
         rows: Any = connection.execute(
             "SELECT posts.key, posts.body, amendments.body FROM amendments JOIN posts USING (key)"
         )
-        for key, body, amendment in rows.fetchall():
-            message, _, time = unseal("amendments", key, amendment)
+        for key, body, edit in rows.fetchall():
+            message, _, time = unseal("amendments", key, edit)
             connection.execute(
                 "UPDATE posts SET body = ? WHERE key = ?", (amend_post(key, body, message, time), key)
             )
@@ -200,8 +213,8 @@ def _change_in_place(connection: apsw.Connection, *, amended: bool) -> None:
         connection.execute(f"DROP TABLE {table}")
 
 
-def _drop_unfinished(connection: apsw.Connection) -> None:
-    """Remove what the server was copying from another one when it stopped: posts beyond the streams' ends."""
+def _drop_partial_transfer(connection: apsw.Connection) -> None:
+    """Delete the posts beyond each stream's head, which an interrupted transfer from another server left behind."""
     streams: Any = connection.execute(
         "SELECT number, heads.body FROM streams LEFT JOIN heads USING (number)"
     ).fetchall()

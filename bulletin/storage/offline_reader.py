@@ -1,9 +1,10 @@
-"""Reads a server's directory, for commands that do not change it.
+"""Reads a server's data directory without modifying it, for backup and rescue.
 
-The server may be running.  A post that it has acknowledged is in the log first, and in the tables a moment later.  So a command waits until
-the tables have caught up with the log.
+The server may be running. An acknowledged post reaches the log first and the tables a moment later, so the
+reader waits until the tables have caught up with the log.
 
-The log of a stopped server may have entries that the tables lack.  It is unknown whether the last ones were acknowledged, so all are used.
+A stopped server's log may have entries that the tables lack. There is no way to tell whether the last ones
+were acknowledged, so all of them are used.
 """
 
 import errno
@@ -28,88 +29,88 @@ from bulletin.language import N_, Complaint
 from bulletin.storage import database
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
-from bulletin.storage.legacy_log import OldLog
+from bulletin.storage.legacy_log import LegacyLog
 from bulletin.storage.log_files import log_paths
-from bulletin.storage.migrations import last_entry, old_log
-from bulletin.storage.server_directory import DAMAGED, DATABASE, ServerDirectory, is_full
+from bulletin.storage.migrations import last_entry, load_legacy_log
+from bulletin.storage.server_directory import DAMAGED, DATABASE, ServerDirectory, is_disk_full
 from bulletin.storage.tables import goes_on, read_board, read_document, read_marks, write
 
-PATIENCE: Final = 2.0
-"""Seconds to wait, at most, for the tables of a running server.  Without a leader, they never catch up with the log."""
+CATCH_UP_TIMEOUT_SECONDS: Final = 2.0
+"""The wait for a running server's tables is limited, because without a leader they never catch up with the log."""
 
-SPARE_BYTES: Final = 64 * MIB
-"""Bytes that a copy leaves free on its disk, since a server may need them."""
+FREE_BYTES_MIN: Final = 64 * MIB
+"""A backup or restore leaves this much disk space free, because a server may need it."""
 
-DAMAGED_SERVER: Final = N_(
+DAMAGED_SERVER_MESSAGE: Final = N_(
     "The data in {place} is damaged ({why}). Use another server's data. To repair this server, start it with an empty directory, and "
     "replace the old one."
 )
 
-ASIDE: Final = ".old"
-"""Suffix of directories that are no longer part of a board."""
+RETIRED_SUFFIX: Final = ".old"
+"""Directories that no longer belong to a board are renamed with this suffix."""
 
-_LOOK_AGAIN: Final = 0.05
-_BUSY_MS: Final = 5000
+_POLL_INTERVAL_SECONDS: Final = 0.05
+_BUSY_TIMEOUT_MILLISECONDS: Final = 5000
 
 
 # Errors, in words
 
 
-def no_room(place: Path, lacking: int = SPARE_BYTES) -> Complaint:
-    """The error for a full disk.
+def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> Complaint:
+    """Return the error for a full disk.
 
-    :param place: a directory on it, or a new file in one.
-    :param lacking: bytes to free.
+    :param place: a directory on the disk, or a new file in such a directory.
+    :param missing_bytes: the number of bytes that the user must free.
     """
     directory = place if place.is_dir() else place.parent
-    sentence = N_("The disk of {directory} is full. Free {number} MiB there, or use another disk.")
-    return Complaint(sentence, directory=directory, number=-(-lacking // MIB))
+    message = N_("The disk of {directory} is full. Free {number} MiB there, or use another disk.")
+    return Complaint(message, directory=directory, number=-(-missing_bytes // MIB))
 
 
 @contextmanager
-def whole(place: Path, sentence: str) -> Iterator[None]:
-    """Turn errors about damaged data into a complaint.
+def report_damage(place: Path, message: str) -> Iterator[None]:
+    """Convert errors that indicate damaged data into an error for the user.
 
-    :param sentence: the complaint, with the placeholders ``place`` and ``why``.
+    :param message: the error's text, with the placeholders ``place`` and ``why``.
     :raises Complaint: the data is damaged.
     """
     try:
         yield
     except database.DAMAGE as error:
-        raise Complaint(sentence, place=place, why=error) from error
+        raise Complaint(message, place=place, why=error) from error
 
 
 @contextmanager
-def usable(place: Path) -> Iterator[None]:
-    """Turn the errors of a file or a directory into a complaint.
+def report_io_errors(place: Path) -> Iterator[None]:
+    """Convert I/O and store errors into an error for the user.
 
-    :raises Complaint: the place can't be read or written.
+    :raises Complaint: the path cannot be read or written.
     """
     try:
         yield
     except (StoreError, CannotApply, OSError, apsw.Error) as error:
-        if is_full(error):
-            raise no_room(place) from error
+        if is_disk_full(error):
+            raise disk_full_error(place) from error
         if isinstance(error, StoreError | CannotApply):
             raise Complaint(str(error)) from error
         why = (isinstance(error, OSError) and error.strerror) or str(error)
-        sentence = N_("{place} cannot be used: {why}. Check the path, its owner and the disk.")
-        raise Complaint(sentence, place=place, why=why) from error
+        message = N_("{place} cannot be used: {why}. Check the path, its owner and the disk.")
+        raise Complaint(message, place=place, why=why) from error
 
 
 # Directories
 
 
 @attrs.frozen
-class Remains:
-    """The data of a server, or of a backup, in any released format.
+class OfflineData:
+    """Gives read access to the data of a server or a backup, in any released format.
 
-    :param connection: reads the tables in one transaction.
-    :param document: the founding document.
-    :param last: index and term of the last entry that is in the tables.
-    :param entries: the later entries, which only the log of a stopped server has.
-    :param lacks: minimum number of damaged entries after those, which can't be read.
-    :param runs: whether the server is running.
+    :param connection: reads the tables within one transaction.
+    :param document: the bootstrap document.
+    :param last: the index and term of the last entry applied to the tables.
+    :param entries: the log entries after that one. They are read only if the server is stopped.
+    :param lacks: a lower bound on the number of unreadable entries after ``entries``.
+    :param is_running: whether the server is running.
     """
 
     connection: apsw.Connection
@@ -117,29 +118,31 @@ class Remains:
     last: tuple[int, int]
     entries: Sequence[Entry] = ()
     lacks: int = 0
-    runs: bool = False
+    is_running: bool = False
 
 
 def servers_in(directory: Path) -> list[Path]:
-    """Find servers' directories in a directory, which may be one itself.  Those that were moved aside below it are left out."""
+    """Find the servers' data directories at or below a directory, skipping those that were moved aside."""
     found = [path.parent for depth in ("", "*/", "*/*/") for path in sorted(directory.glob(depth + DATABASE))]
-    aside = (ASIDE, DAMAGED)
+    skipped_suffixes = (RETIRED_SUFFIX, DAMAGED)
     return [
-        path for path in found if not any(part.endswith(aside) for part in path.relative_to(directory).parts)
+        path
+        for path in found
+        if not any(part.endswith(skipped_suffixes) for part in path.relative_to(directory).parts)
     ]
 
 
 def newest_server(directory: Path) -> Path:
-    """The server whose last entry has the latest term, and of several the one with the longest log.
+    """Return the directory of the most up-to-date server: the latest term wins, then the longest log.
 
-    :raises Complaint: the directory has no server.
+    :raises Complaint: the directory holds no server's data.
     """
     found = []
     for server in servers_in(directory):
-        with usable(server), whole(server, DAMAGED_SERVER):
+        with report_io_errors(server), report_damage(server, DAMAGED_SERVER_MESSAGE):
             connection = database.open_reader(server / DATABASE, SYSTEM_FILES)
             with closing(connection):
-                connection.set_busy_timeout(_BUSY_MS)
+                connection.set_busy_timeout(_BUSY_TIMEOUT_MILLISECONDS)
                 database.check_version(connection, server / DATABASE)
                 index, term = (0, 0) if read_document(connection) is None else last_entry(connection)
                 found.append((max((term, index), _log_end(server, connection)), server))
@@ -149,33 +152,33 @@ def newest_server(directory: Path) -> Path:
 
 
 def nothing_in(*directories: Path) -> Complaint:
-    """The error for directories in which no server is found, perhaps for lack of permissions."""
-    sentence = N_("There is no server's data in {directories}. Choose another --data, or use sudo.")
-    return Complaint(sentence, directories=", ".join(map(str, directories)))
+    """Return the error for directories in which no server's data was found, possibly for lack of permissions."""
+    message = N_("There is no server's data in {directories}. Choose another --data, or use sudo.")
+    return Complaint(message, directories=", ".join(map(str, directories)))
 
 
 @contextmanager
-def remains_of(directory: Path) -> Iterator[Remains]:
-    """Read a server's directory.
+def open_offline_data(directory: Path) -> Iterator[OfflineData]:
+    """Open a server's data for reading.
 
-    :param directory: may be on a read-only disk.
-    :raises Complaint: the directory has no data, or can't be read.
+    :param directory: the server's data directory, which may be on a read-only disk.
+    :raises Complaint: the directory has no data, or cannot be read.
     """
     lock = DirectoryLock(directory)
-    with usable(directory), whole(directory, DAMAGED_SERVER):
-        runs = not _take(lock)
+    with report_io_errors(directory), report_damage(directory, DAMAGED_SERVER_MESSAGE):
+        is_running = not _try_lock(lock)
         try:
-            remains = _look(directory, runs=runs)
+            offline_data = _open_data(directory, is_running=is_running)
         finally:
             lock.release()
     try:
-        yield remains
+        yield offline_data
     finally:
-        remains.connection.close()
+        offline_data.connection.close()
 
 
-def _take(lock: DirectoryLock) -> bool:
-    """Lock the directory, so that the server cannot start meanwhile; False if it is running."""
+def _try_lock(lock: DirectoryLock) -> bool:
+    """Lock the directory so that the server cannot start during the read. Return False if it is running."""
     try:
         lock.acquire()
     except StoreBusy:
@@ -186,66 +189,66 @@ def _take(lock: DirectoryLock) -> bool:
     return True
 
 
-def _look(directory: Path, *, runs: bool) -> Remains:
+def _open_data(directory: Path, *, is_running: bool) -> OfflineData:
     path = directory / DATABASE
     database.check_header(path, SYSTEM_FILES)
     connection = database.open_reader(path, SYSTEM_FILES)
-    with database.closed_on_failure(connection):
-        connection.set_busy_timeout(_BUSY_MS)
+    with database.close_on_failure(connection):
+        connection.set_busy_timeout(_BUSY_TIMEOUT_MILLISECONDS)
         database.check_version(connection, path)
-        if runs and read_document(connection) is not None:
-            _wait(directory, connection)
+        if is_running and read_document(connection) is not None:
+            _wait_for_catch_up(directory, connection)
         connection.execute("BEGIN")
         document = read_document(connection)
         if document is None:
-            sentence = N_("The server in {directory} has no data yet. Choose another --data.")
-            raise Complaint(sentence, directory=directory)
-        remains = Remains(connection, document, last_entry(connection), runs=runs)
-        return remains if runs else _with_log(directory, remains)
+            message = N_("The server in {directory} has no data yet. Choose another --data.")
+            raise Complaint(message, directory=directory)
+        offline_data = OfflineData(connection, document, last_entry(connection), is_running=is_running)
+        return offline_data if is_running else _with_unapplied_entries(directory, offline_data)
 
 
-def _read_old_log(directory: Path, connection: apsw.Connection) -> OldLog | None:
-    """Read a log of format 4 to 7, up to any damage; None if the log is of a later format."""
-    return old_log(connection, ServerDirectory(directory, SYSTEM_FILES), salvage=True)
+def _salvage_legacy_log(directory: Path, connection: apsw.Connection) -> LegacyLog | None:
+    """Read a log of format 4 to 7 up to the first damage, or return None for a later format."""
+    return load_legacy_log(connection, ServerDirectory(directory, SYSTEM_FILES), salvage=True)
 
 
 def _log_end(directory: Path, connection: apsw.Connection) -> tuple[int, int]:
-    """Term and index of the last entry in a log of any format; zeros if the log has none."""
-    old = _read_old_log(directory, connection)
+    """Return the term and index of the last entry in a log of any format, or zeros if it is empty."""
+    old = _salvage_legacy_log(directory, connection)
     if old is not None:
         return (old.entries[old.last][0], old.last) if old.last in old.entries else (0, 0)
     log = read_log(directory)
     return (log.term_of(log.last), log.last) if log.last > 0 else (0, 0)
 
 
-def _with_log(directory: Path, remains: Remains) -> Remains:
-    """Add the entries that only the log has."""
-    applied, term = remains.last
-    old = _read_old_log(directory, remains.connection)
+def _with_unapplied_entries(directory: Path, offline_data: OfflineData) -> OfflineData:
+    """Return the data with the log entries added that the tables have not applied yet."""
+    applied, term = offline_data.last
+    old = _salvage_legacy_log(directory, offline_data.connection)
     if old is not None:
         indexes = takewhile(old.entries.__contains__, range(applied + 1, old.last + 1))
-        entries = [_entry(index, *old.entries[index]) for index in indexes]
-        lacks = max(old.last - applied - len(entries), int(not old.is_whole))
-        return attrs.evolve(remains, entries=entries, lacks=lacks)
+        entries = [decode_entry(index, *old.entries[index]) for index in indexes]
+        lacks = max(old.last - applied - len(entries), int(not old.is_complete))
+        return attrs.evolve(offline_data, entries=entries, lacks=lacks)
     log = read_log(directory)
     if not goes_on(log, applied, term):
         lacks = max(1, log.last + log.unreadable - applied) if log.unreadable else 0
-        return attrs.evolve(remains, lacks=lacks)
+        return attrs.evolve(offline_data, lacks=lacks)
     entries = [entry_of(log, index) for index in range(applied + 1, log.last + 1)]
-    return attrs.evolve(remains, entries=entries, lacks=log.unreadable)
+    return attrs.evolve(offline_data, entries=entries, lacks=log.unreadable)
 
 
-def _entry(index: int, term: int, data: bytes) -> Entry:
+def decode_entry(index: int, term: int, data: bytes) -> Entry:
     return Entry(index, term, EntryKind(data[0]), data[1:])
 
 
 def entry_of(log: Journal, index: int) -> Entry:
-    """An entry of a log."""
-    return _entry(index, log.term_of(index), log.data(index))
+    """Read and decode the log entry at an index."""
+    return decode_entry(index, log.term_of(index), log.data(index))
 
 
 class _ReadOnlyFiles:
-    """The reading half of :class:`bulletin.core.raft.journal.LogFiles`."""
+    """Implements only the read methods of :class:`bulletin.core.raft.journal.LogFiles`."""
 
     def __init__(self, directory: Path) -> None:
         self._paths: Final = log_paths(directory)
@@ -256,26 +259,26 @@ class _ReadOnlyFiles:
     def content(self, number: int) -> bytes:
         return self.read(number, 0, -1)
 
-    def read(self, number: int, place: int, size: int) -> bytes:
+    def read(self, number: int, offset: int, size: int) -> bytes:
         try:
             with self._paths[number].open("rb") as file:
-                file.seek(place)
+                file.seek(offset)
                 return file.read(size)
         except FileNotFoundError:  # a running server has trimmed its log
             return b""
 
 
 def read_log(directory: Path) -> Journal:
-    """Read a server's log of format 8 or later, up to any damage."""
+    """Open a server's log of format 8 or later read-only. The log ends at the first damage."""
     return Journal(cast("LogFiles", _ReadOnlyFiles(directory)), read_only=True)
 
 
-def _wait(directory: Path, connection: apsw.Connection) -> None:
-    """Wait until the tables have what the log has now."""
-    end = time.monotonic() + PATIENCE
+def _wait_for_catch_up(directory: Path, connection: apsw.Connection) -> None:
+    """Wait until the tables have applied all entries that are now in the log, or until the timeout."""
+    deadline = time.monotonic() + CATCH_UP_TIMEOUT_SECONDS
     last = _log_end(directory, connection)[1]
-    while time.monotonic() < end and last_entry(connection)[0] < last:
-        time.sleep(_LOOK_AGAIN)
+    while time.monotonic() < deadline and last_entry(connection)[0] < last:
+        time.sleep(_POLL_INTERVAL_SECONDS)
 
 
 # The board's state
@@ -283,24 +286,24 @@ def _wait(directory: Path, connection: apsw.Connection) -> None:
 
 @attrs.frozen
 class Contents:
-    """A summary of a board's posts.
+    """Summarises a board's posts.
 
-    :param posts: their number, private messages included.
-    :param last: when the last one was received, in seconds since the epoch; 0: there is none.
+    :param posts: the number of posts, including private messages.
+    :param last: when the last post was received, in seconds since the epoch, or 0 if there is none.
     """
 
     posts: int
     last: float
 
 
-def contents_of(board: Board) -> Contents:
+def summarise_posts(board: Board) -> Contents:
     """Summarise a board's posts."""
     heads = [head for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)]
     return Contents(sum(head.seq for head in heads), max((head.received for head in heads), default=0.0))
 
 
-def board_of(connection: apsw.Connection) -> Board:
-    """Restore a board from its tables, which must have a founding document.
+def load_state_machine(connection: apsw.Connection) -> Board:
+    """Rebuild the state machine from the tables, which must contain a bootstrap document.
 
     :raises Damaged: a row is damaged or missing.
     """
@@ -310,9 +313,9 @@ def board_of(connection: apsw.Connection) -> Board:
 
 
 def apply(board: Board, entry: Entry) -> list[Outcome]:
-    """Apply an entry of the log.
+    """Apply a log entry to the state machine.
 
-    :raises CannotApply: the entry is of another version.
+    :raises CannotApply: an incompatible version wrote the entry.
     """
     outcomes = []
     if entry.kind is EntryKind.OPERATIONS:
@@ -325,13 +328,13 @@ def apply(board: Board, entry: Entry) -> list[Outcome]:
 
 
 def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> Board:
-    """Apply entries of the log to the tables.
+    """Apply log entries to the tables, and return the resulting state machine.
 
-    :param connection: writes to the tables.
-    :raises CannotApply: an entry is of another version.
+    :param connection: a read-write connection to the tables.
+    :raises CannotApply: an incompatible version wrote an entry.
     :raises Damaged: a row is damaged or missing.
     """
-    board = board_of(connection)
+    board = load_state_machine(connection)
     for entry in entries:
         applied = board.applied(apply(board, entry))
         write(connection, [applied], entry.term, OPERATIONS_REMEMBERED)

@@ -1,10 +1,10 @@
-r"""The reference's data: one small file with a checksum, which is replaced atomically.
+r"""Stores the reference's state in one small checksummed file, which is replaced atomically.
 
 ::
 
     "BulletInBoard ranks 1\n" | SHA-256 of the record, 32 bytes | the record (MessagePack)
 
-The file changes when a server with a new name registers, and when a cluster is founded: a few times in the life of a board.
+The file changes only when a server registers under a new name, or a cluster is bootstrapped, so writes are rare.
 """
 
 import hashlib
@@ -18,16 +18,18 @@ from bulletin.storage.filesystem import replace_durably
 
 FILE_NAME: Final = "ranks"
 
-_FAMILY: Final = b"BulletInBoard ranks "
-_MAGIC: Final = _FAMILY + b"1\n"
-_SUM_BYTES: Final = 32
-_FILE_BYTES_MAX: Final = len(_MAGIC) + _SUM_BYTES + RECORD_BYTES_MAX
+_MAGIC_PREFIX: Final = b"BulletInBoard ranks "
+_MAGIC: Final = _MAGIC_PREFIX + b"1\n"
+_CHECKSUM_BYTES: Final = 32
+_FILE_BYTES_MAX: Final = len(_MAGIC) + _CHECKSUM_BYTES + RECORD_BYTES_MAX
 
 
 class RankStore:
-    """The directory of one reference.  Every method blocks.  They may be called from any thread, but only one at a time.
+    """Reads and writes the reference's state in its data directory.
 
-    :param directory: made if it does not exist.
+    Every method blocks. Any thread may call them, but only one at a time.
+
+    :param directory: the data directory, created if necessary.
     """
 
     def __init__(self, directory: Path) -> None:
@@ -35,9 +37,10 @@ class RankStore:
         self._lock = DirectoryLock(directory)
 
     def open(self) -> Record:
-        """Lock the directory, and read its record; an empty one if the directory is new.
+        """Lock the directory and return its record, which is empty if the directory is new.
 
-        :raises StoreError: the data is in use, damaged, unusable or from a newer version.  The message says what to do.
+        :raises StoreError: the data is in use, damaged, unreadable or from a newer version. The message says
+            what to do.
         """
         self._lock.acquire()
         try:
@@ -72,17 +75,21 @@ class RankStore:
             return Record()
         except OSError as error:
             raise StoreError(f"{self._path} cannot be read: {error.strerror}.") from error
-        if data.startswith(_FAMILY) and not data.startswith(_MAGIC) and b"\n" in data[: len(_MAGIC) + 8]:
+        if (
+            data.startswith(_MAGIC_PREFIX)
+            and not data.startswith(_MAGIC)
+            and b"\n" in data[: len(_MAGIC) + 8]
+        ):
             raise StoreError(
                 f"{self._path} was written by a newer version of the reference. Start that version."
             )
-        body = data[len(_MAGIC) + _SUM_BYTES :]
-        whole = data.startswith(_MAGIC + hashlib.sha256(body).digest())
+        body = data[len(_MAGIC) + _CHECKSUM_BYTES :]
+        is_intact = data.startswith(_MAGIC + hashlib.sha256(body).digest())
         try:
-            if whole:
+            if is_intact:
                 return Record.decode(body)
         except ValueError:
-            whole = False
+            is_intact = False
         raise StoreError(
             f"{self._path} is damaged. Move it away, and start the reference again while the servers run: it learns "
             "everything from them."

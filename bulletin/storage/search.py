@@ -1,13 +1,14 @@
-"""The full-text search: a thread that keeps an index up to date, and searches in it.
+"""Implements full-text search with a thread that maintains and queries an index.
 
-The index, ``search.sqlite``, is an FTS5 table of the words in the posts and in their files' names, without their texts.  It only says where to look: a search reads each post
-from the tables, and compares it with the query once more.  So the old text of an edited or deleted post is never found.
+The index, ``search.sqlite``, is a contentless FTS5 table of the words in posts and attachment names. It only
+yields candidates: a search reads each post from the tables and matches it against the query again, so the old
+text of an edited or deleted post is never found.
 
-A post's row number is its Lamport clock, so that SQLite finds the newest posts first, without sorting.  If the file is missing, damaged or
-of another version, the server makes a new one.
+A post's row id is its Lamport clock, which lets SQLite return the newest posts first without sorting. If the
+file is missing, damaged or of another version, the server rebuilds it.
 
-Posting never waits for the index.  The thread collects new posts for some seconds, and pauses after each slice, so that a server that has
-to index everything still has processor time for posts.
+Posting never waits for the index. The thread collects new posts for a few seconds and pauses after each
+batch, so that a server that rebuilds its index still has CPU time for posts.
 """
 
 import contextlib
@@ -37,46 +38,47 @@ from bulletin.core.board.history import (
 from bulletin.core.board.outcome import AmendmentRow, Applied, GoneRow, Post, PostRow, StreamKind
 from bulletin.core.limits import CLOCK_MAX, MIB
 from bulletin.core.store.records import SEQ_BITS, post_key
-from bulletin.storage.database import closed_on_failure
+from bulletin.storage.database import close_on_failure
 from bulletin.storage.filesystem import Files
 from bulletin.storage.machine import CallFromThread, Machine
-from bulletin.storage.server_directory import JOURNALS, SEARCH, ServerDirectory
+from bulletin.storage.server_directory import JOURNAL_SUFFIXES, SEARCH, ServerDirectory
 from bulletin.storage.tables import read_posts, read_removed, read_searchable_text, read_stream, transaction
 from bulletin.storage.worker import Worker
 
-GATHER_SECONDS: Final = 5.0
-"""New posts are indexed every so many seconds, and before each search."""
+INDEX_INTERVAL_SECONDS: Final = 5.0
+"""New posts are indexed at this interval, and before each search."""
 
-SLICE_POSTS: Final = 1000
-"""Posts that are indexed in one transaction.  Each costs half as much as in a transaction of 50."""
+BATCH_POSTS_MAX: Final = 1000
+"""One transaction indexes up to this many posts. The cost per post is half that of a batch of 50."""
 
-SLICE_STREAMS: Final = 100
-"""Streams that are checked for new posts in one slice."""
+BATCH_STREAMS_MAX: Final = 100
+"""One batch checks up to this many streams for new posts."""
 
-REST: Final = 3
-"""After a slice, if there is more to do, the thread pauses this many times as long as the slice took."""
+PAUSE_FACTOR: Final = 3
+"""Between batches, the thread pauses this many times as long as the last batch took."""
 
-FRESH_SECONDS: Final = 0.1
-"""Before a search, index new posts for at most this many seconds."""
+CATCH_UP_TIMEOUT_SECONDS: Final = 0.1
+"""A search first spends at most this long on indexing new posts."""
 
-RETRY_SECONDS: Final = 600.0
-"""If a new index fails, too, the next one is begun after this many seconds."""
+REBUILD_DELAY_SECONDS: Final = 600.0
+"""If a rebuilt index fails too, the next rebuild is delayed by this long."""
 
-ROOM_BYTES: Final = 16 * MIB
-"""Nothing is indexed if the disk has less room than this besides the reserve."""
+FREE_BYTES_MIN: Final = 16 * MIB
+"""Indexing pauses while the disk has less than this free, on top of the reserve."""
 
-MANY: Final = 10_000
-"""If more posts have to be indexed, the operator is told."""
+NOTICE_THRESHOLD_POSTS: Final = 10_000
+"""The operator is notified when the index is behind by more than this many posts."""
 
 VERSION: Final = f"3, Unicode {unicodedata.unidata_version}"
-"""Version of the index, and of Unicode, which decides what a word is."""
+"""The index's version includes the Unicode version, because Unicode defines what a word is."""
 
 _CACHE_KIB: Final = 4096
 _TABLES: Final = (
     "CREATE TABLE about (version TEXT, board BLOB)",
     "CREATE TABLE reached (number INTEGER PRIMARY KEY, seq INTEGER)",
     "CREATE TABLE clocks (key INTEGER PRIMARY KEY, clock INTEGER)",
-    # The words are normalised already.  `prefix` speeds up searches for two-letter beginnings, which very many words have.
+    # The words are already normalised. `prefix` speeds up searches for two-letter prefixes, which match very
+    # many words.
     """CREATE VIRTUAL TABLE posts USING fts5(
         key UNINDEXED, places, words,
         content='', contentless_delete=1, contentless_unindexed=1, tokenize='ascii', prefix='2'
@@ -84,79 +86,79 @@ _TABLES: Final = (
 )
 
 
-class Unusable(Exception):
+class IndexUnusable(Exception):
     """The index cannot be used; the message says why."""
 
 
 @contextlib.contextmanager
-def _usable() -> Iterator[None]:
+def _translate_errors() -> Iterator[None]:
     try:
         yield
     except (apsw.Error, OSError, UnicodeDecodeError) as error:
-        raise Unusable(str(error)) from error
+        raise IndexUnusable(str(error)) from error
 
 
 class SearchIndex:
-    """The index, open.
+    """Wraps the open SQLite file of the full-text index.
 
-    :param board: the id of the cluster whose posts are in it.
-    :raises Unusable: it can neither be opened nor made.
+    :param board: the id of the cluster whose posts are indexed.
+    :raises IndexUnusable: the index can be neither opened nor created.
     """
 
     def __init__(self, path: Path, board: bytes, files: Files) -> None:
-        with _usable():
+        with _translate_errors():
             self._connection = _open(path, files)
-            if not self._is_of(board):
+            if not self._belongs_to(board):
                 self._connection.close()
-                remove(path, files)
+                remove_index(path, files)
                 self._connection = _open(path, files)
                 with transaction(self._connection):
                     for table in _TABLES:
                         self._connection.execute(table)
                     self._connection.execute("INSERT INTO about VALUES (?, ?)", (VERSION, board))
 
-    def _is_of(self, board: bytes) -> bool:
+    def _belongs_to(self, board: bytes) -> bool:
         try:
             about = self._connection.execute("SELECT version, board FROM about").fetchall()
-        except apsw.SQLError:  # it is new
+        except apsw.SQLError:  # a new file has no tables yet
             return False
         return about == [(VERSION, board)]
 
-    def reached(self, number: int) -> int:
-        """The last post of a stream that is in the index, or 0.
+    def last_indexed(self, number: int) -> int:
+        """Return the sequence number of a stream's last indexed post, or 0.
 
         :raises Unusable: the index is damaged.
         """
-        with _usable():
+        with _translate_errors():
             return int(
                 self._connection.execute("SELECT seq FROM reached WHERE number = ?", (number,)).get or 0
             )
 
-    def put(self, posts: Iterable[tuple[int, Post, str]], reached: Mapping[int, int]) -> None:
-        """Add posts, or replace them.
+    def put(self, posts: Iterable[tuple[int, Post, str]], last_indexed: Mapping[int, int]) -> None:
+        """Add posts to the index, replacing their earlier versions.
 
-        :param posts: with their keys and their searchable texts.
-        :param reached: the last post of each stream that is in the index now.
-        :raises Unusable: the index is damaged, or the disk is full.
+        :param posts: the key, post and searchable text of each post.
+        :param last_indexed: maps stream numbers to the sequence number that is now indexed last.
+        :raises IndexUnusable: the index is damaged, or the disk is full.
         """
         rows = [(post.clock, key, places_of(post), " ".join(words_of(text))) for key, post, text in posts]
         rows.sort()  # FTS5 writes a separate segment for each row that is out of order
-        with _usable(), transaction(self._connection):
+        with _translate_errors(), transaction(self._connection):
             self._connection.executemany(
                 "INSERT OR REPLACE INTO posts (rowid, key, places, words) VALUES (?, ?, ?, ?)", rows
             )
             self._connection.executemany(
                 "INSERT OR REPLACE INTO clocks VALUES (?, ?)", [(key, clock) for clock, key, _, _ in rows]
             )
-            self._connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", reached.items())
+            self._connection.executemany("INSERT OR REPLACE INTO reached VALUES (?, ?)", last_indexed.items())
 
-    def forget(self, number: int, seq: int) -> None:
-        """Remove the posts of a stream up to one.
+    def remove_posts(self, number: int, seq: int) -> None:
+        """Remove a stream's posts from the index, up to and including ``seq``.
 
         :raises Unusable: the index is damaged, or the disk is full.
         """
         keys = post_key(number, 0), post_key(number, seq)
-        with _usable(), transaction(self._connection):
+        with _translate_errors(), transaction(self._connection):
             clocks: Any = self._connection.execute(
                 "SELECT clock FROM clocks WHERE key BETWEEN ? AND ?", keys
             ).fetchall()
@@ -164,42 +166,42 @@ class SearchIndex:
                 self._connection.executemany("DELETE FROM posts WHERE rowid = ?", clocks)
                 self._connection.execute("DELETE FROM clocks WHERE key BETWEEN ? AND ?", keys)
 
-    def find(self, wanted: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
-        """Clocks and keys of posts, newest first.
+    def find(self, fts_query: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
+        """Return the clocks and keys of matching posts, newest first.
 
-        :param wanted: see :func:`bulletin.core.board.history.expression`.
-        :param before: only posts with a clock below this one.
-        :param hidden: numbers of streams that are left out.
-        :raises Unusable: the index is damaged.
+        :param fts_query: the result of :func:`bulletin.core.board.history.expression`.
+        :param before: an exclusive upper bound on the posts' clocks.
+        :param hidden: the numbers of the streams to exclude.
+        :raises IndexUnusable: the index is damaged.
         """
         statement = "SELECT rowid, key FROM posts WHERE posts MATCH ? AND rowid < ? ORDER BY rowid DESC"
-        with _usable():
-            rows: Any = self._connection.execute(statement, (wanted, before))
+        with _translate_errors():
+            rows: Any = self._connection.execute(statement, (fts_query, before))
             with contextlib.closing(rows):
                 readable = ((clock, key) for clock, key in rows if (key or 0) >> SEQ_BITS not in hidden)
                 return list(islice(readable, limit))
 
     def close(self) -> None:
         """Close the file."""
-        with contextlib.suppress(apsw.Error):  # the next start looks at it anyway
+        with contextlib.suppress(apsw.Error):  # the next start checks the index anyway
             self._connection.close()
 
 
-def remove(path: Path, files: Files) -> None:
-    """Remove an index that is not open.
+def remove_index(path: Path, files: Files) -> None:
+    """Delete the files of a closed index.
 
-    :raises OSError: it cannot be removed.
+    :raises OSError: a file cannot be removed.
     """
-    for suffix in ("", *JOURNALS):
+    for suffix in ("", *JOURNAL_SUFFIXES):
         with contextlib.suppress(FileNotFoundError):
             files.remove(path.with_name(path.name + suffix))
 
 
 def _open(path: Path, files: Files) -> apsw.Connection:
-    files.open(path, os.O_RDWR | os.O_CREAT).close()  # SQLite would make it readable for others
+    files.open(path, os.O_RDWR | os.O_CREAT).close()  # SQLite would create it world-readable
     connection = apsw.Connection(str(path), vfs=files.vfs)
-    with closed_on_failure(connection):
-        connection.pragma("locking_mode", "exclusive")  # so that there is no file of shared memory
+    with close_on_failure(connection):
+        connection.pragma("locking_mode", "exclusive")  # avoids the shared-memory file
         connection.pragma("journal_mode", "wal")
         connection.pragma("synchronous", "normal")  # syncs only at checkpoints
         connection.pragma("cache_size", -_CACHE_KIB)
@@ -207,11 +209,11 @@ def _open(path: Path, files: Files) -> apsw.Connection:
 
 
 class Searcher:
-    """Keeps the index up to date, and searches in it.
+    """Keeps the index up to date and runs searches, in a worker thread.
 
-    :param tables: a connection that only reads the tables.
-    :param failed: called in the thread if the tables are damaged.
-    :param tell: called in the reactor's thread with notes for the operator.
+    :param tables: a read-only connection to the tables.
+    :param failed: called in the worker thread if the tables are damaged.
+    :param notify: called in the reactor thread with notices for the operator.
     """
 
     def __init__(
@@ -221,227 +223,227 @@ class Searcher:
         machine: Machine,
         call_from_thread: CallFromThread,
         failed: Callable[[Exception], object],
-        tell: Callable[[str], object],
+        notify: Callable[[str], object],
     ) -> None:
         self._tables: Final = tables
         self._directory: Final = directory
         self._path: Final = directory.path / SEARCH
         self._monotonic: Final = machine.monotonic
         self._call_from_thread: Final = call_from_thread
-        self._tell: Final = tell
-        self._told = ""
-        """The note that the operator got, as long as it is true."""
+        self._notify: Final = notify
+        self._active_notice = ""
+        """This notice was sent to the operator and still applies. It is empty if there is none."""
         self._board = b""
-        """The cluster's id; empty while there is no board."""
+        """The cluster's id is empty until the cluster is bootstrapped."""
         self._index: SearchIndex | None = None
-        self._due = 0.0
-        """When to look for new posts."""
+        self._next_run_at = 0.0
+        """The thread next checks for new posts at this time."""
         self._retry_at = 0.0
         """The index is not opened before this time."""
-        self._unseen: int | None = None
-        """The first stream that was not checked since the index was opened; None: all were."""
-        self._unseen_changed: int | None = None
-        """The same for the keys of edited and deleted posts."""
-        self._streams: Final[set[int]] = set()
-        """Streams with posts that may have to be indexed or removed."""
-        self._changed: Final[set[int]] = set()
-        """Keys of posts that were edited or deleted."""
-        self._news: Final[deque[Applied]] = deque()
-        """New rows of the tables that are to be indexed."""
+        self._scan_stream: int | None = None
+        """The full scan after opening the index resumes at this stream. None means that it is complete."""
+        self._scan_changed_key: int | None = None
+        """The scan of edited and deleted posts resumes after this key. None means that it is complete."""
+        self._dirty_streams: Final[set[int]] = set()
+        """These streams may have posts to index or remove."""
+        self._changed_keys: Final[set[int]] = set()
+        """These keys belong to edited or deleted posts that need reindexing."""
+        self._new_rows: Final[deque[Applied]] = deque()
+        """These rows were written to the tables and have not been examined yet."""
         self._indexed = 0
-        """Posts indexed since the index was last complete."""
+        """This counts the posts indexed since the index was last up to date."""
         self.worker: Final = Worker("bulletin-search", machine, call_from_thread, failed, self._idle)
 
-    # In the reactor's thread
+    # Called in the reactor thread
 
     def begin(self, board: bytes) -> None:
-        """Begin to index a board's tables.  An index of an earlier state of the same board is brought up to date."""
-        self.worker.do(partial(self._begin, board))
+        """Start indexing a board's tables. An outdated index of the same board is brought up to date."""
+        self.worker.submit(partial(self._begin, board))
 
-    def stored(self, applied: Applied) -> None:
-        """Note rows that were written to the tables."""
-        self._news.append(applied)
+    def on_rows_written(self, applied: Applied) -> None:
+        """Queue newly written rows for indexing."""
+        self._new_rows.append(applied)
 
     def search(self, query: SearchQuery, hidden: Iterable[int], done: Callable[[Page], object]) -> None:
         """Find posts, newest first.
 
         :param hidden: the numbers of the query's hidden channels.
         """
-        self.worker.do(partial(self._search, query, frozenset(hidden)), done)
+        self.worker.submit(partial(self._search, query, frozenset(hidden)), done)
 
-    # In the thread
+    # Called in the worker thread
 
     def _begin(self, board: bytes) -> None:
         self._board = board
-        self._look_at_all()
-        self._due = 0.0
+        self._start_full_scan()
+        self._next_run_at = 0.0
 
-    def _look_at_all(self) -> None:
-        self._unseen = 1
-        self._unseen_changed = 0  # a power cut may have taken the index's last changes
+    def _start_full_scan(self) -> None:
+        self._scan_stream = 1
+        self._scan_changed_key = 0  # a power loss may have undone the index's last changes
 
     def _idle(self) -> float | None:
         if not self._board:
             return None
-        begun = self._monotonic()
-        if begun >= self._due:
-            more = self._follow()
+        started_at = self._monotonic()
+        if started_at >= self._next_run_at:
+            more = self._index_batch()
             now = self._monotonic()
-            self._due = now + (REST * (now - begun) if more else GATHER_SECONDS)
-        return max(0.0, self._due - begun)
+            self._next_run_at = now + (PAUSE_FACTOR * (now - started_at) if more else INDEX_INTERVAL_SECONDS)
+        return max(0.0, self._next_run_at - started_at)
 
-    def _follow(self) -> bool:
-        """Index a slice of posts, as far as that is possible; returns whether there are more."""
-        self._take_news()
+    def _index_batch(self) -> bool:
+        """Index one batch of posts if possible, and return whether more remain."""
+        self._drain_new_rows()
         try:
-            index = self._opened()
-            if index is None or not self._is_behind() or not self._has_room():
+            index = self._open_index()
+            if index is None or not self._is_behind() or not self._has_free_space():
                 return False
-            keys, reached = self._next_posts(index)
+            keys, last_indexed = self._next_posts(index)
             if keys:
-                index.put(list(self._read(keys)), reached)
-        except Unusable as error:
-            self._give_up(error)
+                index.put(list(self._read(keys)), last_indexed)
+        except IndexUnusable as error:
+            self._discard_index(error)
             return False
         self._indexed += len(keys)
         if not self._is_behind():
             self._indexed = 0
-            self._told = ""
+            self._active_notice = ""
             return False
-        if self._indexed > MANY:
-            self._say(
+        if self._indexed > NOTICE_THRESHOLD_POSTS:
+            self._notify_once(
                 f"The server makes a new search index in {self._directory.path}. Until it is complete, searches miss posts."
             )
         return True
 
     def _read(self, keys: list[int]) -> Iterator[tuple[int, Post, str]]:
-        """Posts with their keys and their searchable texts."""
+        """Yield the key, post and searchable text for each key."""
         for key, post in read_posts(self._tables, keys):
             yield key, post, read_searchable_text(self._tables, post)
 
-    def _take_news(self) -> None:
-        while self._news:
-            for row in self._news.popleft().rows:
+    def _drain_new_rows(self) -> None:
+        while self._new_rows:
+            for row in self._new_rows.popleft().rows:
                 if isinstance(row, GoneRow) or (
                     isinstance(row, PostRow) and row.post.kind is not StreamKind.FILE
                 ):
-                    self._streams.add(row.number)
+                    self._dirty_streams.add(row.number)
                 elif isinstance(row, AmendmentRow):
-                    self._changed.add(post_key(row.number, row.seq))
+                    self._changed_keys.add(post_key(row.number, row.seq))
 
-    def _opened(self) -> SearchIndex | None:
-        """The index; None if it is too early to try to open it again.
+    def _open_index(self) -> SearchIndex | None:
+        """Return the open index, or None if it is too early to retry opening it.
 
         :raises Unusable: the index cannot be opened.
         """
         if self._index is None and self._monotonic() >= self._retry_at:
             self._index = SearchIndex(self._path, self._board, self._directory.files)
-            self._look_at_all()
+            self._start_full_scan()
         return self._index
 
     def _is_behind(self) -> bool:
-        """Whether there may be something to index."""
+        """Return whether there may be posts left to index."""
         return (
-            self._unseen is not None
-            or self._unseen_changed is not None
-            or bool(self._streams or self._changed)
+            self._scan_stream is not None
+            or self._scan_changed_key is not None
+            or bool(self._dirty_streams or self._changed_keys)
         )
 
-    def _has_room(self) -> bool:
-        """Whether the index may grow."""
-        if self._directory.can_spare(ROOM_BYTES):
+    def _has_free_space(self) -> bool:
+        """Return whether the disk has space for the index to grow, and notify the operator if not."""
+        if self._directory.has_free_space(FREE_BYTES_MIN):
             return True
-        self._say(
+        self._notify_once(
             f"There is too little room in {self._directory.path} for the search index, so searches miss the latest posts. Free"
-            f" {ROOM_BYTES // MIB} MiB there."
+            f" {FREE_BYTES_MIN // MIB} MiB there."
         )
         return False
 
     def _next_posts(self, index: SearchIndex) -> tuple[list[int], dict[int, int]]:
-        """Keys of the posts to index now, and the last post of each stream that is in the index then."""
-        if not self._streams and self._unseen is not None:
-            self._streams.update(range(self._unseen, self._unseen + SLICE_STREAMS))
-            self._unseen += SLICE_STREAMS
-        if not self._changed and self._unseen_changed is not None:
+        """Return the keys of the next posts to index, and the last sequence number that this covers in each stream."""
+        if not self._dirty_streams and self._scan_stream is not None:
+            self._dirty_streams.update(range(self._scan_stream, self._scan_stream + BATCH_STREAMS_MAX))
+            self._scan_stream += BATCH_STREAMS_MAX
+        if not self._changed_keys and self._scan_changed_key is not None:
             statement = "SELECT key FROM changed WHERE key > ? ORDER BY key LIMIT ?"
-            rows: Any = self._tables.execute(statement, (self._unseen_changed, SLICE_POSTS))
-            self._changed.update(key for (key,) in rows)
-            self._unseen_changed = max(self._changed, default=None)
-        keys = [self._changed.pop() for _ in range(min(len(self._changed), SLICE_POSTS))]
-        reached = {}
-        for number in list(islice(self._streams, SLICE_STREAMS)):
+            rows: Any = self._tables.execute(statement, (self._scan_changed_key, BATCH_POSTS_MAX))
+            self._changed_keys.update(key for (key,) in rows)
+            self._scan_changed_key = max(self._changed_keys, default=None)
+        keys = [self._changed_keys.pop() for _ in range(min(len(self._changed_keys), BATCH_POSTS_MAX))]
+        last_indexed = {}
+        for number in list(islice(self._dirty_streams, BATCH_STREAMS_MAX)):
             stream = read_stream(self._tables, number)
             if stream is None:
-                self._unseen = None
+                self._scan_stream = None
             if stream is None or stream.kind is StreamKind.FILE:
-                self._streams.discard(number)
+                self._dirty_streams.discard(number)
                 continue
             removed, _ = read_removed(self._tables, number)
             if removed:
-                index.forget(number, removed)
-            first = max(index.reached(number), removed) + 1
-            last = min(stream.seq, first + SLICE_POSTS - len(keys) - 1)
+                index.remove_posts(number, removed)
+            first = max(index.last_indexed(number), removed) + 1
+            last = min(stream.seq, first + BATCH_POSTS_MAX - len(keys) - 1)
             if first <= last:
                 keys += [post_key(number, seq) for seq in range(first, last + 1)]
-                reached[number] = last
+                last_indexed[number] = last
             if last >= stream.seq:
-                self._streams.discard(number)
-        return keys, reached
+                self._dirty_streams.discard(number)
+        return keys, last_indexed
 
-    def _give_up(self, error: Unusable) -> None:
-        """Remove the index.  A new one is made at once, or after a pause if that fails, too."""
-        self._retry_at = self._monotonic() + (RETRY_SECONDS if self._told else 0.0)
-        self._say(
+    def _discard_index(self, error: IndexUnusable) -> None:
+        """Delete the index. It is rebuilt at once, or after a delay if it has failed before."""
+        self._retry_at = self._monotonic() + (REBUILD_DELAY_SECONDS if self._active_notice else 0.0)
+        self._notify_once(
             f"The search index in {self._directory.path} cannot be used ({error}). The server makes a new one."
         )
         self._close_index()
-        with contextlib.suppress(OSError):  # then it cannot be opened either
-            remove(self._path, self._directory.files)
+        with contextlib.suppress(OSError):  # reopening will fail too, and retry the removal
+            remove_index(self._path, self._directory.files)
 
     def _close_index(self) -> None:
         if self._index is not None:
             self._index.close()
             self._index = None
 
-    def _say(self, what: str) -> None:
-        """Tell the operator, once."""
-        if not self._told:
-            self._told = what
-            self._call_from_thread(self._tell, what)
+    def _notify_once(self, notice: str) -> None:
+        """Send a notice to the operator, unless an earlier one still applies."""
+        if not self._active_notice:
+            self._active_notice = notice
+            self._call_from_thread(self._notify, notice)
 
     def _search(self, query: SearchQuery, hidden: frozenset[int]) -> Page:
         phrases = phrases_of(query.text)
         if not phrases or not self._board:
             return Page((), more=False)
-        until = self._monotonic() + FRESH_SECONDS
-        while self._follow() and self._monotonic() < until:
+        deadline = self._monotonic() + CATCH_UP_TIMEOUT_SECONDS
+        while self._index_batch() and self._monotonic() < deadline:
             pass
         if self._index is None:
             return Page((), more=False)
         try:
-            return page_of(self._found(self._index, query, phrases, hidden), query)
-        except Unusable as error:
-            self._give_up(error)
+            return page_of(self._matching_posts(self._index, query, phrases, hidden), query)
+        except IndexUnusable as error:
+            self._discard_index(error)
             return Page((), more=False)
 
-    def _found(
+    def _matching_posts(
         self, index: SearchIndex, query: SearchQuery, phrases: tuple[Phrase, ...], hidden: frozenset[int]
     ) -> Iterator[Post]:
-        """All posts that match, newest first."""
-        wanted = expression(query, phrases)
+        """Yield all matching posts, newest first."""
+        fts_query = expression(query, phrases)
         before = CLOCK_MAX + 1 if query.before is None else min(query.before, CLOCK_MAX + 1)
         while True:
-            places = index.find(wanted, before, hidden, query.limit + 1)
-            for start in range(0, len(places), SLICE_POSTS):
-                keys = [key for _, key in places[start : start + SLICE_POSTS]]
+            candidates = index.find(fts_query, before, hidden, query.limit + 1)
+            for start in range(0, len(candidates), BATCH_POSTS_MAX):
+                keys = [key for _, key in candidates[start : start + BATCH_POSTS_MAX]]
                 for _, post, text in self._read(keys):
                     if may_read(query, post) and finds(phrases, text):
                         yield post
-            if len(places) <= query.limit:
+            if len(candidates) <= query.limit:
                 return
-            before = places[-1][0]
+            before = candidates[-1][0]
 
     def close(self) -> None:
-        """Close the files; called in the thread, after all jobs."""
+        """Close the index and the tables. This runs in the worker thread after all jobs."""
         self._close_index()
         self._tables.close()

@@ -1,14 +1,15 @@
-"""A server's directory.
+"""Manages a server's data directory: its lock, its free space and damaged data.
 
 ::
 
     lock               held by the process that uses the directory
-    log.1, log.2, …    the log
-    board.sqlite       the tables, with SQLite's files beside it
+    log.1, log.2, …    the Raft log
+    board.sqlite       the tables, with SQLite's journal files next to it
     search.sqlite      the full-text index
-    copy.sqlite        a snapshot for another server; incoming.sqlite and snapshot.sqlite: one from another server
-    damage             exists if the data was found to be damaged, and says why
-    damaged            a folder with the data that was moved there because it was damaged
+    copy.sqlite        a snapshot being sent to another server
+    incoming.sqlite    a snapshot being received; renamed to snapshot.sqlite when complete
+    damage             marks the data as damaged, and holds the reason
+    damaged            a directory that holds quarantined data
 """
 
 import contextlib
@@ -23,46 +24,46 @@ import apsw
 from bulletin.core import invocation
 from bulletin.core.limits import MIB
 from bulletin.core.store.interface import StoreError, StoreFull
-from bulletin.storage.directory import LOCK_NAME, sync_name
+from bulletin.storage.directory import LOCK_NAME, sync_parent
 from bulletin.storage.filesystem import Files, replace_durably
 
 DATABASE: Final = "board.sqlite"
 SEARCH: Final = "search.sqlite"
-DAMAGE: Final = "damage"
+DAMAGE_MARKER: Final = "damage"
 DAMAGED: Final = "damaged"
-_MOVING: Final = "damaged.new"
-"""The name of the folder until everything is in it."""
+_QUARANTINE_IN_PROGRESS: Final = "damaged.new"
+"""The quarantine directory has this name until all files have been moved into it."""
 WAL: Final = "-wal"
 SHM: Final = "-shm"
-JOURNALS: Final = (WAL, SHM)
-"""SQLite's files beside a database: the write-ahead log, and its index."""
-_OBSOLETE: Final = ("ballast", "founding")
-"""Files of earlier versions."""
+JOURNAL_SUFFIXES: Final = (WAL, SHM)
+"""SQLite keeps the write-ahead log and its index in files with these suffixes."""
+_OBSOLETE_FILES: Final = ("ballast", "founding")
+"""Only earlier versions used these files."""
 
 _REASON_BYTES_MAX: Final = 4096
-_FULL: Final = (errno.ENOSPC, errno.EDQUOT)
+_DISK_FULL_ERRNOS: Final = (errno.ENOSPC, errno.EDQUOT)
 
 
-def is_full(error: Exception, connection: apsw.Connection | None = None) -> bool:
-    """Whether an error says that the disk is full.
+def is_disk_full(error: Exception, connection: apsw.Connection | None = None) -> bool:
+    """Return whether an error means that the disk is full.
 
-    :param connection: the one that raised the error.  SQLite reports an exceeded quota, and a WAL index that cannot grow, as I/O errors;
-        only the connection knows the system's error.
+    :param connection: the connection that raised the error. SQLite reports an exceeded quota, or a WAL index
+        that cannot grow, as a generic I/O error, and only the connection knows the errno.
     """
     if isinstance(error, OSError):
-        return error.errno in _FULL
+        return error.errno in _DISK_FULL_ERRNOS
     if isinstance(error, apsw.IOError):
         writes = (apsw.SQLITE_IOERR_WRITE, apsw.SQLITE_IOERR_SHMSIZE)
         code: int | None = getattr(error, "extendedresult", None)
-        return code in writes and connection is not None and connection.system_errno in _FULL
+        return code in writes and connection is not None and connection.system_errno in _DISK_FULL_ERRNOS
     return isinstance(error, apsw.FullError | StoreFull)
 
 
 class ServerDirectory:
-    """A server's directory, which one process at a time can lock.
+    """Represents a server's data directory, which one process at a time can lock.
 
-    :param path: made if it does not exist.
-    :param reserve: bytes that must be free for a start.
+    :param path: the directory, created if necessary.
+    :param reserve: the number of bytes that must be free for the server to start.
     """
 
     def __init__(self, path: Path, files: Files, reserve: int = 0) -> None:
@@ -74,28 +75,31 @@ class ServerDirectory:
         self._identity: object = None
 
     def acquire(self, clean_up: Callable[[], object] = lambda: None) -> None:
-        """Lock the directory, and sync its name.
+        """Lock the directory, make it durable and check its free space.
 
-        :param clean_up: called before the free space is checked, since temporary files may be what fills the disk.
-        :raises StoreBusy: another process has it.
+        :param clean_up: called before the free space is checked, because temporary files may be filling the
+            disk.
+        :raises StoreBusy: another process holds the lock.
         :raises StoreFull: the disk is full.
-        :raises StoreError: the directory cannot be made or used.
+        :raises StoreError: the directory cannot be created or used.
         """
         try:
             self._lock.acquire()
         except StoreError as error:
-            if isinstance(error.__cause__, OSError) and is_full(error.__cause__):
-                raise self.full() from error
+            if isinstance(error.__cause__, OSError) and is_disk_full(error.__cause__):
+                raise self.disk_full_error() from error
             raise
         try:
-            if not self.files.exists(self.database):  # its maker may have ended before the sync
-                sync_name(self.path.resolve(), self.files.sync)
+            if not self.files.exists(
+                self.database
+            ):  # the process that created the directory may have died before the sync
+                sync_parent(self.path.resolve(), self.files.sync)
             clean_up()
-            if not self.can_spare(0):
-                raise self.full()
+            if not self.has_free_space(0):
+                raise self.disk_full_error()
         except OSError as error:
             self.release()
-            raise self.refusal(error) from error
+            raise self.to_store_error(error) from error
         except StoreError:
             self.release()
             raise
@@ -105,22 +109,22 @@ class ServerDirectory:
         self._lock.release()
 
     def remove_obsolete(self) -> None:
-        """Remove files of earlier versions that take room.
+        """Remove files that only earlier versions used, to free their space.
 
-        :raises OSError: one cannot be removed.
+        :raises OSError: a file cannot be removed.
         """
-        for name in _OBSOLETE:
+        for name in _OBSOLETE_FILES:
             with contextlib.suppress(FileNotFoundError):
                 self.files.remove(self.path / name)
 
     # Damage
 
-    def damage(self) -> str | None:
-        """The reason that :meth:`note_damage` has stored; None if there is none.
+    def damage_reason(self) -> str | None:
+        """Return the reason that :meth:`mark_damaged` recorded, or None if the data is not marked as damaged.
 
         :raises OSError: the reason cannot be read.
         """
-        for name in (DAMAGE, DAMAGED):  # earlier versions had a file of the second name
+        for name in (DAMAGE_MARKER, DAMAGED):  # earlier versions named the marker file "damaged"
             with contextlib.suppress(FileNotFoundError, IsADirectoryError):
                 file = self.files.open(self.path / name, os.O_RDONLY)
                 try:
@@ -129,62 +133,63 @@ class ServerDirectory:
                     file.close()
         return None
 
-    def note_damage(self, why: str) -> None:
-        """Store why the data is damaged, so that the next start moves it away.
+    def mark_damaged(self, reason: str) -> None:
+        """Record why the data is damaged, so that the next start quarantines it.
 
         :raises OSError: the reason cannot be written.
         """
-        replace_durably(self.path / DAMAGE, why.encode()[:_REASON_BYTES_MAX], self.files)
+        replace_durably(self.path / DAMAGE_MARKER, reason.encode()[:_REASON_BYTES_MAX], self.files)
 
-    def put_aside(self, why: str) -> str:
-        """Move everything into the folder ``damaged``.
+    def quarantine(self, reason: str) -> str:
+        """Move all data into the ``damaged`` directory.
 
-        :returns: a note for the operator.
-        :raises StoreError: there is such a folder already.
-        :raises OSError: some files may not be moved yet.  The next start moves the rest.
+        :returns: a notice for the operator.
+        :raises StoreError: that directory already exists.
+        :raises OSError: some files may not have been moved. The next start moves the rest.
         """
         target = self.path / DAMAGED
         if self.files.exists(target):
             raise StoreError(
-                f"The data in {self.path} is damaged ({why}), like that in {target} before. The disk may be failing: check it. To"
+                f"The data in {self.path} is damaged ({reason}), like that in {target} before. The disk may be failing: check it. To"
                 f" go on, move {target} away, and start the server again."
             )
-        self.files.make_directory(self.path / _MOVING)
+        self.files.make_directory(self.path / _QUARANTINE_IN_PROGRESS)
         self.files.sync(self.path)
-        self.finish_putting_aside()
+        self.finish_quarantine()
         return (
-            f"The data in {self.path} was damaged ({why}). It is in {target} now. The server begins anew, and copies everything from"
+            f"The data in {self.path} was damaged ({reason}). It is in {target} now. The server begins anew, and copies everything from"
             f" the others. Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor')}"
         )
 
-    def finish_putting_aside(self) -> None:
-        """Finish moving damaged data, if that was interrupted.
+    def finish_quarantine(self) -> None:
+        """Complete a quarantine that is in progress or was interrupted.
 
-        :raises OSError: some files may not be moved yet.
+        :raises OSError: some files may not have been moved.
         """
-        moving, files = self.path / _MOVING, self.files
+        moving, files = self.path / _QUARANTINE_IN_PROGRESS, self.files
         if not files.exists(moving):
             return
         for name in files.names(self.path):
-            if name not in {LOCK_NAME, _MOVING}:
+            if name not in {LOCK_NAME, _QUARANTINE_IN_PROGRESS}:
                 files.rename(self.path / name, moving / name)
         files.sync(moving)
         files.rename(moving, self.path / DAMAGED)
         files.sync(self.path)
 
-    # In use
+    # Checks while the server runs
 
-    def note_database(self) -> None:
-        """Remember which file the database is, for :meth:`lost`.
+    def record_database_identity(self) -> None:
+        """Record the identity of the database file for :meth:`replacement_error`.
 
-        :raises OSError: the system does not say.
+        :raises OSError: the file cannot be examined.
         """
         self._identity = self.files.identity(self.database)
 
-    def lost(self) -> StoreError | None:
-        """The error for a directory that was removed or replaced while the server used it; None if it is in place.
+    def replacement_error(self) -> StoreError | None:
+        """Return an error if the database was removed or replaced while in use, otherwise None.
 
-        Open files stay usable after their removal.  So the server would go on without noticing, and lose everything when it ends.
+        Open files remain usable after they are unlinked, so without this check the server would keep running
+        and lose all data on exit.
         """
         try:
             if self.files.identity(self.database) == self._identity:
@@ -192,33 +197,33 @@ class ServerDirectory:
         except (FileNotFoundError, NotADirectoryError):
             pass
         except OSError:
-            return None  # the next write will tell
+            return None  # the next write will report the problem
         return StoreError(
             f"The files in {self.path} were removed or replaced while the server was running. Put them back as they"
             " were, then start the server again."
         )
 
-    def can_spare(self, size: int) -> bool:
-        """Whether the disk has room for so many bytes besides the reserve."""
+    def has_free_space(self, size: int) -> bool:
+        """Return whether the disk has ``size`` bytes free on top of the reserve."""
         try:
             return self.files.free(self.path) - size >= self._reserve
         except OSError:
-            return False  # the next write will tell
+            return False  # the next write will report the problem
 
-    def full(self, size: int = 0) -> StoreFull:
-        """The error for a full disk.
+    def disk_full_error(self, size: int = 0) -> StoreFull:
+        """Return the error for a full disk.
 
-        :param size: bytes that are needed besides the reserve.
+        :param size: the number of bytes needed on top of the reserve.
         """
         needed = max(1, -(-(self._reserve + size) // MIB))
         return StoreFull(
             f"The disk of {self.path} is full. Free at least {needed} MiB there. If the server has stopped, start it again."
         )
 
-    def refusal(self, error: OSError) -> StoreError:
-        """The store's error for an error of the system."""
-        if is_full(error):
-            return self.full()
+    def to_store_error(self, error: OSError) -> StoreError:
+        """Convert an operating system error into a store error."""
+        if is_disk_full(error):
+            return self.disk_full_error()
         return StoreError(
             f"Cannot use {self.path}: {error.strerror or error}. Check the disk and the permissions."
         )

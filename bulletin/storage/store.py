@@ -1,13 +1,14 @@
-"""The tables of a server in use: threads that write, read, search and copy them.
+"""Implements a running server's store, with threads that write, read, search and snapshot the tables.
 
 ::
 
-    reactor    write ──▶ tables thread   ──▶ board.sqlite      all that came meanwhile in one transaction, without a sync
-               page  ──▶ reader thread   ◀── board.sqlite
-               search ─▶ searcher thread ◀── search.sqlite, board.sqlite
-               copy  ──▶ copier thread   ──▶ copy.sqlite       for another server; starts when it is needed
+    reactor    write    ──▶ tables thread   ──▶ board.sqlite   all queued writes in one transaction, no fsync
+               page     ──▶ reader thread   ◀── board.sqlite
+               search   ──▶ search thread   ◀── search.sqlite, board.sqlite
+               snapshot ──▶ snapshot thread ──▶ copy.sqlite    for another server; started on demand
 
-A power cut may take the last transactions.  The log has their entries, and is trimmed only after :meth:`Store.sync`.
+A power loss may undo the last transactions. Their entries are still in the log, which is trimmed only after
+:meth:`Store.sync`.
 """
 
 import contextlib
@@ -32,11 +33,16 @@ from bulletin.core.store.snapshots import Piece
 from bulletin.storage import database
 from bulletin.storage.history import read_page
 from bulletin.storage.machine import CallFromThread, ClosingLogFiles, Machine
-from bulletin.storage.migrations import old_log, remove_old_log, take_over, upgrade
+from bulletin.storage.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
 from bulletin.storage.offline_reader import read_log
 from bulletin.storage.search import Searcher
-from bulletin.storage.server_directory import WAL, ServerDirectory, is_full
-from bulletin.storage.snapshots import Copier, IncomingCopy, finish_install, remove_copies
+from bulletin.storage.server_directory import WAL, ServerDirectory, is_disk_full
+from bulletin.storage.snapshots import (
+    SnapshotReceiver,
+    SnapshotSource,
+    finish_install,
+    remove_stale_snapshots,
+)
 from bulletin.storage.tables import (
     found,
     goes_on,
@@ -51,27 +57,27 @@ from bulletin.storage.tables import (
 )
 from bulletin.storage.worker import Worker
 
-ERASE_SECONDS: Final = 10.0
+ERASE_DELAY_SECONDS: Final = 10.0
 """Deleted texts stay in the write-ahead log for at most about this long."""
 
-LOOK_SECONDS: Final = 1.0
-"""Seconds between two checks that the directory still exists."""
+CHECK_INTERVAL_SECONDS: Final = 1.0
+"""The store checks at this interval that its directory still exists, and retries a blocked checkpoint."""
 
-ROW_BYTES: Final = 512
-"""Rough size of a row that waits to be written, without a post's text."""
+ROW_OVERHEAD_BYTES: Final = 512
+"""A queued row counts as this many bytes of backlog, in addition to a post's text."""
 
 
 _Write = tuple[Applied, int, int, Callable[[], object]]
-"""Rows, the term of the last entry that they are from, their bytes, and a callback for when readers see them."""
+"""A queued write has the rows, the term of their last entry, their size, and a callback for when they are readable."""
 
 
 @attrs.frozen
 class Tuning:
-    """Settings for tests and benchmarks.
+    """Holds the settings that tests and benchmarks override.
 
-    :param window: number of operations that the board remembers.
-    :param reserve: bytes that must be free for a start.
-    :param search: whether there is a full-text index; without it nothing is found.
+    :param window: the size of the deduplication window, in operations.
+    :param reserve: the number of bytes that must be free for the server to start.
+    :param search: whether to keep a full-text index. Without it, searches return nothing.
     """
 
     window: int = OPERATIONS_REMEMBERED
@@ -80,13 +86,13 @@ class Tuning:
 
 
 class Store:
-    """Implements :class:`bulletin.core.store.interface.Store`.
+    """Implements :class:`bulletin.core.store.interface.Store`, which documents the public methods, on SQLite.
 
-    :param directory: one per server; made if it does not exist.
-    :param name: the server's label, for operators.
-    :param failed: called in the reactor's thread when the server has to end.
-    :param tell: called in the reactor's thread with notes for the operator.
-    :param has_journal: False if etcd has the log.
+    :param directory: the server's own data directory, created if necessary.
+    :param name: the server's name, as shown to operators.
+    :param failed: called in the reactor thread with an error after which the server must exit.
+    :param tell: called in the reactor thread with notices for the operator.
+    :param has_journal: False if the log is kept in etcd.
     """
 
     def __init__(
@@ -107,55 +113,54 @@ class Store:
         self._name: Final = name
         self._call_from_thread: Final = call_from_thread
         self._failed: Final = failed
-        self._tell: Final = tell
+        self._notify: Final = tell
         self._has_journal: Final = has_journal
         self._journal: Journal | None = None
         self._log_files: ClosingLogFiles | None = None
         self._notes: Final[list[str]] = []
-        """Notes for the operator about this start."""
+        """These notices tell the operator what happened during this start."""
         self.backlog = 0
-        """Rough number of bytes that wait to be written to the tables."""
-        self._numbers: Final[dict[str, int]] = {}
-        """The number of each stream, by its name."""
-        self._waiting: Final[deque[_Write]] = deque()
+        """The backlog estimates how many bytes are waiting to be written to the tables."""
+        self._stream_numbers: Final[dict[str, int]] = {}
+        """Maps each stream's name to its number."""
+        self._queued_writes: Final[deque[_Write]] = deque()
         self._erased = 0
-        """See :class:`bulletin.core.board.outcome.Marks`."""
+        """This mirrors ``erased`` of :class:`bulletin.core.board.outcome.Marks` as of the last write."""
         self._erase_at: float | None = None
-        """When to remove deleted texts from the write-ahead log."""
-        self._look_at = 0.0
-        self._copier: Copier | None = None
+        """Deleted texts are purged from the write-ahead log at this time."""
+        self._next_check_at = 0.0
+        self._snapshot_source: SnapshotSource | None = None
         self._threads: list[tuple[Worker, Callable[[], Any]]] = []
-        """The running workers in the order of their start, each with a function that closes its files."""
+        """The running workers are listed in start order, each with a function that closes its files."""
         self._is_installing = False
         self._close_after_install: Callable[[], object] | None = None
 
-    # The start
+    # Opening
 
     def open(self) -> Opened:
-        """See :class:`bulletin.core.store.interface.Store`, also for the other public methods."""
         directory = self._directory
-        directory.acquire(partial(remove_copies, directory))
+        directory.acquire(partial(remove_stale_snapshots, directory))
         try:
-            directory.finish_putting_aside()
+            directory.finish_quarantine()
             finish_install(directory)
             directory.remove_obsolete()
-            why = directory.damage()
-            if why is None:
+            reason = directory.damage_reason()
+            if reason is None:
                 try:
                     return self._open()
                 except database.DAMAGE as error:
-                    why = str(error)
-            self._refuse_if_alone(why)
-            self._notes.append(directory.put_aside(why))
+                    reason = str(error)
+            self._refuse_if_only_voter(reason)
+            self._notes.append(directory.quarantine(reason))
             return self._open()
         except BaseException as error:
             directory.release()
             if isinstance(error, apsw.Error | OSError):
-                raise self._explained(error) from error
+                raise self._to_store_error(error) from error
             raise
 
-    def _refuse_if_alone(self, why: str) -> None:
-        """Keep damaged data in place if no other server has a vote: nobody could become the leader, and send a copy."""
+    def _refuse_if_only_voter(self, reason: str) -> None:
+        """Raise instead of quarantining damaged data if this is the only voter, since no leader could send a snapshot."""
         try:
             connection = database.open_reader(self._directory.database, self._directory.files)
         except apsw.Error:
@@ -166,16 +171,15 @@ class Store:
                 roster = Roster.at(document, read_marks(connection).roster)
                 if len(roster.voters) == 1:
                     raise StoreError(
-                        f"The data in {self._directory.path} is damaged ({why}), and no other server has a vote. If others have a copy,"
+                        f"The data in {self._directory.path} is damaged ({reason}), and no other server has a vote. If others have a copy,"
                         f" go on from it: {invocation.command(invocation.ADMIN, 'rescue', '--help')}. Otherwise, restore a backup."
                     )
 
     def _open(self) -> Opened:
         directory, files, machine = self._directory, self._directory.files, self._machine
         if not files.exists(directory.database):
-            if files.exists(
-                directory.path / (directory.database.name + WAL)
-            ):  # SQLite would apply it to a new database
+            # SQLite would apply a leftover write-ahead log to the new database.
+            if files.exists(directory.path / (directory.database.name + WAL)):
                 raise Damaged("the database is missing")
             database.create(directory.database, machine.random_bytes(ID_BYTES), self._name, files)
         database.check_header(directory.database, files)
@@ -191,35 +195,37 @@ class Store:
             database.check_structure(connection)
             with contextlib.suppress(apsw.BusyError):  # another program reads the database
                 connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE)
-            remove_old_log(directory)
+            remove_legacy_log(directory)
             opened = self._read(connection)
             if not self._has_journal:
-                self._refuse_if_log_has_more(opened)
+                self._refuse_unapplied_entries(opened)
             readers = []
             for _ in range(1 + self._tuning.search):
                 readers.append(database.open_reader(directory.database, files))
                 on_failure.callback(readers[-1].close)
-            directory.note_database()
+            directory.record_database_identity()
             on_failure.pop_all()
         self._connection = connection
         self._member = opened.member
-        self._incoming = IncomingCopy(directory)
-        self._reads, *search = readers
-        self._writer = self._worker("bulletin-tables", self._idle)
-        self._reader = self._worker("bulletin-reader", self._look)
+        self._incoming = SnapshotReceiver(directory)
+        self._read_connection, *search = readers
+        self._writer = self._start_worker("bulletin-tables", self._purge_wal)
+        self._reader = self._start_worker("bulletin-reader", self._check_directory)
         self._searcher = (
-            Searcher(search[0], directory, machine, self._call_from_thread, self._report, self._tell)
+            Searcher(
+                search[0], directory, machine, self._call_from_thread, self._report_failure, self._notify
+            )
             if search
             else None
         )
-        self._threads = [(self._writer, self._close_tables), (self._reader, self._reads.close)]
+        self._threads = [(self._writer, self._close_tables), (self._reader, self._read_connection.close)]
         if self._searcher is not None:
             self._threads.append((self._searcher.worker, self._searcher.close))
-        self._begin(opened)
+        self._on_opened(opened)
         return opened
 
-    def _refuse_if_log_has_more(self, opened: Opened) -> None:
-        """Refuse to use etcd for the log if only the server's own log has the latest posts."""
+    def _refuse_unapplied_entries(self, opened: Opened) -> None:
+        """Refuse to switch to etcd while the local log has entries that the tables lack."""
         if opened.document is None or opened.board is None:
             return
         marks = opened.board.marks
@@ -232,17 +238,17 @@ class Store:
                 )
 
     def _open_journal(self, connection: apsw.Connection, files: ClosingLogFiles) -> Journal:
-        """Open the log, and check that it continues from the tables.
+        """Open the log, and check that it continues where the tables end.
 
-        :raises Damaged: it does not.
+        :raises Damaged: the log and the tables do not match.
         """
-        journal, old = Journal(files), old_log(connection, self._directory)
+        journal, old = Journal(files), load_legacy_log(connection, self._directory)
         if read_document(connection) is None:
             if journal.last > 0 or (old is not None and old.last):
                 raise Damaged("the tables lack what the log has")
             return journal
         if old is not None:
-            take_over(old, connection, journal)
+            import_legacy_log(old, connection, journal)
             journal.sync_now()
             return journal
         index, term = read_last(connection)
@@ -251,19 +257,19 @@ class Store:
                 raise Damaged("the log lacks what the tables have")
             journal.begin(index, term)
         if is_anew(connection):
-            self._require_journal(connection)
+            self._mark_journal_created(connection)
         return journal
 
-    def _require_journal(self, connection: apsw.Connection) -> None:
-        """Store that the journal exists, so that its loss counts as damage."""
+    def _mark_journal_created(self, connection: apsw.Connection) -> None:
+        """Record that the journal exists, so that losing it counts as damage from now on."""
         set_anew(connection, anew=False)
         self._sync()
 
-    def _worker(self, name: str, idle: Callable[[], float | None]) -> Worker:
-        return Worker(name, self._machine, self._call_from_thread, self._report, idle)
+    def _start_worker(self, name: str, idle: Callable[[], float | None]) -> Worker:
+        return Worker(name, self._machine, self._call_from_thread, self._report_failure, idle)
 
     def _read(self, connection: apsw.Connection) -> Opened:
-        """Read what is in the tables."""
+        """Load the server's id, the bootstrap document and the board's state from the tables."""
         opened = Opened(read_member(connection), notes=tuple(self._notes))
         document = read_document(connection)
         if document is None:
@@ -272,16 +278,16 @@ class Store:
         board = read_board(connection, document, read_marks(connection), self._tuning.window)
         return attrs.evolve(opened, document=document, board=board, term=term, journal=self._journal)
 
-    def _begin(self, opened: Opened) -> None:
+    def _on_opened(self, opened: Opened) -> None:
         if opened.board is not None and opened.document is not None:
-            self._numbers.clear()
-            self._numbers.update((stream.name, stream.number) for stream in opened.board.streams)
+            self._stream_numbers.clear()
+            self._stream_numbers.update((stream.name, stream.number) for stream in opened.board.streams)
             if self._searcher is not None:
                 self._searcher.begin(opened.document.cluster)
 
     # Failures
 
-    def _explained(self, error: Exception) -> StoreError:
+    def _to_store_error(self, error: Exception) -> StoreError:
         path = self._directory.path
         if isinstance(error, StoreError):
             return error
@@ -290,82 +296,87 @@ class Store:
                 f"The data in {path} is damaged ({error}). Start the server again: it copies everything from the others."
                 f" Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor')}"
             )
-        if is_full(error, getattr(self, "_connection", None)):
-            return self._directory.full()
+        if is_disk_full(error, getattr(self, "_connection", None)):
+            return self._directory.disk_full_error()
         if isinstance(error, apsw.BusyError):
             return StoreBusy(
                 f"Another program uses the database in {path}. Stop it, then start the server again."
             )
         if isinstance(error, OSError):
-            return self._directory.refusal(error)
+            return self._directory.to_store_error(error)
         return StoreError(
             f"Cannot use the database in {path} ({type(error).__name__}: {error}). Check the disk and the permissions."
         )
 
-    def _report(self, error: Exception) -> None:
-        """Report that a thread has failed; called in that thread."""
+    def _report_failure(self, error: Exception) -> None:
+        """Report a worker's failure to the reactor. This runs in the worker's thread."""
         if isinstance(error, database.DAMAGE):
             self.distrust(str(error))
-        explained = self._explained(error)
-        if isinstance(explained, StoreFull):  # only a start waits for free space
-            explained = StoreError(str(explained))
-        self._call_from_thread(self._failed, explained)
+        store_error = self._to_store_error(error)
+        if isinstance(
+            store_error, StoreFull
+        ):  # only startup can wait for free space; later, a full disk is fatal
+            store_error = StoreError(str(store_error))
+        self._call_from_thread(self._failed, store_error)
 
     def distrust(self, why: str) -> None:
-        with contextlib.suppress(OSError):  # on a disk that fails, the next start finds out by itself
-            self._directory.note_damage(why)
+        with contextlib.suppress(
+            OSError
+        ):  # if the marker cannot be written, the next start has to detect the damage itself
+            self._directory.mark_damaged(why)
 
     # Writing
 
     def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
         def run() -> Opened:
-            # If the power fails before the journal exists, the next start begins it, since the tables are marked (``anew``).
+            # If the power fails before the journal exists, the ``anew`` flag in the tables makes the next
+            # start create it.
             found(self._connection, document)
             self._sync()
             if self._journal is not None:
                 self._journal.begin(*read_last(self._connection))
-            self._require_journal(self._connection)
+            self._mark_journal_created(self._connection)
             return self._read(self._connection)
 
-        def founded(opened: Opened) -> None:
-            self._begin(opened)
+        def bootstrapped(opened: Opened) -> None:
+            self._on_opened(opened)
             done(opened)
 
-        self._writer.do(run, founded)
+        self._writer.submit(run, bootstrapped)
 
     def write(self, applied: Applied, term: int, done: Callable[[], object]) -> None:
-        size = ROW_BYTES * len(applied.rows)
+        size = ROW_OVERHEAD_BYTES * len(applied.rows)
         for row in applied.rows:
             if isinstance(row, PostRow):
                 size += len(row.post.message)
             elif isinstance(row, StreamRow):
-                self._numbers[row.name] = row.number
+                self._stream_numbers[row.name] = row.number
         self.backlog += size
-        self._waiting.append((applied, term, size, done))
-        if len(self._waiting) == 1:
-            self._writer.do(self._write, self._wrote)
+        self._queued_writes.append((applied, term, size, done))
+        if len(self._queued_writes) == 1:
+            self._writer.submit(self._write, self._on_written)
 
     def _write(self) -> list[_Write]:
         writes: list[_Write] = []
-        while self._waiting:
-            writes.append(self._waiting.popleft())
+        while self._queued_writes:
+            writes.append(self._queued_writes.popleft())
         if not writes:
             return writes
         write(self._connection, [applied for applied, *_ in writes], writes[-1][1], self._tuning.window)
         before, self._erased = self._erased, writes[-1][0].marks.erased
         if self._erase_at is None and self._erased != before:
-            self._erase_at = self._machine.monotonic() + ERASE_SECONDS
+            self._erase_at = self._machine.monotonic() + ERASE_DELAY_SECONDS
         return writes
 
-    def _wrote(self, writes: list[_Write]) -> None:
+    def _on_written(self, writes: list[_Write]) -> None:
         for applied, _, size, done in writes:
             self.backlog -= size
             if self._searcher is not None:
-                self._searcher.stored(applied)
+                self._searcher.on_rows_written(applied)
             done()
 
-    def _idle(self) -> float | None:
-        """Remove deleted texts from the write-ahead log."""
+    def _purge_wal(self) -> float | None:
+        """Purge deleted texts from the write-ahead log when due. Return the seconds until the next check, or None."""
         if self._erase_at is None:
             return None
         seconds = self._erase_at - self._machine.monotonic()
@@ -374,9 +385,9 @@ class Store:
         try:
             self._connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE)
             self._erase_at = None
-        except apsw.BusyError:  # a reader is in the way
-            self._erase_at = self._machine.monotonic() + LOOK_SECONDS
-        return LOOK_SECONDS
+        except apsw.BusyError:  # a reader blocks the checkpoint
+            self._erase_at = self._machine.monotonic() + CHECK_INTERVAL_SECONDS
+        return CHECK_INTERVAL_SECONDS
 
     def sync(self, done: Callable[[int], object]) -> None:
 
@@ -384,7 +395,7 @@ class Store:
             self._sync()
             return read_marks(self._connection).applied
 
-        self._writer.do(run, done)
+        self._writer.submit(run, done)
 
     def _sync(self) -> None:
         directory = self._directory
@@ -396,41 +407,41 @@ class Store:
         names = (
             [query.stream] if query.partner is None else [side.inbox for side in conversation_sides(query)]
         )
-        numbers = {name: self._numbers[name] for name in names if name in self._numbers}
-        self._reader.do(lambda: read_page(self._reads, query, numbers), done)
+        numbers = {name: self._stream_numbers[name] for name in names if name in self._stream_numbers}
+        self._reader.submit(lambda: read_page(self._read_connection, query, numbers), done)
 
     def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
         if self._searcher is None:
             self._call_from_thread(done, Page((), more=False))
             return
-        hidden = [self._numbers[name] for name in query.hidden if name in self._numbers]
+        hidden = [self._stream_numbers[name] for name in query.hidden if name in self._stream_numbers]
         self._searcher.search(query, hidden, done)
 
-    def _look(self) -> float:
-        """Check that the directory still exists."""
+    def _check_directory(self) -> float:
+        """Raise if the directory was removed or replaced. Return the seconds until the next check."""
         now = self._machine.monotonic()
-        if now >= self._look_at:
-            self._look_at = now + LOOK_SECONDS
-            lost = self._directory.lost()
-            if lost is not None:
-                raise lost
-        return self._look_at - now
+        if now >= self._next_check_at:
+            self._next_check_at = now + CHECK_INTERVAL_SECONDS
+            error = self._directory.replacement_error()
+            if error is not None:
+                raise error
+        return self._next_check_at - now
 
-    # Copies
+    # Snapshots
 
     def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
-        if self._copier is None:
-            spare = 4 * self._tuning.reserve  # with less, the server would refuse writes
-            self._copier = Copier(self._directory, self._machine, spare, self._tuning.window)
-            self._copying = self._worker("bulletin-copier", self._copier.idle)
-            self._threads.append((self._copying, self._copier.close))
-        self._copying.do(partial(self._copier.piece, offset, min_index), done)
+        if self._snapshot_source is None:
+            spare = 4 * self._tuning.reserve  # with less free space, the server would refuse writes
+            self._snapshot_source = SnapshotSource(self._directory, self._machine, spare, self._tuning.window)
+            self._snapshot_worker = self._start_worker("bulletin-copier", self._snapshot_source.idle)
+            self._threads.append((self._snapshot_worker, self._snapshot_source.close))
+        self._snapshot_worker.submit(partial(self._snapshot_source.read_chunk, offset, min_index), done)
 
-    def take(self, piece: Piece | None, done: Callable[[int | None], object]) -> None:
-        self._writer.do(lambda: self._incoming.take(piece), done)
+    def take(self, chunk: Piece | None, done: Callable[[int | None], object]) -> None:
+        self._writer.submit(lambda: self._incoming.accept_chunk(chunk), done)
 
     def install(self, done: Callable[[Opened], object]) -> None:
-        """Stop all threads, replace the database's file, and open the store again.  No row is copied, whatever the size."""
+        """Stop all threads, replace the database file with the snapshot, and reopen the store. No rows are copied."""
         self._is_installing = True
         if self._journal is not None:
             self._journal.close()
@@ -442,20 +453,20 @@ class Store:
             return self._open()
 
         def stopped() -> None:
-            installer = self._worker("bulletin-installer", lambda: None)
-            installer.do(reopen, results.append)
+            installer = self._start_worker("bulletin-installer", lambda: None)
+            installer.submit(reopen, results.append)
             self._stop([(installer, lambda: None)], ended)
 
         def ended() -> None:
             self._is_installing = False
             if self._close_after_install is not None:
                 self.close(self._close_after_install)
-            elif results:  # else the installer has reported its failure
+            elif results:  # otherwise the installer has already reported its failure
                 done(results[0])
 
         self._stop_threads(stopped)
 
-    # The end
+    # Closing
 
     def close(self, done: Callable[[], object]) -> None:
         def stopped() -> None:
@@ -468,17 +479,17 @@ class Store:
             self._stop_threads(stopped)
 
     def _stop_threads(self, done: Callable[[], object]) -> None:
-        threads, self._threads, self._copier = self._threads, [], None
+        threads, self._threads, self._snapshot_source = self._threads, [], None
         self._stop(threads[::-1], done)
 
-    def _stop(self, ends: list[tuple[Worker, Callable[[], Any]]], done: Callable[[], object]) -> None:
-        """Stop one thread after the other; the writer is the last."""
-        if not ends:
+    def _stop(self, workers: list[tuple[Worker, Callable[[], Any]]], done: Callable[[], object]) -> None:
+        """Stop the workers one at a time, in the given order, and close their files."""
+        if not workers:
             done()
             return
-        (worker, close), *others = ends
+        (worker, close), *others = workers
 
-        def last() -> None:
+        def close_files() -> None:
             try:
                 close()
             finally:
@@ -488,10 +499,10 @@ class Store:
             worker.join()
             self._stop(others, done)
 
-        worker.stop(last)
+        worker.stop(close_files)
 
     def _close_tables(self) -> None:
-        with contextlib.suppress(apsw.Error):  # the next start does it, or says why not
+        with contextlib.suppress(apsw.Error):  # the next start retries the checkpoint and reports any error
             self._connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE)
         self._connection.close()
         if self._log_files is not None:

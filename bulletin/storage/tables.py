@@ -1,26 +1,30 @@
-"""The tables of a board in SQLite, and how their rows are written and read.
+"""Defines the board's SQLite schema, and reads and writes its rows.
 
 ::
 
-    meta           compatible, name        the oldest version that may open the file; the server's label
-    state          member, founding, board, anchor     the server's id; the founding document; the board's marks; index and term of the
-                                           last entry that is in the tables
-                   anew                    exists until a new journal begins after these tables
+    meta           compatible      the oldest version that may open the file
+                   name            the server's name
+    state          member          the server's id
+                   founding        the bootstrap document
+                   board           the applied state
+                   anchor          index and term of the last applied log entry
+                   anew            present until a new journal has been created for these tables
     streams        number -> kind, name, position
-    heads          number -> seq, chain, received       of the stream's last post; no row while it has no posts
-    posts          number · 2^40 + seq -> post          a stream's posts lie next to each other
-    removed        number -> seq, chain    of the newest post that was removed from the stream
-    changed        a post's key            the posts that were edited or deleted, for the search index
-    attachments    a file's id -> stream, seq           the post that names the file, for the search
-    conversations  (inbox, sender, clock) -> seq        private messages
-    operations     number -> a block of remembered operations
+    heads          number -> seq, chain, received      of the stream's last post; no row without posts
+    posts          number · 2^40 + seq -> post         a stream's posts are adjacent
+    removed        number -> seq, chain                of the newest post removed from the stream
+    changed        post key                            edited and deleted posts, for the search index
+    attachments    file id -> stream, seq              the post that has the attachment, for search
+    conversations  (inbox, sender, clock) -> seq       private messages
+    operations     number -> a block of the deduplication window
     sessions       user -> the highest evicted number of each session
     settings       what, whose, which -> value
 
-Except in ``meta``, ``changed``, ``attachments`` and ``conversations``, a row is a key and a sealed body (:mod:`bulletin.core.store.records`).
+Except in ``meta``, ``changed``, ``attachments`` and ``conversations``, a row is a key and a checksummed body
+(:mod:`bulletin.core.store.records`).
 
-Of the posts that were removed from a stream, only the newest one's hash is kept, since the hash chain of the others begins there.  An
-edited or deleted post keeps the hash of its first text in place of the salt.
+Of a stream's removed posts only the newest one's hash is kept, because the remaining hash chain starts there.
+An edited or deleted post keeps the hash of its original text in place of the salt.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -85,11 +89,13 @@ from bulletin.core.store.records import (
 )
 
 VERSION: Final = 10
-"""Version of the tables, in the file's header (``user_version``).  Raise it with each change of the tables or the log, and add a step to
-:mod:`bulletin.storage.migrations`."""
+"""The schema version is stored in the file's header (``user_version``).
+
+Increase it with every change to the tables or the log, and add a step to :mod:`bulletin.storage.migrations`.
+"""
 
 COMPATIBLE: Final = 10
-"""The oldest version of the software that can read these tables."""
+"""Software needs at least this schema version to read these tables."""
 
 CREATE: Final = (
     "CREATE TABLE meta (key TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID",
@@ -113,9 +119,10 @@ CREATE: Final = (
 
 @contextmanager
 def transaction(connection: apsw.Connection) -> Iterator[None]:
-    """Commit at the end, or roll back and raise the error.
+    """Run the block in a transaction: commit on success, otherwise roll back and re-raise.
 
-    On a full or failing disk, SQLite rolls back by itself.  ``with connection:`` would then fail with an error of its own.
+    On a full or failing disk SQLite rolls back by itself, and ``with connection:`` would then raise a second
+    error.
     """
     connection.execute("BEGIN")
     try:
@@ -131,7 +138,7 @@ def transaction(connection: apsw.Connection) -> Iterator[None]:
 
 
 def found(connection: apsw.Connection, document: FoundingDocument) -> None:
-    """Store the founding document, in one transaction.  It counts as entry 1 of the log."""
+    """Store the bootstrap document in one transaction. It counts as log entry 1."""
     marks = attrs.evolve(
         RestoredBoard.empty(document.users_max, document.channels_max).marks, applied=FOUNDING_INDEX
     )
@@ -146,13 +153,13 @@ def found(connection: apsw.Connection, document: FoundingDocument) -> None:
 
 
 def write(connection: apsw.Connection, writes: Sequence[Applied], term: int, window: int) -> None:
-    """Store rows in one transaction, with the marks after the last of them.
+    """Store rows, and the applied state after the last of them, in one transaction.
 
-    :param term: of the last entry that the rows are from.
-    :param window: number of operations that the board remembers.
-    :raises Damaged: a row that is to be changed is damaged.
+    :param term: the term of the last log entry that the rows come from.
+    :param window: the size of the deduplication window, in operations.
+    :raises Damaged: a row to be updated is damaged.
     """
-    rows = _Rows()
+    rows = _RowBatch()
     for applied in writes:
         for row in applied.rows:
             rows.add(row)
@@ -165,8 +172,8 @@ def write(connection: apsw.Connection, writes: Sequence[Applied], term: int, win
         )
 
 
-class _Rows:
-    """The rows of one transaction, by table."""
+class _RowBatch:
+    """Collects the rows of one transaction, grouped by table."""
 
     def __init__(self) -> None:
         self.state: list[tuple[str, bytes]] = []
@@ -208,7 +215,7 @@ class _Rows:
             connection.executemany("INSERT INTO conversations VALUES (?, ?, ?, ?)", self._conversations)
         for change in self._changes:
             if isinstance(change, AmendmentRow):
-                _amend(connection, change)
+                _edit_post(connection, change)
             else:
                 remove_posts(connection, change.number, change.seq)
         write_attachments(connection, self._files)
@@ -226,7 +233,7 @@ class _Rows:
                 connection.executemany(f"INSERT OR REPLACE INTO {table} VALUES (?, ?)", replacing)
 
     def _blocks(self, connection: apsw.Connection) -> list[tuple[int, bytes]]:
-        """The blocks of operations that change."""
+        """Return the encoded deduplication blocks that the new operations change."""
         if not self._operations:
             return []
         number = block_of(self._operations[0].ordinal)
@@ -236,7 +243,7 @@ class _Rows:
 
 
 def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) -> None:
-    """Update the table ``attachments`` from the settings of files."""
+    """Update the ``attachments`` table from the setting rows that describe uploaded files."""
     for row in files:
         if row.value is None:
             connection.execute("DELETE FROM attachments WHERE id = ?", (row.whose,))
@@ -246,7 +253,7 @@ def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) 
             )
 
 
-def _amend(connection: apsw.Connection, row: AmendmentRow) -> None:
+def _edit_post(connection: apsw.Connection, row: AmendmentRow) -> None:
     key = post_key(row.number, row.seq)
     body = connection.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
     body = amend_post(key, body, row.message, row.time)
@@ -255,7 +262,7 @@ def _amend(connection: apsw.Connection, row: AmendmentRow) -> None:
 
 
 def remove_posts(connection: apsw.Connection, number: int, seq: int) -> None:
-    """Remove the posts of a stream up to one, and keep the hash of that one."""
+    """Remove a stream's posts up to and including ``seq``, keeping the hash of the last one."""
     key, first = post_key(number, seq), post_key(number, 0)
     body = connection.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
     if body is not None:
@@ -267,11 +274,11 @@ def remove_posts(connection: apsw.Connection, number: int, seq: int) -> None:
         connection.execute(f"DELETE FROM {table} WHERE key > ? AND key <= ?", (first, key))
 
 
-# Where the log begins
+# Matching the log to the tables
 
 
 def set_anew(connection: apsw.Connection, *, anew: bool) -> None:
-    """Store whether a new journal still has to begin after these tables."""
+    """Record whether a new journal must still be created for these tables."""
     if anew:
         connection.execute("INSERT OR REPLACE INTO state VALUES ('anew', x'')")
     else:
@@ -279,55 +286,55 @@ def set_anew(connection: apsw.Connection, *, anew: bool) -> None:
 
 
 def is_anew(connection: apsw.Connection) -> bool:
-    """Whether a new journal still has to begin after these tables."""
-    return _state(connection, "anew") is not None
+    """Return whether a new journal must still be created for these tables."""
+    return _read_state(connection, "anew") is not None
 
 
 def goes_on(journal: Journal, index: int, term: int) -> bool:
-    """Whether a journal has this entry, or begins right after it."""
+    """Return whether a journal contains the entry with this index and term, or starts right after it."""
     return journal.first - 1 <= index <= journal.last and journal.term_of(index) == term
 
 
-# Reading what a start needs
+# Reading at startup
 
 
-def _state(connection: apsw.Connection, key: str) -> Any:
+def _read_state(connection: apsw.Connection, key: str) -> Any:
     return connection.execute("SELECT body FROM state WHERE key = ?", (key,)).get
 
 
 def read_member(connection: apsw.Connection) -> bytes:
-    """The id of the server that the tables belong to.
+    """Return the id of the server that owns the tables.
 
     :raises Damaged: the row is damaged.
     """
-    (member,) = unseal("state", "member", _state(connection, "member"))
+    (member,) = unseal("state", "member", _read_state(connection, "member"))
     assert isinstance(member, bytes)
     return member
 
 
 def read_marks(connection: apsw.Connection) -> Marks:
-    """The board's marks.
+    """Return the board's applied state.
 
     :raises Damaged: the row is damaged.
     """
-    return decode_marks(_state(connection, "board"))
+    return decode_marks(_read_state(connection, "board"))
 
 
 def read_document(connection: apsw.Connection) -> FoundingDocument | None:
-    """The founding document; None while the server has no data.
+    """Return the bootstrap document, or None if the server has no data yet.
 
     :raises Damaged: the row is damaged.
     """
-    body = _state(connection, "founding")
+    body = _read_state(connection, "founding")
     return None if body is None else decode_founding(body)
 
 
 def read_last(connection: apsw.Connection) -> tuple[int, int]:
-    """Index and term of the last entry that is in the tables.
+    """Return the index and term of the last log entry applied to the tables.
 
     :raises Damaged: the row is damaged.
     """
-    index, term = decode_last(_state(connection, "anchor"))
+    index, term = decode_last(_read_state(connection, "anchor"))
     if index != read_marks(connection).applied:
         raise Damaged("row anchor of table state contradicts row board")
     return index, term
@@ -336,9 +343,9 @@ def read_last(connection: apsw.Connection) -> tuple[int, int]:
 def read_board(
     connection: apsw.Connection, document: FoundingDocument, marks: Marks, window: int
 ) -> RestoredBoard:
-    """Everything that the board's state is rebuilt from.
+    """Read everything that is needed to rebuild the state machine.
 
-    :param window: number of operations that the board remembers.
+    :param window: the size of the deduplication window, in operations.
     :raises Damaged: a row is damaged or missing.
     """
     heads = dict(_rows(connection, "heads"))
@@ -347,15 +354,17 @@ def read_board(
     )
     if heads or [stream.number for stream in streams] != list(range(1, len(streams) + 1)):
         raise Damaged("the rows of table streams")
-    forgotten = blocks_forgotten(marks.ordinal, window)
+    evicted = blocks_forgotten(marks.ordinal, window)
     blocks = _rows(connection, "operations")
-    operations = tuple(decode_operations(number, body) for number, body in blocks if number > forgotten)
+    operations = tuple(decode_operations(number, body) for number, body in blocks if number > evicted)
     try:
-        check_blocks(operations, marks.ordinal, forgotten)
+        check_blocks(operations, marks.ordinal, evicted)
     except ValueError:
         raise Damaged("the rows of table operations") from None
     sessions = tuple(decode_sessions(key, body) for key, body in _rows(connection, "sessions"))
-    has_settings = connection.pragma("user_version") != 4  # commands read old formats without upgrading them
+    has_settings = (
+        connection.pragma("user_version") != 4
+    )  # offline commands read old formats without migrating them
     settings = tuple(decode_setting(*row) for row in _rows(connection, "settings")) if has_settings else ()
     return RestoredBoard(
         marks, document.users_max, document.channels_max, streams, operations, sessions, settings
@@ -370,7 +379,7 @@ def _rows(connection: apsw.Connection, table: str) -> Any:
 
 
 def read_stream(connection: apsw.Connection, number: int) -> StreamState | None:
-    """A stream; None if it does not exist.
+    """Return the state of the stream with this number, or None if it does not exist.
 
     :raises Damaged: a row is damaged.
     """
@@ -382,7 +391,7 @@ def read_stream(connection: apsw.Connection, number: int) -> StreamState | None:
 
 
 def read_removed(connection: apsw.Connection, number: int) -> tuple[int, bytes]:
-    """``seq`` and ``chain`` of the newest post that was removed from a stream; (0, b"") if none was.
+    """Return the ``seq`` and ``chain`` of the newest post removed from a stream, or ``(0, b"")`` if there is none.
 
     :raises Damaged: the row is damaged.
     """
@@ -391,7 +400,7 @@ def read_removed(connection: apsw.Connection, number: int) -> tuple[int, bytes]:
 
 
 def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[int, Post]]:
-    """Posts with their keys, in the order of the keys; removed posts are left out.
+    """Return the key and post for each of the keys, in order, skipping removed posts.
 
     :raises Damaged: a row is damaged.
     """
@@ -412,7 +421,7 @@ def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[i
 
 
 def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
-    """See :func:`bulletin.core.board.history.searchable_text`.
+    """Return the text that search matches for a post, including the names of its attachments.
 
     :raises Damaged: a row is damaged.
     """
@@ -428,15 +437,15 @@ def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
 def check(
     connection: apsw.Connection, window: int, progress: Callable[[int], object] = lambda _posts: None
 ) -> None:
-    """Read all tables, and check each row, each stream's hash chain, and SQLite's file.
+    """Verify SQLite's file structure, every row's checksum and every stream's hash chain.
 
-    :param window: number of operations that the board remembers.
-    :param progress: called now and then with the number of posts that were checked.
-    :raises Damaged: something is damaged or missing.
+    :param window: the size of the deduplication window, in operations.
+    :param progress: called periodically with the number of posts verified so far.
+    :raises Damaged: data is damaged or missing.
     """
-    found = connection.execute("PRAGMA quick_check").get
-    if found != "ok":
-        raise Damaged(str(found))
+    result = connection.execute("PRAGMA quick_check").get
+    if result != "ok":
+        raise Damaged(str(result))
     document, marks = read_document(connection), read_marks(connection)
     if document is None:
         raise Damaged("the founding document")

@@ -1,7 +1,7 @@
-"""A thread that runs jobs in order.
+"""Runs jobs in order on a background thread.
 
-After a job has failed, the thread runs no more jobs: it is unknown what is on the disk after a failed write or sync, and a second attempt
-might only seem to succeed.
+After one job fails, no further jobs run: the state of the disk is unknown after a failed write or fsync, and
+a retry might only appear to succeed.
 """
 
 from collections.abc import Callable
@@ -15,10 +15,11 @@ T = TypeVar("T")
 
 
 class Worker:
-    """Implements :class:`bulletin.storage.machine.Stepping`.
+    """Runs queued jobs one at a time; implements :class:`bulletin.storage.machine.Steppable`.
 
-    :param failed: called in the thread with the error of a job, once.
-    :param idle: called in the thread between jobs.  It does any work that is due, and returns the seconds until more is due, or None.
+    :param failed: called once, in the worker thread, with the error of the job that failed.
+    :param idle: called in the worker thread between jobs. It does any periodic work that is due, and returns
+        the seconds until it should be called again, or None.
     """
 
     def __init__(
@@ -34,26 +35,25 @@ class Worker:
         self._idle: Final = idle
         self._jobs: Final[SimpleQueue[Callable[[], object]]] = SimpleQueue()
         self._has_failed = False
-        self._has_ended = False
+        self._has_stopped = False
         self.join: Final = machine.run(name, self)
-        """Waits for the end of the thread."""
+        """Calling this waits for the thread to exit."""
 
-    def do(self, job: Callable[[], T], done: Callable[[T], object] = lambda _: None) -> None:
-        """Run a job after those before it, and call ``done`` with its result in the reactor's thread."""
-        self._jobs.put(partial(self._do, job, done))
+    def submit(self, job: Callable[[], T], done: Callable[[T], object] = lambda _: None) -> None:
+        """Queue a job, and call ``done`` with its result in the reactor thread."""
+        self._jobs.put(partial(self._run_job, job, done))
 
-    def stop(self, last: Callable[[], object]) -> None:
-        """End after the jobs so far.
+    def stop(self, clean_up: Callable[[], object]) -> None:
+        """Stop the thread after the jobs that are already queued.
 
-        :param last: called in the thread in any case, also after a failure.
+        :param clean_up: called last in the worker thread, even after a failure.
         """
-        self._jobs.put(partial(self._end, last))
+        self._jobs.put(partial(self._finish, clean_up))
 
     def step(self, *, wait: bool) -> bool:
-        """See :class:`bulletin.storage.machine.Stepping`."""
-        if self._has_ended:
+        if self._has_stopped:
             return False
-        seconds = self._try(self._idle)
+        seconds = self._run_guarded(self._idle)
         try:
             job = self._jobs.get(wait, seconds)
         except Empty:
@@ -61,20 +61,20 @@ class Worker:
         job()
         return True
 
-    def _do(self, job: Callable[[], Any], done: Callable[[Any], object]) -> None:
+    def _run_job(self, job: Callable[[], Any], done: Callable[[Any], object]) -> None:
         if not self._has_failed:
-            self._try(lambda: self._call_from_thread(done, job()))
+            self._run_guarded(lambda: self._call_from_thread(done, job()))
 
-    def _end(self, last: Callable[[], object]) -> None:
-        self._has_ended = True
-        last()
+    def _finish(self, clean_up: Callable[[], object]) -> None:
+        self._has_stopped = True
+        clean_up()
 
-    def _try(self, action: Callable[[], T]) -> T | None:
+    def _run_guarded(self, action: Callable[[], T]) -> T | None:
         if self._has_failed:
             return None
         try:
             return action()
-        except Exception as error:  # noqa: BLE001 - whatever it is, the server must not go on without its disk
+        except Exception as error:  # noqa: BLE001 - any error is fatal, since the server must not run without its disk
             self._has_failed = True
             self._failed(error)
             return None

@@ -1,19 +1,24 @@
-"""ZeroMQ sockets, on txZMQ.  No other package touches one.
+"""Wraps ZeroMQ sockets for Twisted, on top of txZMQ. No other package uses a ZeroMQ socket directly.
 
-`connection` has what all sockets share, and the turns in which they are read; `sockets` has those that the roles use.
+`connection` has the base class of all sockets and the loop that reads them; `sockets` has the socket types
+that the roles use.
 
-Traps:
+Pitfalls:
 
-- ZeroMQ signals new messages only once, and any call on a socket may consume the signal.  So call `Transport.use` with each of them.
-- ZeroMQ's high-water mark counts messages of each peer, not bytes or frames.  `bounds` says how much memory that can be.
-- Set options before the first endpoint.  Most have no effect on an existing one.
-- After a protocol error, such as the wrong kind of socket, libzmq never reconnects.  So `linked` does all reconnecting.
-- Libzmq resolves names on its I/O threads, which block meanwhile, so `connection` has several.  It asks for IPv4 addresses or for
-  IPv6 addresses, never for both, so `linked` tries them in turn.
-- Close a socket whose bind failed.  Otherwise the context waits for it forever.
-- Leave ZMTP heartbeats off, and use TCP keepalive.  Libzmq 4.3.5 aborts the process in ``out_event`` when a ping, or its answer, is
-  due on a connection that was reset while its messages wait behind the mark.
-- `endpoints`, `bounds`, `keys` and `rate_limit` must not import txZMQ, since that installs the reactor, and option modules use them.
-- ``XPUB_MANUAL`` does not limit the memory of subscriptions: libzmq stores each in a second trie before it asks.  So `BackXPub`
-  counts the topics of each connection, and closes the one that has too many.
+- ZeroMQ's notification is edge-triggered, and any call on a socket may consume it. Call `Transport.use` with
+  every such call.
+- ZeroMQ's high-water mark counts messages per peer, not bytes or frames. `bounds` explains the resulting
+  memory use.
+- Set socket options before the first bind or connect. Most have no effect on existing endpoints.
+- After a protocol error, such as the wrong socket type, libzmq never reconnects, so `reconnecting` does all
+  reconnecting itself.
+- Libzmq blocks an I/O thread while it resolves a host name, so `connection` uses several threads. It resolves
+  either IPv4 or IPv6 addresses, never both, so `reconnecting` alternates between them.
+- Close a socket whose bind failed. Otherwise the context waits for it forever.
+- Leave ZMTP heartbeats off, and use TCP keepalive. Libzmq 4.3.5 aborts the process in ``out_event`` when a
+  ping or pong is due on a connection that was reset while its messages wait behind the high-water mark.
+- `endpoints`, `bounds`, `curve` and the rate-limited log must not import txZMQ: it installs the reactor, and
+  option modules import them.
+- ``XPUB_MANUAL`` does not limit the memory that subscriptions use, because libzmq first stores each in a
+  second trie. So `BackXPub` counts each connection's topics, and closes a connection that has too many.
 """

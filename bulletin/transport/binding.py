@@ -1,7 +1,7 @@
-"""Listen on an endpoint.
+"""Binds sockets to endpoints.
 
-``ipc://`` needs care: libzmq replaces whatever is at the path, even an ordinary file or another process's socket, and leaves its
-own socket behind.
+``ipc://`` needs care: libzmq replaces whatever is at the path, even a regular file or another process's
+socket, and leaves its own socket file behind.
 """
 
 import errno
@@ -13,7 +13,7 @@ from typing import Final
 
 import zmq
 
-from bulletin.transport.endpoints import IPC, TCP, EndpointError, has_name, host_of, with_port
+from bulletin.transport.endpoints import IPC, TCP, EndpointError, has_host_name, host_of, with_port
 
 IN_USE: Final = "the address is already in use; stop the program that uses it, or choose another port"
 
@@ -25,51 +25,54 @@ _REASONS: Final = {
 
 
 def interface_of(host: str) -> str:
-    """The interface at which a plain socket, or Twisted's ``listenTCP``, serves a host.
+    """Return the address that a plain socket, or Twisted's ``listenTCP``, must bind to serve a host.
 
-    :param host: ``*``, a name or an address, an IPv6 address in its brackets.
+    :param host: ``*``, a host name or an IP address. An IPv6 address is in brackets.
     """
     if host == "*":
-        return "::" if _serves_both() else ""
-    if not has_name(f"{TCP}{host}:0"):
+        return "::" if _is_dual_stack() else ""
+    if not has_host_name(f"{TCP}{host}:0"):
         return host.strip("[]")
     try:
-        found = [str(address[0]) for *_, address in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)]
+        addresses = [
+            str(address[0]) for *_, address in socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
+        ]
     except OSError:
-        return host  # listening there will report the error
-    return min(found, key=lambda address: ":" in address)
+        return host  # the bind will report the error
+    return min(addresses, key=lambda address: ":" in address)
 
 
-def _serves_both() -> bool:
-    """Whether a socket at ``::`` serves IPv4, too."""
+def _is_dual_stack() -> bool:
+    """Return whether a socket bound to ``::`` also accepts IPv4 connections."""
     try:
-        with socket.socket(socket.AF_INET6) as probing:
-            return not probing.getsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY)
+        with socket.socket(socket.AF_INET6) as probe:
+            return not probe.getsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY)
     except OSError:  # this machine has no IPv6
         return False
 
 
-def bind(listening: zmq.Socket[bytes], endpoint: str) -> str:
-    """Bind a socket.
+def bind(listener: zmq.Socket[bytes], endpoint: str) -> str:
+    """Bind a ZeroMQ socket to an endpoint.
 
-    ``*`` is IPv4 and IPv6 at once, or IPv4 alone if the machine has no IPv6.  A name is bound by its IPv4 address if it has one.
+    ``*`` means both IPv4 and IPv6, or only IPv4 on a machine without IPv6. A host name is bound by its IPv4
+    address if it has one.
 
-    :returns: where it listens, with the port that it got.
-    :raises EndpointError: when it cannot.
+    :returns: the bound endpoint, with the actual port.
+    :raises EndpointError: the socket cannot be bound.
     """
     _check_path(endpoint)
-    listening.set(zmq.IPV6, int(host_of(endpoint) == "*" or "[" in endpoint))
+    listener.set(zmq.IPV6, int(host_of(endpoint) == "*" or "[" in endpoint))
     try:
         try:
-            listening.bind(endpoint)
+            listener.bind(endpoint)
         except zmq.ZMQError as error:
-            if error.errno != errno.ENODEV or not has_name(endpoint):
+            if error.errno != errno.ENODEV or not has_host_name(endpoint):
                 raise
-            listening.set(zmq.IPV6, 1)
-            listening.bind(endpoint)
+            listener.set(zmq.IPV6, 1)
+            listener.bind(endpoint)
     except zmq.ZMQError as error:
         raise EndpointError(f"cannot listen on {endpoint}: {_reason(error)}") from None
-    bound = listening.getsockopt_string(zmq.LAST_ENDPOINT).rstrip("\0")
+    bound = listener.getsockopt_string(zmq.LAST_ENDPOINT).rstrip("\0")
     return with_port(endpoint, bound) if host_of(endpoint) == "*" else bound
 
 
@@ -77,7 +80,7 @@ def _reason(error: zmq.ZMQError) -> str:
     return _REASONS.get(error.errno or 0) or error.strerror.lower()
 
 
-def _path(endpoint: str) -> Path | None:
+def _ipc_path(endpoint: str) -> Path | None:
     if not endpoint.startswith(IPC) or endpoint.startswith(IPC + "@"):
         return None
     return Path(endpoint[len(IPC) :])
@@ -85,7 +88,7 @@ def _path(endpoint: str) -> Path | None:
 
 def _check_path(endpoint: str) -> None:
     """Refuse an ``ipc://`` path that another process listens on, or that is not a socket."""
-    path = _path(endpoint)
+    path = _ipc_path(endpoint)
     if path is None:
         return
     try:
@@ -98,10 +101,10 @@ def _check_path(endpoint: str) -> None:
         raise EndpointError(
             f"cannot listen on {endpoint}: the path is a file and not a socket; choose another path"
         )
-    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as knock:
-        knock.settimeout(1)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as probe:
+        probe.settimeout(1)
         try:
-            knock.connect(os.fspath(path))
+            probe.connect(os.fspath(path))
         except ConnectionRefusedError:
             return  # left behind by a process that is gone
         except OSError as error:

@@ -1,7 +1,10 @@
-"""The base class of all sockets, and the turns in which they are read.
+"""Provides the ZeroMQ context, the base class of all sockets, and the loop that reads them.
 
-ZeroMQ signals new messages only once, and any call on a socket may consume the signal.  So a socket that was used is read in the same turn,
-after everything else that the turn does.
+A *turn* is one run of that loop: it reads the sockets and runs the scheduled callbacks, then returns to the
+reactor.
+
+ZeroMQ's notification is edge-triggered, and any call on a socket may consume it. So every socket that a turn
+uses is read again at the end of that turn.
 """
 
 import time
@@ -18,59 +21,64 @@ from zmq.utils import z85
 
 from bulletin.transport.binding import bind
 from bulletin.transport.bounds import BETWEEN_ROLES, Bounds, Counters, Full
-from bulletin.transport.curve import EXTRA_BYTES, Keys, Settings
-from bulletin.transport.endpoints import EndpointError, has_name
+from bulletin.transport.curve import ENCRYPTION_OVERHEAD_BYTES, Keys, SocketOptions
+from bulletin.transport.endpoints import EndpointError, has_host_name
 from bulletin.transport.rate_limit import RateLimitedLog
 
 NOBLOCK: Final = int(zmq.NOBLOCK)
 MORE: Final = int(zmq.NOBLOCK) | int(zmq.SNDMORE)
 POLLIN: Final = int(zmq.POLLIN)
 EVENTS: Final = int(zmq.EVENTS)
-"""Plain integers: arithmetic on pyzmq's flags costs as much as sending a frame."""
+"""The flags are plain integers, because arithmetic on pyzmq's enums costs as much as sending a frame."""
 
-ASKED: Final = 4
-"""Before each of the first so many messages of a turn, ZeroMQ is asked whether there is one.  Later, an exception tells that there is none,
-which costs as much as so many questions."""
+POLLED_MESSAGES: Final = 4
+"""A read polls the socket before each of its first few messages, and afterwards relies on ``zmq.Again``.
+
+That exception costs about as much as this many polls.
+"""
 
 ROUNDS_PER_TURN: Final = 8
-"""Rounds of a turn, at most.  Then the reactor's timers run."""
+"""A turn yields to the reactor's timers after at most this many rounds of reading."""
 
 TURN_SECONDS: Final = 0.1
-"""A turn ends after this, too, since a client can send requests that take a hundredth of a second each, as fast as they are read."""
+"""A turn also ends after this long, because a client can send an endless stream of requests that take 10 ms each."""
 
-CONNECT_MILLISECONDS: Final = 2000
-"""An attempt to connect is given up after this, and the next one begins, since a host that dropped packets may be back."""
+CONNECT_TIMEOUT_MILLISECONDS: Final = 2000
+"""A connection attempt is restarted after this long, because a host that dropped packets may be back."""
 
-KEEPALIVES: Final = 3
-"""Unanswered TCP keepalive probes after which the connection is closed."""
+KEEPALIVE_PROBES: Final = 3
+"""The connection is closed after this many unanswered TCP keepalive probes."""
 
-PLAIN_THREAD: Final = 1
-"""ZeroMQ's first I/O thread, as a bit of its affinity: for sockets that listen, or connect to an address."""
+DEFAULT_IO_THREAD: Final = 1
+"""This affinity bit selects the first I/O thread, used by sockets that listen or connect to an IP address."""
 
-NAME_THREADS: Final = 7
-"""I/O threads for connections to names.  ZeroMQ looks a name up on the thread of the connection, which stands still while a name server
-does not answer."""
+RESOLVER_THREADS: Final = 7
+"""Connections to host names use this many extra I/O threads, because a slow DNS lookup blocks its thread."""
 
 _log = Logger()
 
 
 class Transport(ZmqFactory):
-    """The context of a role's sockets; made in ``startService``, never before (no I/O thread survives a fork).
+    """Owns a role's ZeroMQ context and schedules the reading of its sockets.
 
-    :param reactor: in place of the global one.
+    Create it in ``startService`` and not earlier, because I/O threads do not survive a fork.
+
+    :param reactor: the reactor to use instead of the global one.
     """
 
-    ioThreads = 1 + NAME_THREADS
+    ioThreads = 1 + RESOLVER_THREADS
     lingerPeriod = 250
-    """Closing blocks for at most this long until all is sent.  This is a last resort: roles empty their queues before."""
-    lookup_seconds = 0.75
-    """Longest wait for the end of a context that connects to names: enough to linger, not for a name server that does not answer."""
+    """Closing waits at most this many milliseconds for unsent messages, as a last resort: roles drain their queues first."""
+    lookup_timeout_seconds = 0.75
+    """If host names are in use, shutdown waits at most this long: enough to linger, but not for a stalled DNS lookup."""
 
     seconds: Callable[[], float] = staticmethod(time.monotonic)
 
     keys: Keys | None = None
-    """The board's keys; set them before making sockets.  Then sockets encrypt, and admit only roles of the board, except at ports
-    for clients (`Bounds.strangers`)."""
+    """Set the board's keys before creating sockets to enable encryption.
+
+    Sockets then accept only the board's own roles, except on client ports (`Bounds.allows_anonymous`).
+    """
 
     def __init__(self, reactor: Any = None) -> None:
         if reactor is not None:
@@ -78,114 +86,121 @@ class Transport(ZmqFactory):
         super().__init__()
         self.log = RateLimitedLog(_log, self.seconds)
         self.closed = False
-        self._name_threads = cycle(PLAIN_THREAD << number for number in range(1, self.ioThreads))
-        self._thread_of: dict[str, int] = {}
-        self._end_seconds: float | None = None
-        self._used: dict[Connection, None] = {}
-        self._due: dict[Callable[[], object], None] = {}
-        self._turning = False
-        self._ends_at = 0.0
-        """When the present turn is to end."""
-        self._later: Any = None
-        self._doorkeeper: Doorkeeper | None = None
+        self._resolver_threads = cycle(DEFAULT_IO_THREAD << number for number in range(1, self.ioThreads))
+        self._thread_by_endpoint: dict[str, int] = {}
+        self._shutdown_timeout_seconds: float | None = None
+        self._pending_reads: dict[Connection, None] = {}
+        self._pending_calls: dict[Callable[[], object], None] = {}
+        self._is_in_turn = False
+        self._turn_deadline = 0.0
+        """The current turn should end at this time."""
+        self._scheduled_turn: Any = None
+        self._authenticator: ZapAuthenticator | None = None
 
     # Turns
 
     def use(self, connection: "Connection") -> None:
-        """Note that a socket was used, so that it is read again, in this turn or the next one."""
-        self._used[connection] = None
-        self._go_on()
+        """Schedule a socket that was just used to be read again, in this turn or the next."""
+        self._pending_reads[connection] = None
+        self._schedule_turn()
 
     def soon(self, function: Callable[[], object]) -> Callable[[], object]:
-        """Call a function after all messages of this turn, or of the next one.
+        """Schedule a function to run after the messages of this turn or the next.
 
         :returns: a function that cancels the call.
         """
-        self._due[function] = None
-        self._go_on()
-        return partial(self._due.pop, function, None)
+        self._pending_calls[function] = None
+        self._schedule_turn()
+        return partial(self._pending_calls.pop, function, None)
 
     def turn(self, begin: Callable[[], object] | None = None) -> None:
-        """Call ``begin``, then handle everything that follows from it, so that messages can be sent together."""
-        if self._turning:
+        """Call ``begin``, then read sockets and run scheduled functions, so that the resulting messages can be batched."""
+        if self._is_in_turn:
             if begin is not None:
                 begin()
             return
-        self._turning = True
-        self._ends_at = self.seconds() + TURN_SECONDS
+        self._is_in_turn = True
+        self._turn_deadline = self.seconds() + TURN_SECONDS
         try:
             if begin is not None:
                 begin()
             for _ in range(ROUNDS_PER_TURN):
-                used, self._used = self._used, {}
+                used, self._pending_reads = self._pending_reads, {}
                 for connection in used:
-                    self.guard(connection.read)
-                due, self._due = self._due, {}
+                    self.call_guarded(connection.read)
+                due, self._pending_calls = self._pending_calls, {}
                 for function in due:
-                    self.guard(function)
-                if self.is_over or not (self._used or self._due):
+                    self.call_guarded(function)
+                if self.is_turn_expired or not (self._pending_reads or self._pending_calls):
                     break
         finally:
-            self._turning = False
-            if self._used or self._due:
-                self._go_on()
+            self._is_in_turn = False
+            if self._pending_reads or self._pending_calls:
+                self._schedule_turn()
 
     @property
-    def is_over(self) -> bool:
-        """Whether the present turn has taken long enough."""
-        return self.seconds() >= self._ends_at
+    def is_turn_expired(self) -> bool:
+        """Return whether the current turn has used up its time."""
+        return self.seconds() >= self._turn_deadline
 
-    def _go_on(self) -> None:
-        if not self._turning and self._later is None and not self.closed:
-            self._later = self.reactor.callLater(0, self._turn_later)
+    def _schedule_turn(self) -> None:
+        if not self._is_in_turn and self._scheduled_turn is None and not self.closed:
+            self._scheduled_turn = self.reactor.callLater(0, self._run_scheduled_turn)
 
-    def _turn_later(self) -> None:
-        self._later = None
+    def _run_scheduled_turn(self) -> None:
+        self._scheduled_turn = None
         self.turn()
 
-    def guard(self, function: Callable[..., object], *arguments: object) -> bool:
-        """Call a function; False if it raised an exception, which is logged: one bad message must not stop the role."""
+    def call_guarded(self, function: Callable[..., object], *arguments: object) -> bool:
+        """Call a function and return whether it succeeded. Exceptions are logged, so that one bad message cannot stop the role."""
         try:
             function(*arguments)
         except Exception:  # noqa: BLE001 - logged
-            sentence = "A message could not be handled. Please report this with the lines that follow"
-            self.log.failure("handler", sentence)
+            message = "A message could not be handled. Please report this with the lines that follow"
+            self.log.failure("handler", message)
             return False
         return True
 
     # Connections
 
-    def admit_roles(self) -> None:
-        """Let only the roles of the board connect to the ports for roles."""
-        if self._doorkeeper is None:
-            self._doorkeeper = Doorkeeper(self)
+    def start_authenticator(self) -> None:
+        """Start the ZAP authenticator, which admits only the board's own roles to the internal ports."""
+        if self._authenticator is None:
+            self._authenticator = ZapAuthenticator(self)
 
     def thread_for(self, endpoint: str) -> int:
-        """The I/O thread of a new connection to a checked endpoint, as a bit of ZeroMQ's affinity."""
-        if not has_name(endpoint):
-            return PLAIN_THREAD
-        self._end_seconds = self.lookup_seconds
-        if endpoint not in self._thread_of:  # later attempts keep the thread, so as not to block all
-            self._thread_of[endpoint] = next(self._name_threads)
-        return self._thread_of[endpoint]
+        """Return the affinity bit of the I/O thread to use for a connection to a validated endpoint."""
+        if not has_host_name(endpoint):
+            return DEFAULT_IO_THREAD
+        self._shutdown_timeout_seconds = self.lookup_timeout_seconds
+        if (
+            endpoint not in self._thread_by_endpoint
+        ):  # retries reuse the thread, so that one slow name cannot block all threads
+            self._thread_by_endpoint[endpoint] = next(self._resolver_threads)
+        return self._thread_by_endpoint[endpoint]
 
     def shutdown(self) -> None:
-        """Close all sockets and end the context, without waiting for name lookups.  May be called again."""
+        """Close all sockets and terminate the context without waiting for DNS lookups. This is idempotent."""
         if self.closed:
             return
         self.closed = True
-        for connection in sorted(self.connections, key=lambda each: getattr(each, "auxiliary", False)):
-            self.guard(connection.shutdown)
-        if self._later is not None:
-            self._later.cancel()
-            self._later = None
+        for connection in sorted(
+            self.connections, key=lambda connection: getattr(connection, "auxiliary", False)
+        ):
+            self.call_guarded(connection.shutdown)
+        if self._scheduled_turn is not None:
+            self._scheduled_turn.cancel()
+            self._scheduled_turn = None
         if self.trigger is not None:
             self.reactor.removeSystemEventTrigger(self.trigger)
             self.trigger = None
-        # Sockets that were made without this class are closed, too, or the context would never end.
-        end = Thread(target=self.context.destroy, args=(0,), daemon=True)  # the process may end before it
-        end.start()
-        end.join(self._end_seconds)
+        # ``destroy`` also closes sockets that were created directly on the context, which would otherwise
+        # block termination.
+        terminator = Thread(
+            target=self.context.destroy, args=(0,), daemon=True
+        )  # a daemon, so that it cannot delay exit
+        terminator.start()
+        terminator.join(self._shutdown_timeout_seconds)
 
     def registerForShutdown(self) -> None:
         """Shut down when the reactor stops, in case a service has not done so."""
@@ -198,23 +213,23 @@ class Transport(ZmqFactory):
 
 
 class Connection(ZmqConnection):
-    """One socket.  Its handler is never called from within the constructor.
+    """Wraps one ZeroMQ socket. The constructor never calls the message handler.
 
     :param received: called with each message; its parameters depend on the subclass.
-    :param turn_ended: called once after the messages of one turn, if there were any.
-    :param bounds: the limits for its peers.
+    :param turn_ended: called once after each turn in which messages were received.
+    :param bounds: the socket's limits.
     :param identity: the socket's routing id, for tests and peers that need one.
-    :raises EndpointError: when it cannot listen or connect; nothing is left open then.
+    :raises EndpointError: the socket cannot bind or connect. Nothing is left open.
     """
 
     batch: ClassVar[int] = 256
-    """Messages that a turn reads at most."""
+    """One call of `read` handles at most this many messages."""
     max_frames: ClassVar[int] = 16
-    """Frames of a message; a longer one is cut, and refused."""
+    """A message with more frames than this is truncated and rejected."""
     settings: ClassVar[tuple[tuple[int, int], ...]] = ()
-    """Further options of a subclass, set before the first endpoint."""
+    """Subclasses list additional socket options here, which are set before the first bind or connect."""
     auxiliary: ClassVar[bool] = False
-    """Whether it only serves other connections of this process, and is closed after them."""
+    """An auxiliary socket only serves other sockets of this process, and is closed after them."""
 
     highWaterMark = 1000
     reconnectIntervalMax = 1000
@@ -235,31 +250,33 @@ class Connection(ZmqConnection):
         self.bound: tuple[str, ...] = ()
         self._received = received
         self._turn_ended = turn_ended
-        self._by_ipv6: set[str] = set()
-        """Endpoints whose names are looked up for an IPv6 address; all others are for an IPv4 address."""
+        self._ipv6_endpoints: set[str] = set()
+        """These endpoints' host names are resolved to IPv6 addresses, and all others to IPv4."""
         self._auxiliaries: list[Connection] = []
         self._log = transport.log
         self._frame: Any = None
-        """The last frame of the last message.  It knows the connection that it came through."""
+        """The last received frame is kept because it identifies the connection that it arrived on."""
         self.open = False
-        """Whether it is neither being made nor closed."""
+        """This is True from the end of the constructor until the socket is closed."""
         super().__init__(transport, None, identity)
-        self._take = self.socket.recv
-        self._ask = super(zmq.Socket, self.socket).get  # type: ignore[misc]  # the compiled class's is twice as fast
-        self._put = super(zmq.Socket, self.socket).send  # type: ignore[misc]
+        self._recv = self.socket.recv
+        self._get_option = super(zmq.Socket, self.socket).get  # type: ignore[misc]  # the compiled class's is twice as fast
+        self._send_frame = super(zmq.Socket, self.socket).send  # type: ignore[misc]
         try:
             self._set_options()
-            if transport.keys is not None and not (bounds.strangers or self.auxiliary):
-                self._encrypt(transport.keys.to_serve_roles() if listen else transport.keys.to_connect())
+            if transport.keys is not None and not (bounds.allows_anonymous or self.auxiliary):
+                self._encrypt(
+                    transport.keys.internal_port_options() if listen else transport.keys.connect_options()
+                )
                 if listen:
-                    transport.admit_roles()
+                    transport.start_authenticator()
             self._before_endpoints()
             for endpoint in listen:
                 self._listen(endpoint)
             for endpoint in connect:
                 self._connect(endpoint)
         except BaseException:
-            self.shutdown()  # or the context would wait for this socket for ever
+            self.shutdown()  # otherwise the context would wait for this socket forever
             raise
         self.open = True
         transport.use(self)
@@ -271,34 +288,34 @@ class Connection(ZmqConnection):
             (zmq.SNDHWM, bounds.send_mark),
             (zmq.RCVHWM, bounds.receive_mark),
             (zmq.MAXMSGSIZE, bounds.frame_bytes),
-            (zmq.TCP_KEEPALIVE, 1),  # and the three that go with it: without them the kernel refuses it
-            (zmq.TCP_KEEPALIVE_IDLE, bounds.keepalive),
-            (zmq.TCP_KEEPALIVE_INTVL, bounds.keepalive),
-            (zmq.TCP_KEEPALIVE_CNT, KEEPALIVES),
-            (zmq.TCP_MAXRT, bounds.patience),
-            (zmq.HANDSHAKE_IVL, bounds.handshake),
+            (zmq.TCP_KEEPALIVE, 1),  # the kernel rejects this without the next three options
+            (zmq.TCP_KEEPALIVE_IDLE, bounds.keepalive_seconds),
+            (zmq.TCP_KEEPALIVE_INTVL, bounds.keepalive_seconds),
+            (zmq.TCP_KEEPALIVE_CNT, KEEPALIVE_PROBES),
+            (zmq.TCP_MAXRT, bounds.peer_timeout_milliseconds),
+            (zmq.HANDSHAKE_IVL, bounds.handshake_timeout_milliseconds),
             (zmq.BACKLOG, bounds.accept_queue),
-            (zmq.CONNECT_TIMEOUT, CONNECT_MILLISECONDS),
-            (zmq.AFFINITY, PLAIN_THREAD),
+            (zmq.CONNECT_TIMEOUT, CONNECT_TIMEOUT_MILLISECONDS),
+            (zmq.AFFINITY, DEFAULT_IO_THREAD),
             *self.settings,
         ):
             self.socket.set(option, value)
 
-    def _encrypt(self, settings: Settings) -> None:
+    def _encrypt(self, settings: SocketOptions) -> None:
         """Encrypt the connections of endpoints that are added from now on."""
         for option, value in settings:
             self.socket.set(option, value)
-        self.socket.set(zmq.MAXMSGSIZE, self.bounds.frame_bytes + EXTRA_BYTES)
+        self.socket.set(zmq.MAXMSGSIZE, self.bounds.frame_bytes + ENCRYPTION_OVERHEAD_BYTES)
 
     def _before_endpoints(self) -> None:
-        """For subclasses: called before the first endpoint, while there can be no connection."""
+        """Let subclasses prepare the socket before it binds or connects."""
 
     def _listen(self, endpoint: str) -> None:
         self.bound += (bind(self.socket, endpoint),)
 
     def _connect(self, endpoint: str) -> None:
         self.socket.set(zmq.AFFINITY, self.factory.thread_for(endpoint))
-        self.socket.set(zmq.IPV6, int("[" in endpoint or endpoint in self._by_ipv6))
+        self.socket.set(zmq.IPV6, int("[" in endpoint or endpoint in self._ipv6_endpoints))
         try:
             self.socket.connect(endpoint)
         except zmq.ZMQError as error:
@@ -306,31 +323,33 @@ class Connection(ZmqConnection):
 
     @property
     def endpoint(self) -> str:
-        """Where it listens (the first, if several), with the port that it got.
+        """Return the first endpoint that the socket is bound to, with its actual port.
 
-        :raises LookupError: if it only connects.
+        :raises LookupError: the socket is not bound.
         """
         return self.bound[0]
 
     # Messages
 
     def doRead(self) -> None:
-        """Called by the reactor when ZeroMQ signals new messages."""
+        """Handle the reactor's notification that ZeroMQ may have new messages."""
         if self.open:
             self.factory.turn(partial(self.factory.use, self))
 
     def read(self) -> None:
-        """Read the waiting messages, and pass them on."""
+        """Read the waiting messages and pass them to the handler."""
         factory, before = self.factory, self.counters.received
         for number in range(self.batch):
-            if not self.open or (number < ASKED and not self._ask(EVENTS) & POLLIN):
+            if not self.open or (number < POLLED_MESSAGES and not self._get_option(EVENTS) & POLLIN):
                 break
-            parts = self._next()
+            parts = self._receive_message()
             if parts is None:
                 break
-            if not factory.guard(self.messageReceived, parts):
+            if not factory.call_guarded(self.messageReceived, parts):
                 self.counters.failed += 1
-            if factory.is_over and not self.auxiliary:  # events of connections are read at once
+            if (
+                factory.is_turn_expired and not self.auxiliary
+            ):  # monitor events must not wait for the next turn
                 factory.use(self)
                 break
         else:
@@ -338,13 +357,13 @@ class Connection(ZmqConnection):
         if self.open and self._turn_ended is not None and self.counters.received != before:
             factory.soon(self._turn_ended)
 
-    def _next(self) -> list[bytes] | None:
-        receive, most = self._take, self.max_frames
+    def _receive_message(self) -> list[bytes] | None:
+        receive, max_frames = self._recv, self.max_frames
         parts: list[bytes] = []
         try:
             while True:
                 frame = receive(NOBLOCK, False)
-                if len(parts) <= most:  # one more than allowed shows that there were too many
+                if len(parts) <= max_frames:  # keep one extra frame to detect that there were too many
                     parts.append(frame.bytes)
                 if not frame.more:
                     break
@@ -355,14 +374,14 @@ class Connection(ZmqConnection):
 
     def messageReceived(self, parts: list[bytes]) -> None:
         if len(parts) > self.max_frames:
-            self.malformed(parts)
+            self.reject_malformed(parts)
             return
         self.counters.received += 1
         assert self._received is not None
         self._received(parts)
 
-    def malformed(self, parts: Sequence[bytes]) -> None:
-        """Count a malformed message, and log some of them."""
+    def reject_malformed(self, parts: Sequence[bytes]) -> None:
+        """Count a malformed message, and log it subject to the rate limit."""
         self.counters.malformed += 1
         self._log.warn(
             "malformed",
@@ -374,28 +393,27 @@ class Connection(ZmqConnection):
         )
 
     def _send(self, *parts: bytes, track: bool = False) -> Any:
-        """Give one message to ZeroMQ.
+        """Hand one message to ZeroMQ.
 
-        :param track: do not copy the last frame, and return pyzmq's tracker of it.
-
-        :raises Full: if the socket is closed.
-        :raises zmq.ZMQError: ``zmq.Again`` if no queue has room.
+        :param track: whether to send the last frame without copying, and return pyzmq's tracker for it.
+        :raises Full: the socket is closed.
+        :raises zmq.ZMQError: sending failed. ``zmq.Again`` means that all queues are full.
         """
         if not self.open:
             raise Full("the socket is closed")
         self.factory.use(self)
         for part in parts[:-1]:
-            self._put(part, MORE)
-        return self._put(parts[-1], NOBLOCK, not track, track)
+            self._send_frame(part, MORE)
+        return self._send_frame(parts[-1], NOBLOCK, not track, track)
 
-    # Ending
+    # Closing
 
     def close(self) -> None:
-        """Close the socket; what was sent goes out for as long as the transport lingers.  May be called again."""
+        """Close the socket. Queued messages are still sent during the linger period. This is idempotent."""
         self.shutdown()
 
     def shutdown(self) -> None:
-        """Close the socket, by txZMQ's name."""
+        """Close the socket. This is txZMQ's name for `close`."""
         if self.factory is None:
             return
         self.open = False
@@ -404,10 +422,10 @@ class Connection(ZmqConnection):
         super().shutdown()
 
 
-class Doorkeeper(Connection):
-    """Decides who may connect to the ports for roles: only programs with the board's secret key.
+class ZapAuthenticator(Connection):
+    """Admits only peers that have the board's secret key to the internal ports.
 
-    Libzmq asks by its protocol ZAP (https://rfc.zeromq.org/spec/27/), at this address, once for each handshake.
+    Libzmq sends it one ZAP request (https://rfc.zeromq.org/spec/27/) for each handshake.
     """
 
     socketType = zmq.REP
@@ -415,7 +433,7 @@ class Doorkeeper(Connection):
     auxiliary: ClassVar[bool] = True
 
     def __init__(self, transport: Transport) -> None:
-        assert transport.keys is not None, "it has a board to guard"
+        assert transport.keys is not None, "authentication requires the board's keys"
         self._key = z85.decode(transport.keys.public)
         super().__init__(transport, listen=("inproc://zeromq.zap.01",))
 

@@ -1,9 +1,9 @@
-"""Encryption with libzmq's CURVE: the keys of a board, and the socket options for them.
+"""Holds a board's CURVE keys, and derives the socket options for encryption from them.
 
-A board has one key pair.  Its roles have both halves and admit only each other to their ports.  Clients have the public half: it
-proves to them that they talk to this board.
+A board has one key pair. Its roles have both keys, and admit only each other to their internal ports. Clients
+have the public key, with which they authenticate the board.
 
-This module imports no txZMQ, since option modules use it.
+This module must not import txZMQ, because option modules import it.
 """
 
 from pathlib import Path
@@ -15,33 +15,33 @@ import zmq
 from bulletin.transport.endpoints import IPC
 
 ENCRYPTED_PORTS_ON: Final = 100
-"""How much higher a role's encrypted port for clients is than the other one."""
+"""A role's encrypted client port is its unencrypted port plus this offset."""
 
-EXTRA_BYTES: Final = 512
-"""How much longer a frame may be on an encrypted connection; the handshake has frames of some 300 bytes."""
+ENCRYPTION_OVERHEAD_BYTES: Final = 512
+"""Frames may be this much longer on an encrypted connection, whose handshake has frames of about 300 bytes."""
 
-DOMAIN: Final = b"roles"
-"""ZAP domain of the ports at which libzmq asks the `Doorkeeper` who may connect."""
+ROLES_ZAP_DOMAIN: Final = b"roles"
+"""Libzmq consults the `ZapAuthenticator` only on ports that have this ZAP domain."""
 
-Settings = tuple[tuple[int, int | bytes], ...]
-"""Socket options of libzmq, for endpoints that are added later."""
+SocketOptions = tuple[tuple[int, int | bytes], ...]
+"""These pairs of libzmq option and value apply to endpoints that are added after they are set."""
 
 
 @attrs.frozen
 class Keys:
-    """The key pair of a board, or only its public key.
+    """Holds a board's key pair, or only its public key.
 
-    :param public: 40 characters of Z85, as libzmq takes them.
-    :param secret: likewise; None at a client, which has none.
-    :param file: from which they were read.
+    :param public: the public key, as 40 characters of Z85.
+    :param secret: the secret key in the same encoding, or None on a client.
+    :param file: the file that the keys were read from.
     """
 
     public: bytes
     secret: bytes | None = attrs.field(default=None, repr=False)
     file: Path | None = None
 
-    def to_connect(self) -> Settings:
-        """Options for a socket that connects: as a role of the board, or as any client."""
+    def connect_options(self) -> SocketOptions:
+        """Return the options for a connecting socket. Without the secret key, it uses a temporary key pair."""
         public, secret = (self.public, self.secret) if self.secret else zmq.curve_keypair()
         return (
             (zmq.CURVE_SERVERKEY, self.public),
@@ -49,24 +49,24 @@ class Keys:
             (zmq.CURVE_SECRETKEY, secret),
         )
 
-    def to_serve_clients(self) -> Settings:
-        """Options for a port to which everybody may connect who knows the public key."""
-        assert self.secret is not None, "it takes the secret key to listen"
+    def client_port_options(self) -> SocketOptions:
+        """Return the options for a port that accepts any client that knows the public key."""
+        assert self.secret is not None, "listening requires the secret key"
         return (
             (zmq.CURVE_SERVER, 1),
             (zmq.CURVE_SECRETKEY, self.secret),
-            # Without this, libzmq would ask the doorkeeper here, too.
+            # Without this, libzmq would consult the ZAP authenticator for this port too.
             (zmq.ZAP_ENFORCE_DOMAIN, 1),
         )
 
-    def to_serve_roles(self) -> Settings:
-        """Options for a port to which only roles of the same board may connect."""
-        return (*self.to_serve_clients(), (zmq.ZAP_DOMAIN, DOMAIN))
+    def internal_port_options(self) -> SocketOptions:
+        """Return the options for a port that accepts only the board's own roles."""
+        return (*self.client_port_options(), (zmq.ZAP_DOMAIN, ROLES_ZAP_DOMAIN))
 
 
 def encrypted(endpoint: str) -> str:
-    """The encrypted endpoint of a role that serves clients without encryption at this checked endpoint."""
+    """Return the encrypted counterpart of a validated, unencrypted client endpoint."""
     if endpoint.startswith(IPC):
         return f"{endpoint}-encrypted"
-    place, _, port = endpoint.rpartition(":")
-    return endpoint if port == "0" else f"{place}:{int(port) + ENCRYPTED_PORTS_ON}"
+    prefix, _, port = endpoint.rpartition(":")
+    return endpoint if port == "0" else f"{prefix}:{int(port) + ENCRYPTED_PORTS_ON}"

@@ -1,8 +1,8 @@
-"""Endpoints as people write them: ``tcp://host:port`` and ``ipc://path``, checked here because libzmq does not.
+"""Parses and validates ``tcp://host:port`` and ``ipc://path`` endpoints, because libzmq does not.
 
-libzmq takes ``tcp://127.0.0.1:99999`` (the port wraps), ``tcp://host:0`` and any host name without a word, and a path that is
-too long fails only when it is used.  Nothing is looked up here: a name may begin to resolve later, when its container
-has started.
+Libzmq silently accepts ``tcp://127.0.0.1:99999`` (the port wraps around), ``tcp://host:0`` and any host name,
+and an overlong path fails only when it is used. Host names are not resolved here: a name may only start to
+resolve once its container is up.
 """
 
 import ipaddress
@@ -14,16 +14,16 @@ from bulletin.core.limits import ENDPOINT_BYTES_MAX
 from bulletin.language import N_, Complaint
 
 ENDPOINTS_MAX: Final = 64
-"""Maximum number of endpoints in a list."""
+"""A list may contain at most this many endpoints."""
 
 IPC_PATH_BYTES_MAX: Final = 107
-"""A path of a Unix domain socket, without its closing zero byte."""
+"""The path of a Unix domain socket is at most this long, excluding the terminating null byte."""
 
-PROXY_PORTS_ON: Final = 3
-"""How much higher the proxy's port for subscribers is than the broker's port for clients: 5558 and 5555."""
+PROXY_PORT_OFFSET: Final = 3
+"""The proxy's subscriber port (5558) defaults to the broker's client port (5555) plus this offset."""
 
 REFERENCE_PORTS_ON: Final = 5
-"""How much higher the reference's port is than the broker's port for clients."""
+"""The reference's port defaults to the broker's client port plus this offset."""
 
 TCP: Final = "tcp://"
 IPC: Final = "ipc://"
@@ -32,15 +32,15 @@ _LABEL: Final = re.compile(r"[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\Z")
 
 
 class EndpointError(Complaint):
-    """An endpoint is not valid, or cannot be used; the message is one sentence without a full stop."""
+    """An endpoint is invalid or cannot be used. The message is one sentence without a final full stop."""
 
 
 def parse_endpoints(text: str, *, listen: bool) -> tuple[str, ...]:
-    """Check a comma-separated list of endpoints.
+    """Parse and validate a comma-separated list of endpoints.
 
-    :param listen: whether they are listened on; else they are connected to, and neither a wildcard nor port 0 makes sense.
-    :returns: the endpoints, one at least, in ZeroMQ's spelling.
-    :raises EndpointError: with one sentence.
+    :param listen: whether the endpoints will be bound. Only then are wildcard hosts and port 0 allowed.
+    :returns: at least one endpoint, normalised for ZeroMQ.
+    :raises EndpointError: the list is invalid.
     """
     endpoints = tuple(_parse(part.strip(), listen=listen) for part in text.split(","))
     if len(endpoints) > ENDPOINTS_MAX:
@@ -52,9 +52,9 @@ def parse_endpoints(text: str, *, listen: bool) -> tuple[str, ...]:
 
 
 def parse_endpoint(text: str, *, listen: bool) -> str:
-    """Check one endpoint.
+    """Parse and validate a single endpoint.
 
-    :raises EndpointError: with one sentence.
+    :raises EndpointError: the endpoint is invalid.
     """
     endpoints = parse_endpoints(text, listen=listen)
     if len(endpoints) > 1:
@@ -63,33 +63,33 @@ def parse_endpoint(text: str, *, listen: bool) -> str:
 
 
 def proxies_beside(brokers: Iterable[str]) -> tuple[str, ...]:
-    """The default addresses of the proxies for these brokers.
+    """Return the default proxy endpoint for each of these brokers.
 
-    :raises EndpointError: there is no default address for one of them.
+    :raises EndpointError: no default can be derived from one of the brokers' endpoints.
     """
-    return tuple(beside(broker, PROXY_PORTS_ON, "--proxy") for broker in brokers)
+    return tuple(beside(broker, PROXY_PORT_OFFSET, "--proxy") for broker in brokers)
 
 
-def beside(broker: str, ports_on: int, option: str) -> str:
-    """The address on a broker's host whose port is higher by ``ports_on``.
+def beside(broker: str, port_offset: int, option: str) -> str:
+    """Return the endpoint on a broker's host whose port is higher by ``port_offset``.
 
-    :param option: the one that sets this address explicitly.
-    :raises EndpointError: the broker's address has no port, or too high a one.
+    :param option: the command-line option that sets this endpoint explicitly, for the error message.
+    :raises EndpointError: the broker's endpoint has no port, or the resulting port is too high.
     """
-    place, _, port = broker.rpartition(":")
-    if not broker.startswith(TCP) or int(port) + ports_on > 65535:
-        sentence = N_("{broker} does not say where the other roles are; add {option} ADDRESS")
-        raise EndpointError(sentence, broker=broker, option=option)
-    return f"{place}:{int(port) + ports_on}"
+    prefix, _, port = broker.rpartition(":")
+    if not broker.startswith(TCP) or int(port) + port_offset > 65535:
+        message = N_("{broker} does not say where the other roles are; add {option} ADDRESS")
+        raise EndpointError(message, broker=broker, option=option)
+    return f"{prefix}:{int(port) + port_offset}"
 
 
 def is_wildcard(endpoint: str) -> bool:
-    """Whether a checked endpoint means every address of this machine, so that it is no address to connect to."""
+    """Return whether a validated endpoint has a wildcard host, which can be bound but not connected to."""
     return endpoint.startswith(TCP) and _is_wildcard(endpoint[len(TCP) :].rpartition(":")[0])
 
 
 def with_port(endpoint: str, bound: str) -> str:
-    """Replace the port of a checked endpoint, if it is 0, by that of the endpoint to which a socket was bound."""
+    """Replace port 0 in a validated endpoint with the port that a socket was actually bound to."""
     host, _, port = endpoint.rpartition(":")
     if not endpoint.startswith(TCP) or port != "0":
         return endpoint
@@ -97,23 +97,23 @@ def with_port(endpoint: str, bound: str) -> str:
 
 
 def host_of(endpoint: str) -> str | None:
-    """The host of a checked TCP endpoint, an IPv6 address in its brackets; None of any other endpoint."""
+    """Return the host of a validated TCP endpoint, or None for other transports. IPv6 addresses keep their brackets."""
     return endpoint[len(TCP) :].rpartition(":")[0] if endpoint.startswith(TCP) else None
 
 
-def has_name(endpoint: str) -> bool:
-    """Whether the host of a checked endpoint is a name, which must be looked up, and not an address."""
+def has_host_name(endpoint: str) -> bool:
+    """Return whether a validated endpoint has a host name that must be resolved, rather than an IP address."""
     host = host_of(endpoint)
-    return host is not None and not _is_wildcard(host) and not _is_address(host.strip("[]"))
+    return host is not None and not _is_wildcard(host) and not _is_ip_address(host.strip("[]"))
 
 
 def parse_host_port(text: str, *, listen: bool) -> tuple[str, int]:
-    """Check ``HOST:PORT``, an IPv6 address in brackets.
+    """Parse and validate ``HOST:PORT``. An IPv6 address must be in brackets.
 
-    :returns: the host (``*`` for every address of the machine; an IPv6 address in its brackets) and the port.
-    :raises EndpointError: with one sentence.
+    :returns: the host and the port. The host may be ``*``, and an IPv6 address keeps its brackets.
+    :raises EndpointError: the text is invalid.
     """
-    return _host_port(text, text, listen=listen)
+    return _parse_host_port(text, text, listen=listen)
 
 
 def _parse(text: str, *, listen: bool) -> str:
@@ -122,23 +122,23 @@ def _parse(text: str, *, listen: bool) -> str:
     if len(text.encode("utf-8", "surrogatepass")) > ENDPOINT_BYTES_MAX:
         raise EndpointError(N_("an endpoint is longer than {most} bytes"), most=ENDPOINT_BYTES_MAX)
     if text.startswith(TCP):
-        host, port = _host_port(text[len(TCP) :], text, listen=listen)
+        host, port = _parse_host_port(text[len(TCP) :], text, listen=listen)
         return f"{TCP}{host}:{port}"
     if text.startswith(IPC):
-        return _ipc(text)
+        return _parse_ipc(text)
     raise EndpointError(N_("{given} must begin with tcp:// or ipc://"), given=shown(text))
 
 
-def _host_port(text: str, whole: str, *, listen: bool) -> tuple[str, int]:
+def _parse_host_port(text: str, full_text: str, *, listen: bool) -> tuple[str, int]:
     host, colon, port = text.rpartition(":")
     if not colon or not host:
-        form = "HOST:PORT" if whole == text else "tcp://HOST:PORT"
-        raise EndpointError(N_("{given} must have the form {form}"), given=shown(whole), form=form)
-    _check_host(host, whole, listen=listen)
-    return host, _port(port, whole, lowest=0 if listen else 1)
+        form = "HOST:PORT" if full_text == text else "tcp://HOST:PORT"
+        raise EndpointError(N_("{given} must have the form {form}"), given=shown(full_text), form=form)
+    _check_host(host, full_text, listen=listen)
+    return host, _parse_port(port, full_text, lowest=0 if listen else 1)
 
 
-def _ipc(text: str) -> str:
+def _parse_ipc(text: str) -> str:
     path = text[len(IPC) :]
     if path in {"", "*", "@"} or path.endswith("/"):
         raise EndpointError(N_("{given} must name a file"), given=shown(text))
@@ -151,7 +151,7 @@ def _ipc(text: str) -> str:
     return text
 
 
-def _port(port: str, text: str, *, lowest: int) -> int:
+def _parse_port(port: str, text: str, *, lowest: int) -> int:
     if lowest == 0 and port == "*":
         return 0
     if not (port.isascii() and port.isdigit() and len(port) <= 5 and lowest <= int(port) <= 65535):
@@ -171,9 +171,9 @@ def _check_host(host: str, text: str, *, listen: bool) -> None:
             )
         return
     if host.startswith("[") or host.endswith("]"):
-        valid = _is_address(host[1:-1]) and host == f"[{host[1:-1]}]" and ":" in host[1:-1]
+        valid = _is_ip_address(host[1:-1]) and host == f"[{host[1:-1]}]" and ":" in host[1:-1]
     elif set(host) <= set("0123456789."):
-        valid = _is_address(host)
+        valid = _is_ip_address(host)
     else:
         name = host.removesuffix(".")
         valid = len(name) <= 253 and all(map(_LABEL.match, name.split(".")))
@@ -183,10 +183,10 @@ def _check_host(host: str, text: str, *, listen: bool) -> None:
 
 def _is_wildcard(host: str) -> bool:
     bare = host.removeprefix("[").removesuffix("]")
-    return host == "*" or (_is_address(bare) and ipaddress.ip_address(bare).is_unspecified)
+    return host == "*" or (_is_ip_address(bare) and ipaddress.ip_address(bare).is_unspecified)
 
 
-def _is_address(text: str) -> bool:
+def _is_ip_address(text: str) -> bool:
     try:
         ipaddress.ip_address(text)
     except ValueError:
@@ -195,5 +195,5 @@ def _is_address(text: str) -> bool:
 
 
 def shown(text: str) -> str:
-    """The user's text for an error message: quoted, on one line, and shortened."""
+    """Quote and shorten the user's input for a one-line error message."""
     return repr(text if len(text) <= 100 else text[:100] + "…")

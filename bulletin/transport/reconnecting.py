@@ -1,8 +1,9 @@
-"""Sockets that watch their connections, and reconnect by themselves.
+"""Provides sockets that monitor their connections and reconnect by themselves.
 
-Libzmq's own way to reconnect has gaps.  After a protocol error, such as another kind of socket at that port, it never reconnects.  And it
-resolves a name to one kind of address only.  Here, a name's IPv4 and IPv6 addresses are tried in turn until one of them answers.  IPv4
-comes first because ``localhost`` is both, and boards listen on 127.0.0.1.
+Libzmq's own reconnection has two gaps: it gives up after a protocol error, such as the wrong socket type at a
+port, and it resolves a host name in only one address family. Here, a name's IPv4 and IPv6 addresses are tried
+alternately until one answers. IPv4 comes first because ``localhost`` has both, and boards listen on
+127.0.0.1.
 """
 
 import contextlib
@@ -16,25 +17,27 @@ import zmq
 
 from bulletin.transport.bounds import Bounds
 from bulletin.transport.connection import Connection, Transport
-from bulletin.transport.endpoints import has_name
+from bulletin.transport.endpoints import has_host_name
 
-EVENTS_WAITING_MAX: Final = 100_000
-"""Events that may wait to be read.  If the queue were full, ZeroMQ's I/O thread would block.  That never happens, since each
-event is a connection that was made or lost, and all are read in every turn."""
+QUEUED_EVENTS_MAX: Final = 100_000
+"""ZeroMQ's I/O thread would block if this many monitor events were queued.
+
+That does not happen in practice: each event is a connection made or lost, and every turn reads all of them.
+"""
 
 _EVENT: Final = struct.Struct("=Hi")
-_numbers = itertools.count(1)
+_monitor_ids = itertools.count(1)
 
 
 class Monitor(Connection):
-    """Reports events of the connections of another socket.  Make it before that socket has endpoints.
+    """Reports the connection events of another socket.
 
-    The watched socket has to stop its monitor before it closes.  Otherwise, ZeroMQ's I/O thread would wait for ever until
-    somebody reads the events, and the context would never end.
+    The watched socket must stop its monitor before it closes. Otherwise ZeroMQ's I/O thread would wait
+    forever for the events to be read, and the context would never terminate.
 
-    :param watched: the other socket, not yet bound or connected.
-    :param events: a sum of ``zmq.EVENT_…``.
-    :param happened: called with the event, its value (the descriptor, for most) and the endpoint.
+    :param watched: the socket to monitor, which must not be bound or connected yet.
+    :param events: a bit mask of ``zmq.EVENT_…`` values.
+    :param on_event: called with the event, its value (usually a file descriptor) and the endpoint.
     """
 
     socketType = zmq.PAIR
@@ -46,16 +49,16 @@ class Monitor(Connection):
         transport: Transport,
         watched: Connection,
         events: int,
-        happened: Callable[[int, int, bytes], object],
+        on_event: Callable[[int, int, bytes], object],
     ) -> None:
-        address = f"inproc://bulletin-monitor-{next(_numbers)}"
+        address = f"inproc://bulletin-monitor-{next(_monitor_ids)}"
         self._watched = watched.socket
         self._watched.monitor(address, events)
         super().__init__(
             transport,
             connect=(address,),
-            received=happened,
-            bounds=Bounds(receive_mark=EVENTS_WAITING_MAX),
+            received=on_event,
+            bounds=Bounds(receive_mark=QUEUED_EVENTS_MAX),
         )
 
     def messageReceived(self, parts: list[bytes]) -> None:
@@ -70,32 +73,32 @@ class Monitor(Connection):
         super().shutdown()
 
 
-SOONEST_SECONDS: Final = 0.1
-"""Pause before the second attempt to connect.  Each further pause is twice as long."""
+RECONNECT_DELAY_MIN_SECONDS: Final = 0.1
+"""The first reconnection attempt is delayed by this long. The delay doubles with each further attempt."""
 
-LATEST_SECONDS: Final = 1.0
-"""The longest pause between two attempts."""
+RECONNECT_DELAY_MAX_SECONDS: Final = 1.0
 
-_MISMATCH: Final = int(zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
-_HUNG_UP: Final = int(zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL)
+_PROTOCOL_MISMATCH: Final = int(zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
+_CLOSED_IN_HANDSHAKE: Final = int(zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL)
 _EVENTS: Final = (
     int(zmq.EVENT_HANDSHAKE_SUCCEEDED)
     | int(zmq.EVENT_DISCONNECTED)
     | int(zmq.EVENT_CONNECT_RETRIED)
-    | _MISMATCH
-    | _HUNG_UP
+    | _PROTOCOL_MISMATCH
+    | _CLOSED_IN_HANDSHAKE
 )
 
 
-class Linked(Connection):
-    """A socket that connects, always reconnects, and knows whether it is connected.
+class ReconnectingConnection(Connection):
+    """Connects to its endpoints, reconnects after any failure, and tracks whether it is connected.
 
-    :param linked: called with True when a peer has been reached (after the handshake), and with False as soon as the last is
-        lost.  A peer that was killed is noticed at once; one that is stopped or cut off only by silence (see `Bounds`).
+    :param linked: called with True when the first handshake completes, and with False when the last peer is
+        lost. A killed peer is detected at once, a suspended or partitioned one only after the timeouts in
+        `Bounds`.
     """
 
     reconnectInterval = 24 * 3600 * 1000
-    """Milliseconds after which libzmq would reconnect by itself."""
+    """An interval of one day effectively disables libzmq's own reconnection."""
     reconnectIntervalMax = 0
 
     def __init__(
@@ -106,17 +109,17 @@ class Linked(Connection):
         linked: Callable[[bool], object] | None = None,
         **arguments: Any,
     ) -> None:
-        self._linked = linked
+        self._on_connected_changed = linked
         self._targets = tuple(connect)
-        self._up: set[str] = set()
-        self._pauses: dict[str, float] = {}
-        """Seconds before the next attempt to connect, by endpoint."""
-        self._due: dict[str, Any] = {}
-        """The scheduled attempts, by endpoint."""
-        self._is_explained = False
-        """Whether the log says why the last handshake failed."""
+        self._connected_endpoints: set[str] = set()
+        self._retry_delays: dict[str, float] = {}
+        """Maps each endpoint to the delay before its next connection attempt, in seconds."""
+        self._scheduled_retries: dict[str, Any] = {}
+        """Maps each endpoint to its scheduled connection attempt."""
+        self._has_handshake_failed = False
+        """This is True if libzmq reported the last handshake as failed, so that it is not logged as a wrong port."""
         self.locked_out = False
-        """Whether the last peer had another key than this socket, or only one of the two had a key."""
+        """This is True if the last handshake failed because the keys differ, or only one side has a key."""
         super().__init__(transport, connect=self._targets, **arguments)
 
     def _before_endpoints(self) -> None:
@@ -124,29 +127,31 @@ class Linked(Connection):
             self._auxiliaries.append(Monitor(self.factory, self, _EVENTS, self._link_changed))
 
     def _link_changed(self, event: int, value: int, endpoint: bytes) -> None:
-        target, before = endpoint.decode(), self.connected
-        if event in {_MISMATCH, _HUNG_UP}:
-            self._is_explained = True
-            self._not_let_in(event, value, target)
+        target, was_connected = endpoint.decode(), self.connected
+        if event in {_PROTOCOL_MISMATCH, _CLOSED_IN_HANDSHAKE}:
+            self._has_handshake_failed = True
+            self._on_handshake_failed(event, value, target)
         elif target not in self._targets:
-            return  # libzmq's own next attempt, which never comes
+            return  # an event from libzmq's own reconnection, which is disabled
         elif event == zmq.EVENT_HANDSHAKE_SUCCEEDED:
             self.locked_out = False
-            self._up.add(target)
-            self._pauses.pop(target, None)
-        elif target not in self._due and (event == zmq.EVENT_DISCONNECTED or target not in self._up):
+            self._connected_endpoints.add(target)
+            self._retry_delays.pop(target, None)
+        elif target not in self._scheduled_retries and (
+            event == zmq.EVENT_DISCONNECTED or target not in self._connected_endpoints
+        ):
             if event == zmq.EVENT_DISCONNECTED:
-                self._lose(target)
-            elif has_name(target):
-                self._by_ipv6 ^= {target}
-            pause = self._pauses.get(target, SOONEST_SECONDS)
-            self._pauses[target] = min(2 * pause, LATEST_SECONDS)
-            self._due[target] = self.factory.reactor.callLater(pause, self._connect_again, target)
-        if self._linked is not None and self.connected is not before:
-            self._linked(not before)
+                self._on_disconnected(target)
+            elif has_host_name(target):
+                self._ipv6_endpoints ^= {target}
+            delay = self._retry_delays.get(target, RECONNECT_DELAY_MIN_SECONDS)
+            self._retry_delays[target] = min(2 * delay, RECONNECT_DELAY_MAX_SECONDS)
+            self._scheduled_retries[target] = self.factory.reactor.callLater(delay, self._reconnect, target)
+        if self._on_connected_changed is not None and self.connected is not was_connected:
+            self._on_connected_changed(not was_connected)
 
-    def _lose(self, target: str) -> None:
-        if target not in self._up and not self._is_explained:
+    def _on_disconnected(self, target: str) -> None:
+        if target not in self._connected_endpoints and not self._has_handshake_failed:
             self._log.warn(
                 "wrong port",
                 "{endpoint} is not the right kind of port, or it broke the protocol; connecting again ({socket}). If this repeats, correct"
@@ -154,78 +159,79 @@ class Linked(Connection):
                 socket=type(self).__name__,
                 endpoint=target,
             )
-        self._is_explained = False
-        self._up.discard(target)
+        self._has_handshake_failed = False
+        self._connected_endpoints.discard(target)
 
-    def _connect_again(self, target: str) -> None:
-        del self._due[target]
+    def _reconnect(self, target: str) -> None:
+        del self._scheduled_retries[target]
         with contextlib.suppress(zmq.ZMQError):  # there is nothing left to disconnect
             self.socket.disconnect(target)
         self._connect(target)
         self.factory.use(self)
 
-    def _not_let_in(self, event: int, value: int, endpoint: str) -> None:
-        """Log a failed handshake if the keys are the reason.  A peer with another key just hangs up.
+    def _on_handshake_failed(self, event: int, value: int, endpoint: str) -> None:
+        """Log a failed handshake if a key mismatch caused it.
 
-        A peer with keys often hangs up on a socket without keys, too, before it has said that it encrypts.  So does a tunnel whose far
-        end is down.  A socket without keys therefore blames the keys only when a later attempt gets the whole greeting.
+        A peer with a different key simply closes the connection. A peer with keys often does the same to a
+        socket without keys, before it has announced encryption, and so does a tunnel whose far end is down. A
+        socket without keys therefore blames the keys only once an attempt receives the complete greeting.
         """
         if (
-            event == _MISMATCH
+            event == _PROTOCOL_MISMATCH
             and value == zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH
             and self.factory.keys is None
         ):
-            sentence = (
+            message = (
                 "{endpoint} accepts only encrypted connections. Start this role with --keys or --board-key"
             )
         elif self.factory.keys is not None and (
-            event == _MISMATCH or value in {errno.EPIPE, errno.ECONNRESET}
+            event == _PROTOCOL_MISMATCH or value in {errno.EPIPE, errno.ECONNRESET}
         ):
-            sentence = (
+            message = (
                 "{endpoint} has another key than this role, or none. Start all roles of the board with the same --keys, and clients with"
                 " the --board-key that belongs to it"
             )
         else:
             return
         self.locked_out = True
-        self._log.warn("key", sentence, endpoint=endpoint)
+        self._log.warn("key", message, endpoint=endpoint)
 
     @property
     def connected(self) -> bool:
-        return bool(self._up)
+        return bool(self._connected_endpoints)
 
     @property
     def complete(self) -> bool:
-        """Whether all endpoints are connected, as far as is known."""
-        return len(self._up) >= len(self._targets)
+        """Return whether all endpoints are believed to be connected."""
+        return len(self._connected_endpoints) >= len(self._targets)
 
     def shutdown(self) -> None:
-        for attempt in self._due.values():
+        for attempt in self._scheduled_retries.values():
             attempt.cancel()
-        self._due.clear()
+        self._scheduled_retries.clear()
         super().shutdown()
 
 
-_FAILED: Final = int(zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
-_WRONG_KEY: Final = frozenset(
+_HANDSHAKE_FAILED: Final = int(zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
+_WRONG_KEY_ERRORS: Final = frozenset(
     map(int, (zmq.PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC, zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH))
 )
-"""libzmq's errors for a peer that has another key, or none, or one where none is needed."""
+"""Libzmq reports these errors when a peer has a different key, lacks a key, or uses one where none is expected."""
 
 
-class Listening(Connection):
-    """A socket that listens, for clients also with encryption.  It logs attempts to connect with a wrong key."""
+class ListeningConnection(Connection):
+    """Accepts connections, optionally also on encrypted client ports, and logs attempts with a wrong key."""
 
-    events: ClassVar[int] = _FAILED
-    """The events of its connections that the socket needs."""
+    events: ClassVar[int] = _HANDSHAKE_FAILED
+    """The socket subscribes to these monitor events."""
 
     def listen_encrypted(self, endpoints: Iterable[str]) -> None:
-        """Listen at further endpoints, for clients that know the board's public key.
+        """Bind additional, encrypted endpoints for clients that know the board's public key.
 
-        :raises EndpointError: when it cannot.
+        :raises EndpointError: an endpoint cannot be bound.
         """
-        assert self.factory.keys is not None, "the role has keys"
-        self._encrypt(self.factory.keys.to_serve_clients())
+        assert self.factory.keys is not None, "encryption requires the board's keys"
+        self._encrypt(self.factory.keys.client_port_options())
         for endpoint in endpoints:
             self._listen(endpoint)
         self.factory.use(self)
@@ -234,7 +240,7 @@ class Listening(Connection):
         self._auxiliaries.append(Monitor(self.factory, self, self.events, self._connection_changed))
 
     def _connection_changed(self, event: int, value: int, endpoint: bytes) -> None:
-        if event == _FAILED and value in _WRONG_KEY:
+        if event == _HANDSHAKE_FAILED and value in _WRONG_KEY_ERRORS:
             self._log.warn(
                 "wrong key",
                 "A program with another key, or without one, tried to connect to {endpoint}. If it is a role of this board, give it"

@@ -1,4 +1,4 @@
-"""The sockets that the roles use.  No role sees ZeroMQ itself."""
+"""Defines the socket types that the roles use, so that no role depends on ZeroMQ directly."""
 
 import fcntl
 import socket
@@ -22,35 +22,42 @@ from bulletin.transport.bounds import (
     Full,
 )
 from bulletin.transport.connection import EVENTS, POLLIN, Transport
-from bulletin.transport.reconnecting import Linked, Listening
+from bulletin.transport.reconnecting import ListeningConnection, ReconnectingConnection
 
 TOPICS_PER_CONNECTION_MAX: Final = 1000
-"""Topics of one subscriber, at most.  Libzmq has no limit, and needs some 45 bytes for each byte of a topic that nobody else has.  To get
-more, subscribe to the empty topic, which matches all."""
+"""One subscriber may have at most this many topics. A client that needs more can subscribe to the empty topic.
+
+Libzmq has no limit of its own, and uses about 45 bytes for each byte of a topic that no other subscriber
+shares.
+"""
 
 TOPICS_MAX: Final = 50_000
-"""Topics of all subscribers together, at most.  Beyond that, the subscriber with the most is disconnected.  With names of 64 bytes
-that are all different, this is some 200 MiB; clients that follow the same channels share the memory."""
+"""Above this many topics in total, the subscriber with the most topics is disconnected.
 
-SLOW_BYTES: Final = 64 * 1024
-"""A subscriber with more than this in the kernel's queue is called slow."""
+With distinct 64-byte names, the topics take about 200 MiB. Clients that follow the same channels share that
+memory.
+"""
+
+SLOW_SUBSCRIBER_BYTES: Final = 64 * 1024
+"""A subscriber counts as slow if its kernel send queue holds more than this."""
 
 _ACCEPTED: Final = int(zmq.EVENT_ACCEPTED)
 _DISCONNECTED: Final = int(zmq.EVENT_DISCONNECTED)
 
 SUBSCRIBE: Final = b"\x01"
-"""Prefix of a topic that somebody subscribes to."""
+"""A subscription message is this byte followed by the topic."""
 
 UNSUBSCRIBE: Final = b"\0"
-"""Prefix of a topic that somebody unsubscribes from."""
+"""An unsubscription message is this byte followed by the topic."""
 
 
-class FrontXSub(Listening):
-    """The proxy's socket for servers that publish.  It subscribes to everything or to nothing: servers never learn the topics of clients.
+class FrontXSub(ListeningConnection):
+    """Receives the servers' publications in the proxy.
 
-    ``received(topic, body)`` is called for messages with the form of a publication; others are counted and dropped.
+    It subscribes to everything or to nothing, so servers never learn the clients' topics. ``received(topic,
+    body)`` is called for well-formed publications; other messages are counted and dropped.
 
-    :param wanted: see :meth:`want`.
+    :param wanted: whether to subscribe from the start; see :meth:`want`.
     """
 
     socketType = zmq.XSUB
@@ -64,13 +71,13 @@ class FrontXSub(Listening):
         **arguments: Any,
     ) -> None:
         super().__init__(transport, bounds=bounds, **arguments)
-        self._wanted = False
+        self._is_subscribed = False
         self.want(wanted)
 
     def want(self, wanted: bool) -> None:
-        """Subscribe to everything from all servers, including those that connect later, or to nothing."""
-        if wanted != self._wanted:
-            self._wanted = wanted
+        """Subscribe to, or unsubscribe from, all publications of all servers, including those that connect later."""
+        if wanted != self._is_subscribed:
+            self._is_subscribed = wanted
             self._send(SUBSCRIBE if wanted else UNSUBSCRIBE)
 
     def messageReceived(self, parts: list[bytes]) -> None:
@@ -79,25 +86,29 @@ class FrontXSub(Listening):
             or not 0 < len(parts[0]) <= TOPIC_BYTES_MAX
             or len(parts[1]) > PUBLICATION_BYTES_MAX
         ):
-            self.malformed(parts)
+            self.reject_malformed(parts)
             return
         assert self._received is not None
         self.counters.received += 1
         self._received(*parts)
 
 
-class BackXPub(Listening):
-    """The proxy's socket for clients.  A slow one misses messages, and one with too many topics is disconnected.  Others are not affected.
+class BackXPub(ListeningConnection):
+    """Forwards publications from the proxy to its subscribers.
 
-    :param subscribed: called with True when the first client subscribes, and with False when the last one is gone.
-    :param topics_max: in place of `TOPICS_MAX`.
+    A slow subscriber misses messages, and one with too many topics is disconnected. Neither affects the
+    others.
+
+    :param subscribed: called with True when the first client subscribes, and with False when the last one is
+        gone.
+    :param topics_max: overrides `TOPICS_MAX`.
     """
 
     socketType = zmq.XPUB
     settings: ClassVar[tuple[tuple[int, int], ...]] = (
         (zmq.XPUB_VERBOSER, 1),  # every subscription is reported, also to a topic that another connection has
     )
-    events: ClassVar[int] = Listening.events | _ACCEPTED | _DISCONNECTED
+    events: ClassVar[int] = ListeningConnection.events | _ACCEPTED | _DISCONNECTED
     max_frames: ClassVar[int] = 1
 
     def __init__(
@@ -110,57 +121,63 @@ class BackXPub(Listening):
         **arguments: Any,
     ) -> None:
         self._topics_max = topics_max
-        self._topics_of: dict[int, frozenset[bytes]] = {}
-        """The topics of each connection, by its descriptor."""
+        self._topics_by_descriptor: dict[int, frozenset[bytes]] = {}
+        """Maps each connection's file descriptor to its topics."""
         self._closing: set[int] = set()
         self.topics = 0
-        """Topics of all connections together."""
+        """This is the total number of topics over all connections."""
         super().__init__(transport, bounds=bounds, received=subscribed, **arguments)
 
     @property
     def subscribers(self) -> int:
-        """Connections that have subscribed to something."""
-        return sum(map(bool, self._topics_of.values()))
+        """Return the number of connections that have at least one subscription."""
+        return sum(map(bool, self._topics_by_descriptor.values()))
 
     def slow_subscribers(self) -> int:
-        """Number of connections that have much unread data at this moment.  ZeroMQ drops further messages for them without counting."""
-        return sum(_waiting_bytes(descriptor) > SLOW_BYTES for descriptor in self._topics_of)
+        """Return the number of subscribers with a large unread backlog. ZeroMQ silently drops further messages for them."""
+        return sum(
+            _unacknowledged_bytes(descriptor) > SLOW_SUBSCRIBER_BYTES
+            for descriptor in self._topics_by_descriptor
+        )
 
     def forward(self, topic: bytes, body: bytes) -> None:
-        """Send to all subscribers of the topic whose queue has room."""
+        """Send a publication to every subscriber of its topic whose queue is not full."""
         self._send(topic, body)
         self.counters.sent += 1
 
     def messageReceived(self, parts: list[bytes]) -> None:
-        """Count a subscription; libzmq itself has acted on it already."""
+        """Track a subscription or unsubscription, which libzmq has already applied."""
         kind, topic = parts[0][:1], parts[0][1:]
         if len(parts) > 1 or kind not in {SUBSCRIBE, UNSUBSCRIBE}:
-            self.malformed(parts)
+            self.reject_malformed(parts)
             return
         self.counters.received += 1
-        # The connection may be closed, or have the descriptor of a closed one.  So read the events first.
+        # Read the monitor events first: the connection may have closed, or may reuse the descriptor of a
+        # closed one.
         self._auxiliaries[0].read()
         try:
             descriptor = int(self._frame.get(zmq.SRCFD))
         except (zmq.ZMQError, ValueError):
-            return  # libzmq's own, for a connection that is gone
-        topics = self._topics_of.get(descriptor)
+            return  # libzmq generated this message for a connection that has closed
+        topics = self._topics_by_descriptor.get(descriptor)
         if topics is not None:
-            self._note(descriptor, topics | {topic} if kind == SUBSCRIBE else topics - {topic})
+            self._set_topics(descriptor, topics | {topic} if kind == SUBSCRIBE else topics - {topic})
 
-    def _note(self, descriptor: int, topics: frozenset[bytes]) -> None:
+    def _set_topics(self, descriptor: int, topics: frozenset[bytes]) -> None:
         """Store the topics of a connection, and enforce the limits."""
         before = self.topics
-        self.topics += len(topics) - len(self._topics_of.get(descriptor, ()))
-        self._topics_of[descriptor] = topics
+        self.topics += len(topics) - len(self._topics_by_descriptor.get(descriptor, ()))
+        self._topics_by_descriptor[descriptor] = topics
         if len(topics) > TOPICS_PER_CONNECTION_MAX:
-            self._cut(descriptor)
+            self._disconnect(descriptor)
         elif self.topics > self._topics_max:
-            self._cut(max(self._topics_of, key=lambda each: len(self._topics_of[each])))
+            self._disconnect(
+                max(self._topics_by_descriptor, key=lambda each: len(self._topics_by_descriptor[each]))
+            )
         if self._received is not None and bool(before) != bool(self.topics):
             self._received(self.topics > 0)
 
-    def _cut(self, descriptor: int) -> None:
+    def _disconnect(self, descriptor: int) -> None:
         """Close a connection.  To libzmq, it looks as if the peer had closed it."""
         if descriptor in self._closing:
             return
@@ -170,9 +187,9 @@ class BackXPub(Listening):
             "cut",
             "Closed the connection of a subscriber, which had subscribed to {topics} topics. Clients of the board reconnect and read"
             " what they missed",
-            topics=len(self._topics_of[descriptor]),
+            topics=len(self._topics_by_descriptor[descriptor]),
         )
-        with suppress(OSError):  # it has gone by itself
+        with suppress(OSError):  # the connection has already closed
             peer = socket.socket(fileno=descriptor)
             try:
                 peer.shutdown(socket.SHUT_RDWR)
@@ -183,13 +200,13 @@ class BackXPub(Listening):
         super()._connection_changed(event, value, endpoint)
         if event in {_ACCEPTED, _DISCONNECTED}:
             self._closing.discard(value)
-            self._note(value, frozenset())
+            self._set_topics(value, frozenset())
         if event == _DISCONNECTED:
-            del self._topics_of[value]
+            del self._topics_by_descriptor[value]
 
 
-def _waiting_bytes(descriptor: int) -> int:
-    """Bytes in the kernel that the peer has not acknowledged."""
+def _unacknowledged_bytes(descriptor: int) -> int:
+    """Return the number of unacknowledged bytes in a socket's kernel send queue."""
     try:
         (waiting,) = struct.unpack("i", fcntl.ioctl(descriptor, termios.TIOCOUTQ, bytes(4)))
     except OSError:
@@ -200,64 +217,68 @@ def _waiting_bytes(descriptor: int) -> int:
 POLLOUT: Final = int(zmq.POLLOUT)
 
 ENVELOPE_FRAMES_MAX: Final = 8
-"""Frames of an envelope, the empty one included: the peer's routing id, and one of each device on the way to it."""
+"""An envelope has at most this many frames: the peer's routing id, one per intermediary, and the empty delimiter."""
 
 
-LONG_BYTES: Final = 16 * KIB
-"""Longer messages are counted until their peer has taken them.  ZeroMQ's mark limits the others to 16 MiB for each peer."""
+LARGE_MESSAGE_BYTES: Final = 16 * KIB
+"""Messages above this size are tracked until they are sent. The high-water mark limits smaller ones to 16 MiB per peer."""
 
 UNREAD_BYTES_MAX: Final = 16 * MIB
-"""Bytes of long messages that wait for one peer to take them."""
+"""At most this many bytes of large messages may be queued for one peer."""
 
-UNREAD_TOTAL_MAX: Final = 64 * MIB
-"""Bytes of long messages that wait for all peers of a socket."""
+UNREAD_TOTAL_BYTES_MAX: Final = 64 * MIB
+"""At most this many bytes of large messages may be queued for all peers of a socket together."""
 
 
-class Router(Listening):
-    """Answers many peers.
+class Router(ListeningConnection):
+    """Receives requests from many peers, and routes replies back to them.
 
-    ``received(envelope, body)``: the envelope is all frames up to and with the first empty one, or else the first frame
-    alone; it goes back unchanged in `send_to`.  So a peer that sends ``[body]`` is answered with ``[body]``, and one that sends
-    ``[empty, body]``, as a REQ does, with that.  The body has no frame, one or several: only the role knows how many are
-    right, and may have to answer even a wrong one.  Of a message with very many frames, only the first few are passed on.
+    Each message is passed to ``received(envelope, body)``. The envelope consists of the frames up to and
+    including the first empty one, or only the routing id if there is none. Pass it unchanged to `send_to`: a
+    peer that sends ``[body]`` then gets ``[body]`` back, and one that sends ``[empty, body]``, like a REQ
+    socket, gets ``[empty, body]``.
+
+    The body may have any number of frames, because only the role knows how many are valid, and it may have to
+    answer an invalid request. A message with too many frames is truncated.
     """
 
     socketType = zmq.ROUTER
     settings = (
         (zmq.ROUTER_MANDATORY, 1),
-        # A new connection does not take over a routing id that another one has; libzmq ignores it for good.  With handover, two
-        # clients that chose the same id would use up this process's descriptors: libzmq 4.3.5 never closes the old connection if
-        # something still comes from it.  And anyone who guesses an id would get its owner's answers.  Clients need no id of their own.
+        # Libzmq permanently ignores a new connection whose routing id is already in use. With handover, two
+        # clients with the same id would exhaust this process's descriptors, because libzmq 4.3.5 never closes
+        # the old connection while data still arrives on it. Anyone who guessed an id would also get its
+        # owner's replies. Clients do not need to set an id.
         (zmq.ROUTER_HANDOVER, 0),
     )
     max_frames: ClassVar[int] = ENVELOPE_FRAMES_MAX + 2
 
     def __init__(self, transport: Transport, *, bounds: Bounds = FACING_CLIENTS, **arguments: Any) -> None:
-        self._long: list[tuple[zmq.MessageTracker, bytes, int]] = []
-        """Long messages that peers had not taken at the last check, with their peers and sizes."""
+        self._large_messages: list[tuple[zmq.MessageTracker, bytes, int]] = []
+        """These large messages were still queued at the last check. Each item has the tracker, the peer and the size."""
         super().__init__(transport, bounds=bounds, **arguments)
-        self.socket.copy_threshold = LONG_BYTES
+        self.socket.copy_threshold = LARGE_MESSAGE_BYTES
 
     def messageReceived(self, parts: list[bytes]) -> None:
         """Split a message into envelope and body."""
         assert self._received is not None
         if len(parts) > self.max_frames:
-            self.malformed(parts)
+            self.reject_malformed(parts)
         self.counters.received += 1
         end = parts.index(b"", 1) + 1 if b"" in parts[1:ENVELOPE_FRAMES_MAX] else 1
         self._received(tuple(parts[:end]), parts[end:])
 
     def send_to(self, envelope: tuple[bytes, ...], *parts: bytes) -> bool:
-        """Send to one peer; False if it is gone or does not read.
+        """Send a message to one peer. Return False if the peer is gone or is not reading.
 
-        :param envelope: as it was received; its first frame names the peer.
-        :param parts: the frames behind it.
+        :param envelope: the envelope as it was received. Its first frame identifies the peer.
+        :param parts: the frames of the body.
         """
         try:
-            if len(parts[-1]) <= LONG_BYTES:
+            if len(parts[-1]) <= LARGE_MESSAGE_BYTES:
                 self._send(*envelope, *parts)
             else:
-                self._send_long(*envelope, *parts)
+                self._send_large(*envelope, *parts)
         except (zmq.Again, Full):
             pass
         except zmq.ZMQError as error:
@@ -269,25 +290,28 @@ class Router(Listening):
         self.counters.dropped += 1
         return False
 
-    def _send_long(self, peer: bytes, *parts: bytes) -> None:
+    def _send_large(self, peer: bytes, *parts: bytes) -> None:
         size = len(parts[-1])
-        self._long = [each for each in self._long if not each[0].done]
-        unread = sum(size for _, other, size in self._long if other == peer)
-        if self._long and (
-            unread + size > UNREAD_BYTES_MAX or sum(each[2] for each in self._long) + size > UNREAD_TOTAL_MAX
+        self._large_messages = [item for item in self._large_messages if not item[0].done]
+        unread = sum(size for _, other, size in self._large_messages if other == peer)
+        if self._large_messages and (
+            unread + size > UNREAD_BYTES_MAX
+            or sum(item[2] for item in self._large_messages) + size > UNREAD_TOTAL_BYTES_MAX
         ):
             raise Full("the peer does not read")
-        # If ZeroMQ does not copy the bytes, it reports when it no longer needs them.
+        # With a zero-copy send, the tracker reports when ZeroMQ has released the buffer.
         tracker = self._send(peer, *parts, track=True)
-        self._long.append((tracker, peer, size))
+        self._large_messages.append((tracker, peer, size))
 
 
-class Dealer(Linked):
-    """Sends messages to one peer, or distributes them among several; never to one that is not connected.
+class Dealer(ReconnectingConnection):
+    """Sends messages to one peer, or distributes them among several, but never to a disconnected peer.
 
-    Messages in ZeroMQ's queue are lost with the connection, so a request that needs an answer must be sent again.
+    Messages in ZeroMQ's queue are lost with the connection, so the caller must retry requests that need a
+    reply.
 
-    :param max_backlog: messages that wait here, in order, while no peer takes them; `Bounds` limits their bytes.
+    :param max_backlog: the number of messages that may wait here, in order, while no peer accepts them.
+        `Bounds` limits their total size.
     """
 
     socketType = zmq.DEALER
@@ -300,9 +324,9 @@ class Dealer(Linked):
         super().__init__(transport, **arguments)
 
     def send(self, *parts: bytes) -> None:
-        """Send one message.
+        """Send one message, or add it to the backlog if no peer accepts it now.
 
-        :raises bulletin.transport.bounds.Full: if no peer takes it and the backlog is full; it was dropped and counted.
+        :raises bulletin.transport.bounds.Full: the backlog is full too. The message is dropped and counted.
         """
         if self.open and not self._backlog:
             try:
@@ -325,10 +349,10 @@ class Dealer(Linked):
         self.counters.backlog = len(self._backlog)
 
     def read(self) -> None:
-        """Read messages, and send waiting ones: the same signal tells that a queue has room."""
+        """Read messages, then send the backlog, because the same notification also signals free queue space."""
         super().read()
         while self._backlog and self.open:
-            events = self._ask(EVENTS)
+            events = self._get_option(EVENTS)
             if events & POLLIN:
                 self.factory.use(self)
             if not events & POLLOUT:
@@ -340,8 +364,8 @@ class Dealer(Linked):
             self._send(*parts)
 
 
-class Publisher(Linked):
-    """Publishes to all subscribers.  One that does not read misses messages once its queue is full.
+class Publisher(ReconnectingConnection):
+    """Publishes messages to all subscribers. A subscriber that stops reading misses messages once its queue is full.
 
     :param subscribed: called with True at the first subscription, and with False when the last one ends.
     """
@@ -356,10 +380,10 @@ class Publisher(Linked):
         super().__init__(transport, received=subscribed, **arguments)
 
     def messageReceived(self, parts: list[bytes]) -> None:
-        """Note the start or the end of subscriptions.  For each topic, libzmq reports only the first start and the last end."""
+        """Track which topics have subscribers. Libzmq reports only a topic's first subscription and last unsubscription."""
         kind, topic = parts[0][:1], parts[0][1:]
         if len(parts) > 1 or kind not in {SUBSCRIBE, UNSUBSCRIBE}:
-            self.malformed(parts)
+            self.reject_malformed(parts)
             return
         self.counters.received += 1
         before = bool(self._topics)
@@ -371,7 +395,7 @@ class Publisher(Linked):
             self._received(not before)
 
     def publish(self, topic: bytes, body: bytes) -> None:
-        """Publish one body under a topic.  A missing or slow subscriber is no error."""
+        """Publish a message under a topic. A missing or slow subscriber is not an error."""
         if not self.open:
             self.counters.dropped += 1
             return
@@ -379,8 +403,8 @@ class Publisher(Linked):
         self.counters.sent += 1
 
 
-class Subscriber(Linked):
-    """Receives publications under its topics, and under longer ones that begin like them, so compare the topic.
+class Subscriber(ReconnectingConnection):
+    """Receives publications. Subscriptions match by prefix, so the handler must check the full topic.
 
     ``received(topic, body)`` is called for messages of exactly two frames; others are counted and dropped.
     """
@@ -393,21 +417,21 @@ class Subscriber(Linked):
 
     def messageReceived(self, parts: list[bytes]) -> None:
         if len(parts) != 2:
-            self.malformed(parts)
+            self.reject_malformed(parts)
             return
         assert self._received is not None
         self.counters.received += 1
         self._received(*parts)
 
     def subscribe(self, topic: bytes) -> None:
-        """Subscribe to topics that begin with ``topic``.  Repeating this has no effect, though ZeroMQ would count it."""
+        """Subscribe to all topics that start with ``topic``. Unlike in ZeroMQ, this is idempotent."""
         if topic not in self._topics:
             self.socket.set(zmq.SUBSCRIBE, topic)
             self._topics.add(topic)
             self.factory.use(self)
 
     def unsubscribe(self, topic: bytes) -> None:
-        """End a subscription.  Messages that are under way may still come."""
+        """Cancel a subscription. Messages that are already in flight may still arrive."""
         if topic in self._topics:
             self.socket.set(zmq.UNSUBSCRIBE, topic)
             self._topics.remove(topic)
@@ -416,7 +440,7 @@ class Subscriber(Linked):
 
 @attrs.frozen
 class Sockets:
-    """The classes that a role makes its sockets from: these, or their twins in memory in tests."""
+    """Holds the socket classes that a role uses, so that tests can substitute in-memory fakes."""
 
     Transport: type[Transport] = Transport
     Router: type[Router] = Router
@@ -428,4 +452,4 @@ class Sockets:
 
 
 ZEROMQ: Final = Sockets()
-"""The real ones."""
+"""Roles use these real ZeroMQ sockets unless a test substitutes others."""

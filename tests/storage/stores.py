@@ -1,4 +1,4 @@
-"""Both stores behind one face, with a reactor's queue that a test empties."""
+"""Provides harnesses that drive the SQLite store and the in-memory store through one synchronous interface."""
 
 import os
 import queue
@@ -15,11 +15,11 @@ from bulletin.storage.store import Store, Tuning
 from tests.support.fake_server_core import Scribe, document
 from tests.support.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk
 from tests.support.simulated_disk.host import Host
-from tests.support.unsynced_files import HastyFiles
+from tests.support.unsynced_files import UnsyncedFiles
 
 
 class Loop:
-    """A reactor that has nothing but calls from threads; ``run`` waits for them, no longer than a test may take."""
+    """Stands in for the reactor: it queues calls from threads, and ``run`` executes them until a condition holds."""
 
     def __init__(self):
         self.calls = queue.SimpleQueue()
@@ -34,11 +34,11 @@ class Loop:
 
 
 class Harness:
-    """One server's disk, and one store at a time on it."""
+    """Manages one server's disk, with at most one open store on it."""
 
     window = 131_072
-    fellows = (b"another-16-bytes", b"third---16-bytes")
-    """The other members of the cluster that it is founded in."""
+    peer_ids = (b"another-16-bytes", b"third---16-bytes")
+    """These are the ids of the cluster's other initial members."""
 
     def __init__(self):
         self.loop = Loop()
@@ -50,7 +50,7 @@ class Harness:
         raise NotImplementedError
 
     def start(self):
-        """Open a store; what it found."""
+        """Open a store, and return the data that it loaded."""
         self.store = self.make()
         opened = self.store.open()
         self.journal = opened.journal
@@ -62,17 +62,17 @@ class Harness:
         self.loop.run(lambda: done)
         self.store = None
 
-    def found(self, member):
-        opened = self.ask(self.store.found, document(member, *self.fellows))
+    def bootstrap(self, member):
+        opened = self.call(self.store.found, document(member, *self.peer_ids))
         self.journal = opened.journal
         return opened
 
     def begin(self):
-        """A founded server, and its scribe."""
-        return Scribe(self.found(self.start().member), self.window)
+        """Start and bootstrap a server, and return a fake core for it."""
+        return Scribe(self.bootstrap(self.start().member), self.window)
 
     def write(self, record=None, applied=None):
-        """Write an entry, rows, or both, and wait until the entry is synced, and readers see the rows; False: that will not be."""
+        """Write a log record, rows or both, and wait until they are synced and readable. Return False on failure."""
         synced = []
         if record is not None:
             self.journal.append(record)
@@ -81,18 +81,18 @@ class Harness:
             self.loop.run(lambda: synced or self.failures)
         if applied is None:
             return bool(synced)
-        return self.ask(self.store.write, applied, self.journal.term_of(applied.marks.applied)) is not None
+        return self.call(self.store.write, applied, self.journal.term_of(applied.marks.applied)) is not None
 
     def page(self, query):
-        return self.ask(self.store.page, query)
+        return self.call(self.store.page, query)
 
     def search(self, text, **query):
-        """What is found by somebody without private messages, if nothing else is said."""
-        whole = {"channel": None, "hidden": frozenset(), "inbox": "", "before": None, "limit": 50, **query}
-        return self.ask(self.store.search, SearchQuery(text, **whole))
+        """Run a search. By default, it covers all channels and no private messages."""
+        fields = {"channel": None, "hidden": frozenset(), "inbox": "", "before": None, "limit": 50, **query}
+        return self.call(self.store.search, SearchQuery(text, **fields))
 
-    def ask(self, method, *args):
-        """What a method answers; None: the store failed meanwhile."""
+    def call(self, method, *args):
+        """Call an asynchronous store method and return its result, or None if the store failed."""
         answers = []
         failures = len(self.failures)
         method(*args, lambda answer=True: answers.append(answer))
@@ -122,8 +122,8 @@ class SqliteHarness(Harness):
 
     @classmethod
     def hasty(cls, case, directory=None):
-        """Of a directory, by way of a VFS that does not wait for the disk."""
-        harness = cls(case, files=HastyFiles())
+        """Return a harness whose store skips fsync."""
+        harness = cls(case, files=UnsyncedFiles())
         harness.directory = directory or harness.directory
         return harness
 
@@ -140,7 +140,7 @@ class SqliteHarness(Harness):
 
 
 class MountedLogFiles:
-    """The files of a log on a simulated disk; a sync ends at once."""
+    """Stores log files on a simulated disk, where a sync completes immediately."""
 
     file_bytes = 1 << 13
     syncs = 0
@@ -168,11 +168,11 @@ class MountedLogFiles:
         self.file(number).reserve(size)
         self.changed.add(number)
 
-    def read(self, number, place, size):
-        return self.file(number).read(size, place)
+    def read(self, number, offset, size):
+        return self.file(number).read(size, offset)
 
-    def write(self, number, place, data):
-        self.file(number).write(data, place)
+    def write(self, number, offset, data):
+        self.file(number).write(data, offset)
         self.changed.add(number)
 
     def remove(self, number):
@@ -194,7 +194,7 @@ class MountedLogFiles:
 
 
 class SteppedLoop(Loop):
-    """Has the work of a store done in between, in one thread."""
+    """Runs the store's workers in the test's own thread, between queued calls."""
 
     def __init__(self):
         super().__init__()
@@ -205,11 +205,11 @@ class SteppedLoop(Loop):
             if not self.calls.empty():
                 super().run(self.calls.empty)
             elif not self.host.step():
-                raise AssertionError("nothing happens any more")
+                raise AssertionError("all workers are idle, but the condition does not hold")
 
 
 class SimulatedHarness(Harness):
-    """A store on a simulated disk; each start is another process."""
+    """Runs the SQLite store on a simulated disk. Each start is a new process."""
 
     directory = Path("/board")
 
@@ -218,18 +218,18 @@ class SimulatedHarness(Harness):
         self.window = window
         self.disk = disk or SimulatedMachineDisk(Random(1))
         self.loop = SteppedLoop()
-        self.ending = None
+        self.crash = None
         self.tuning = {"window": window, "reserve": 4096, "search": False, **tuning}
 
     def path(self, name):
-        """Of a file in the directory."""
+        """Return the path of a file in the server's directory."""
         return str(self.directory / name)
 
     def make(self):
         self.loop.host = Host(self.disk, lambda: 0.0)
-        if self.ending is not None:
-            self.disk.stop_after(*self.ending)
-            self.ending = None
+        if self.crash is not None:
+            self.disk.stop_after(*self.crash)
+            self.crash = None
         machine = self.loop.host.machine
         return Store(
             self.directory,
@@ -242,6 +242,6 @@ class SimulatedHarness(Harness):
             ),
         )
 
-    def stop_in_start(self, operations, ending):
-        """Have the process of the next start end so early."""
-        self.ending = operations, ending
+    def stop_in_start(self, operations, crash):
+        """Make the next process crash after this many modifying disk operations."""
+        self.crash = operations, crash

@@ -1,4 +1,4 @@
-"""System calls that fail under the real SQLite: what a simulated disk says is not always what SQLite makes of a real one."""
+"""Intercepts system calls, because SQLite may treat a real failure differently from a simulated one."""
 
 import ctypes
 import os
@@ -11,17 +11,17 @@ CALL = ctypes.CFUNCTYPE(
 )
 
 
-def recorded_syncs(case):
-    """The paths of what is synced from now on, as long as a test lasts; nothing is."""
+def record_syncs(case):
+    """Replace ``os.fsync`` for the duration of a test, and return the list of paths that it is called for."""
     synced = []
     case.patch(os, "fsync", lambda descriptor: synced.append(Path(f"/proc/self/fd/{descriptor}").readlink()))
     return synced
 
 
 class FailingCalls:
-    """Stands in for ``pwrite`` or ``pread`` in SQLite's VFS for Unix, for as long as a test lasts.
+    """Replaces ``pwrite`` or ``pread`` in SQLite's Unix VFS for the duration of a test.
 
-    :param fails: given the name of a file: the error that the call ends with, or 0.
+    :param fails: takes a file's name, and returns the errno to fail with, or 0.
     """
 
     def __init__(self, case, call, fails=lambda _name: 0):
@@ -29,23 +29,23 @@ class FailingCalls:
         self.calls = 0
         self.real = ctypes.CDLL(None, use_errno=True)[f"{call}64"]
         self.real.restype, self.real.argtypes = ctypes.c_ssize_t, CALL._argtypes_
-        self.stand_in = CALL(self.do)
+        self.replacement = CALL(self.intercept)
         self.vfs = apsw.VFS("failing-calls", "unix")
-        names = (call, f"{call}64")  # it uses one of them
-        self.before = {name: self.vfs.xGetSystemCall(name) for name in names}
-        self.set(dict.fromkeys(names, ctypes.cast(self.stand_in, ctypes.c_void_p).value))
-        case.addCleanup(self.end)
+        names = (call, f"{call}64")  # SQLite uses one of the two, depending on the build
+        self.originals = {name: self.vfs.xGetSystemCall(name) for name in names}
+        self.set(dict.fromkeys(names, ctypes.cast(self.replacement, ctypes.c_void_p).value))
+        case.addCleanup(self.restore)
 
     def set(self, pointers):
         for name, pointer in pointers.items():
-            if self.before[name]:
+            if self.originals[name]:
                 self.vfs.xSetSystemCall(name, pointer)
 
-    def end(self):
-        self.set(self.before)
+    def restore(self):
+        self.set(self.originals)
         self.vfs.unregister()
 
-    def do(self, descriptor, data, size, offset):
+    def intercept(self, descriptor, data, size, offset):
         self.calls += 1
         error = self.fails(Path(f"/proc/self/fd/{descriptor}").readlink().name)
         if error:

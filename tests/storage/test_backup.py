@@ -1,4 +1,4 @@
-"""Backups and what is made of them, on real files."""
+"""Tests backup and restore on real files."""
 
 from hashlib import sha256
 from pathlib import Path
@@ -17,12 +17,12 @@ from tests.support.fake_server_core import CLUSTER, Scribe
 TABLES = ("streams", "heads", "posts", "conversations", "operations", "sessions")
 
 
-def silent(_what, _done, _whole):
-    """Nobody looks at the progress."""
+def ignore_progress(_step, _done, _total):
+    """Discard progress reports."""
 
 
 def tables(path, uri=""):
-    """All rows that a board consists of."""
+    """Return all rows that make up a board's state."""
     connection = apsw.Connection(
         f"file:{path.absolute()}?{uri}", flags=apsw.SQLITE_OPEN_READWRITE | apsw.SQLITE_OPEN_URI
     )
@@ -36,56 +36,54 @@ def tables(path, uri=""):
         connection.close()
 
 
-class Case(SynchronousTestCase):
+class BackupTestCase(SynchronousTestCase):
     def setUp(self):
         self.disk = SqliteHarness.hasty(self)
-        self.scribe = self.disk.begin()
-        self.place = Path(self.mktemp())
-        self.place.mkdir()
-        self.file = self.place / "a board.sqlite"
-        self.write(self.scribe.login("ana"), self.scribe.login("rui"), self.scribe.channel("geral"))
+        self.core = self.disk.begin()
+        self.directory = Path(self.mktemp())
+        self.directory.mkdir()
+        self.file = self.directory / "a board.sqlite"
+        self.write(self.core.login("ana"), self.core.login("rui"), self.core.channel("geral"))
         for number in range(30):
-            self.write(
-                self.scribe.post("geral", f"{number}"), self.scribe.send("rui", "olá", id_=f"a:{number}")
-            )
+            self.write(self.core.post("geral", f"{number}"), self.core.send("rui", "olá", id_=f"a:{number}"))
 
     def write(self, *commands, applied=True):
-        persist = self.scribe.persist(commands)
-        self.disk.write(persist, self.scribe.apply() if applied else None)
+        record = self.core.persist(commands)
+        self.disk.write(record, self.core.apply() if applied else None)
 
     def back_up(self):
-        return back_up(self.disk.directory, self.file, silent)
+        return back_up(self.disk.directory, self.file, ignore_progress)
 
-    def refused(self, function, *arguments):
-        """What it says; whatever it began is gone."""
-        before = sorted(self.place.rglob("*"))
+    def assert_fails_cleanly(self, function, *arguments):
+        """Assert that a call fails and leaves no files behind, and return the error."""
+        before = sorted(self.directory.rglob("*"))
         error = self.assertRaises(Complaint, function, *arguments)
-        self.assertEqual(sorted(self.place.rglob("*")), before)
+        self.assertEqual(sorted(self.directory.rglob("*")), before)
         return error
 
 
-class NewestTests(SynchronousTestCase):
-    def test_a_later_term_counts_before_a_longer_log(self):
-        """A leader that was cut off goes on appending what is never committed, while the others elect another one."""
+class NewestServerTests(SynchronousTestCase):
+    def test_later_term_wins_over_longer_log(self):
+        """A partitioned leader keeps appending entries that are never committed, while the others elect a new leader."""
         data = Path(self.mktemp())
         for name, term, posts in (("cut-off", 2, 9), ("elected", 3, 2)):
             disk = SqliteHarness.hasty(self, data / name)
-            scribe = disk.begin()
+            core = disk.begin()
             disk.journal.save_vote(term, b"")
-            scribe.term = term
+            core.term = term
             for number in range(posts):
-                disk.write(scribe.persist([scribe.login(f"{number}")]))
+                disk.write(core.persist([core.login(f"{number}")]))
             disk.stop()
         self.assertEqual(offline_reader.newest_server(data).name, "elected")
 
 
-class RestoredTests(Case):
-    def test_a_log_that_is_lost_later(self):
-        """Only the first start makes the log."""
+class RestoredServerTests(BackupTestCase):
+    def test_restored_server_that_loses_its_log_refuses_to_start(self):
+        """Only the first start after a restore may create the log."""
         self.back_up()
         self.disk.stop()
-        restored = SqliteHarness.hasty(self, self.place / "new")
-        restore(self.file, restored.directory, "server-1", silent)
+        restored = SqliteHarness.hasty(self, self.directory / "new")
+        restore(self.file, restored.directory, "server-1", ignore_progress)
         restored.start()
         restored.stop()
         for path in restored.directory.glob("log.*"):
@@ -93,47 +91,47 @@ class RestoredTests(Case):
         self.assertRaises(StoreError, restored.start)
 
 
-class BackupTests(Case):
-    def test_other_files_beside_the_log(self):
+class BackupTests(BackupTestCase):
+    def test_backup_ignores_unrelated_files_named_like_the_log(self):
         (self.disk.directory / "log.1.bak").write_text("an operator's copy")
         self.assertEqual(self.back_up().posts, 60)
         self.disk.stop()
 
-    def test_a_log_with_a_hole_is_refused(self):
+    def test_backup_fails_if_the_log_has_a_hole(self):
         """The backup would lack acknowledged posts."""
         for text in ("first " * 300, "second"):
-            self.write(self.scribe.post("geral", text), applied=False)
+            self.write(self.core.post("geral", text), applied=False)
         self.disk.stop()
         log = self.disk.directory / "log.1"
         content = log.read_bytes()
         start = content.index(b"first") // 512 * 512 + 512
         log.write_bytes(content[:start] + bytes(512) + content[start + 512 :])
-        self.refused(self.back_up)
+        self.assert_fails_cleanly(self.back_up)
 
-    def test_a_running_server(self):
+    def test_running_server_can_be_backed_up(self):
         contents = self.back_up()
         self.assertEqual(contents.posts, 60)
-        self.assertEqual(contents.last, 1_700_000_000.5 + self.scribe.clock)
-        self.assertEqual([path.name for path in self.place.iterdir()], [self.file.name])
-        self.write(self.scribe.post("geral", "the server goes on"))
+        self.assertEqual(contents.last, 1_700_000_000.5 + self.core.clock)
+        self.assertEqual([path.name for path in self.directory.iterdir()], [self.file.name])
+        self.write(self.core.post("geral", "the server goes on"))
         self.assertEqual(self.disk.failures, [])
         self.disk.stop()
 
-    def test_what_was_acknowledged_is_waited_for(self):
-        """The tables follow the log, while the backup looks again."""
-        self.write(self.scribe.post("geral", "acknowledged"), applied=False)
+    def test_backup_waits_until_acknowledged_posts_reach_the_tables(self):
+        """The tables catch up with the log while the backup is polling."""
+        self.write(self.core.post("geral", "acknowledged"), applied=False)
 
         def sleep(_seconds):
-            self.disk.write(None, self.scribe.apply())
+            self.disk.write(None, self.core.apply())
 
         self.patch(offline_reader.time, "sleep", sleep)
         self.assertEqual(self.back_up().posts, 61)
         self.disk.stop()
 
-    def test_a_stopped_server_whose_log_has_more(self):
-        """As after a power cut."""
+    def test_backup_of_a_stopped_server_includes_unapplied_log_entries(self):
+        """A power loss can leave entries in the log that the tables lack."""
         self.write(
-            self.scribe.post("geral", "in the log"), self.scribe.send("ana", "olé", user="rui"), applied=False
+            self.core.post("geral", "in the log"), self.core.send("ana", "olé", user="rui"), applied=False
         )
         self.disk.stop()
         before = self.digests()
@@ -141,51 +139,51 @@ class BackupTests(Case):
         self.assertEqual(self.digests(), before)
 
     def digests(self):
-        """Of the server's files, but for the index that every reader may make anew."""
+        """Return the hashes of the server's files, except for the WAL index, which any reader may rebuild."""
         paths = [path for path in self.disk.directory.iterdir() if path.suffix != ".sqlite-shm"]
         return {path.name: sha256(path.read_bytes()).hexdigest() for path in paths}
 
-    def test_refused(self):
+    def test_backup_fails_if_the_target_exists_or_the_disk_is_full(self):
         self.file.touch()
-        self.refused(self.back_up)
+        self.assert_fails_cleanly(self.back_up)
         self.file.unlink()
         self.file.mkdir()
-        self.refused(self.back_up)
+        self.assert_fails_cleanly(self.back_up)
         self.file.rmdir()
         self.patch(SystemFiles, "free", lambda _files, _directory: 1 << 20)
-        self.assertIn("number", self.refused(self.back_up).values)
+        self.assertIn("number", self.assert_fails_cleanly(self.back_up).values)
         self.disk.stop()
 
-    def test_a_damaged_server(self):
+    def test_backup_fails_if_a_post_is_damaged(self):
         self.disk.stop()
         connection = database.open_writer(self.disk.directory / "board.sqlite")
         connection.execute("UPDATE posts SET body = zeroblob(9) WHERE key = (SELECT max(key) FROM posts)")
         connection.close()
-        self.refused(self.back_up)
+        self.assert_fails_cleanly(self.back_up)
 
-    def test_what_a_killed_backup_left(self):
+    def test_backup_removes_the_leftovers_of_a_killed_backup(self):
         for suffix in (".part", ".part-wal", ".part-shm"):
-            (self.place / (self.file.name + suffix)).write_bytes(b"half")
+            (self.directory / (self.file.name + suffix)).write_bytes(b"half")
         self.back_up()
-        self.assertEqual([path.name for path in self.place.iterdir()], [self.file.name])
+        self.assertEqual([path.name for path in self.directory.iterdir()], [self.file.name])
         self.disk.stop()
 
 
-class RestoreTests(Case):
+class RestoreTests(BackupTestCase):
     def setUp(self):
         super().setUp()
         self.back_up()
         self.disk.stop()
-        self.new = self.place / "new" / "one"
+        self.new = self.directory / "new" / "one"
 
     def restore(self):
-        return restore(self.file, self.new, "one", silent)
+        return restore(self.file, self.new, "one", ignore_progress)
 
-    def test_everything_comes_out_the_same(self):
+    def test_restored_tables_equal_the_original_tables(self):
         self.restore()
         self.assertEqual(tables(self.new / "board.sqlite"), tables(self.disk.directory / "board.sqlite"))
 
-    def test_the_new_board_goes_on(self):
+    def test_restored_board_has_a_new_id_and_accepts_posts(self):
         self.restore()
         disk = SqliteHarness.hasty(self, self.new)
         opened = disk.start()
@@ -193,31 +191,31 @@ class RestoreTests(Case):
         self.assertEqual((member.member, member.name), (opened.member, "one"))
         self.assertNotEqual(opened.document.cluster, CLUSTER)
         self.assertEqual(opened.notes, ())
-        scribe = Scribe(opened, seed=1)
-        disk.write(scribe.persist([scribe.post("geral", "new")]), scribe.apply())
-        self.assertEqual(scribe.answers[-1][1].seq, 31)
+        core = Scribe(opened, seed=1)
+        disk.write(core.persist([core.post("geral", "new")]), core.apply())
+        self.assertEqual(core.answers[-1][1].seq, 31)
         disk.stop()
         self.assertEqual(disk.failures, [])
 
-    def test_a_directory_with_data(self):
+    def test_restore_refuses_a_directory_with_data(self):
         self.restore()
-        self.refused(self.restore)
+        self.assert_fails_cleanly(self.restore)
 
-    def test_other_files(self):
-        whole = self.file.read_bytes()
-        middle = len(whole) // 2
-        row = whole.rindex(b"ana")
-        damaged = whole[:row] + bytes(200) + whole[row + 200 :]
+    def test_restore_refuses_files_that_are_not_intact_backups(self):
+        intact = self.file.read_bytes()
+        middle = len(intact) // 2
+        row = intact.rindex(b"ana")
+        damaged = intact[:row] + bytes(200) + intact[row + 200 :]
         for content in (
             b"",
             b"text",
-            whole[:middle],
+            intact[:middle],
             damaged,
             (self.disk.directory / "board.sqlite").read_bytes(),
         ):
             self.file.write_bytes(content)
-            self.refused(self.restore)
+            self.assert_fails_cleanly(self.restore)
         self.file.unlink()
-        self.refused(self.restore)
+        self.assert_fails_cleanly(self.restore)
         self.file.mkdir()
-        self.refused(self.restore)
+        self.assert_fails_cleanly(self.restore)

@@ -1,4 +1,4 @@
-"""Damaged data is noticed and moved away, and the server begins anew."""
+"""Tests that damaged data is detected and quarantined, and that the server then starts empty."""
 
 import shutil
 import sqlite3
@@ -16,21 +16,21 @@ from tests.storage.stores import SqliteHarness
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 
 
-class DamageTests(SynchronousTestCase):
-    fellows = SqliteHarness.fellows
+class DamageTestCase(SynchronousTestCase):
+    peer_ids = SqliteHarness.peer_ids
 
     def setUp(self):
         self.disk = SqliteHarness.hasty(self)
-        self.disk.fellows = self.fellows
-        scribe = self.disk.begin()
+        self.disk.peer_ids = self.peer_ids
+        core = self.disk.begin()
         for number in range(40):
             commands = [
-                scribe.post("geral", f"{number} " * 50),
-                scribe.send("ana", f"olá {number}", user="rui"),
+                core.post("geral", f"{number} " * 50),
+                core.send("ana", f"olá {number}", user="rui"),
             ]
             if number == 0:
-                commands = [scribe.login("ana"), scribe.channel("geral"), *commands]
-            self.disk.write(scribe.persist(commands), scribe.apply())
+                commands = [core.login("ana"), core.channel("geral"), *commands]
+            self.disk.write(core.persist(commands), core.apply())
         self.disk.stop()
         self.member = self.disk.start().member
         self.disk.stop()
@@ -42,8 +42,8 @@ class DamageTests(SynchronousTestCase):
             connection.execute(statement, bindings)
             self.assertGreater(connection.changes(), 0)
 
-    def begins_anew(self):
-        """A start moves everything away."""
+    def assert_quarantined_on_start(self):
+        """Assert that the next start quarantines all data, and that the server can then be bootstrapped again."""
         names = {path.name for path in self.disk.directory.iterdir()} - {"lock"}
         opened = self.disk.start()
         (note,) = opened.notes
@@ -51,14 +51,14 @@ class DamageTests(SynchronousTestCase):
         self.assertIsNone(opened.board)
         self.assertNotEqual(opened.member, self.member)
         self.assertLessEqual(names, {path.name for path in self.damaged.iterdir()})
-        self.disk.found(opened.member)
+        self.disk.bootstrap(opened.member)
         self.disk.stop()
         self.assertEqual(self.disk.start().notes, ())
         self.disk.stop()
 
 
-class BeginningAnewTests(DamageTests):
-    def test_what_a_start_reads(self):
+class QuarantineTests(DamageTestCase):
+    def test_damage_in_any_table_loaded_at_startup_is_quarantined(self):
         for statement in (
             "UPDATE settings SET body = x'00'",
             "UPDATE streams SET body = zeroblob(length(body)) WHERE number = 1",
@@ -74,76 +74,76 @@ class BeginningAnewTests(DamageTests):
                     self.change("INSERT INTO settings VALUES ('topico\ngeral\n', x'1234')")
                 with closing(apsw.Connection(str(self.database))) as connection:
                     connection.execute(statement)
-                self.begins_anew()
+                self.assert_quarantined_on_start()
 
-    def test_files_that_are_no_database(self):
+    def test_file_that_is_not_a_database_is_quarantined(self):
         for content in (b"", b"hello", bytes(5000)):
             self.setUp()
             self.database.write_bytes(content)
-            self.begins_anew()
+            self.assert_quarantined_on_start()
 
-    def test_a_log_without_its_database(self):
+    def test_log_without_its_database_is_quarantined(self):
         self.database.unlink()
-        self.begins_anew()
+        self.assert_quarantined_on_start()
 
-    def test_a_write_ahead_log_without_its_database(self):
-        """A killed server leaves one, from which SQLite would make some of the tables."""
+    def test_write_ahead_log_without_its_database_is_quarantined(self):
+        """A killed server leaves a write-ahead log, from which SQLite would recreate part of the tables."""
         self.disk.start()
         wal = self.database.with_name("board.sqlite-wal")
-        left = wal.read_bytes()
+        wal_content = wal.read_bytes()
         self.disk.stop()
         self.database.unlink()
-        wal.write_bytes(left)
-        self.begins_anew()
+        wal.write_bytes(wal_content)
+        self.assert_quarantined_on_start()
 
-    def test_a_damaged_log(self):
+    def test_damaged_log_is_quarantined(self):
         path = self.disk.directory / "log.1"
         data = path.read_bytes()
         at = data.index(b"geral")
         path.write_bytes(data[:at] + b"G" + data[at + 1 :])
-        self.begins_anew()
+        self.assert_quarantined_on_start()
 
-    def test_a_log_that_lacks_entries(self):
+    def test_tables_without_their_log_are_quarantined(self):
         for path in self.disk.directory.glob("log.*"):
             path.unlink()
-        self.begins_anew()
+        self.assert_quarantined_on_start()
 
-    def test_a_post_that_somebody_reads(self):
-        """It is never shown.  The server ends, and its next start moves the data away."""
+    def test_reading_a_damaged_post_stops_the_store(self):
+        """The damaged post is never returned, and the next start quarantines the data."""
         self.change("UPDATE posts SET body = zeroblob(99) WHERE key = (SELECT max(key) FROM posts)")
         self.disk.start()
         self.assertIsNone(self.disk.page(GENERAL))
         self.assertIsInstance(self.disk.failures.pop(), StoreDamaged)
         self.disk.stop()
-        self.begins_anew()
+        self.assert_quarantined_on_start()
 
-    def test_a_post_that_is_missing(self):
+    def test_reading_a_missing_post_stops_the_store(self):
         self.change("DELETE FROM posts WHERE key = (SELECT max(key) FROM posts)")
         self.disk.start()
         self.assertIsNone(self.disk.page(GENERAL))
         self.disk.failures.clear()
         self.disk.stop()
-        self.begins_anew()
+        self.assert_quarantined_on_start()
 
-    def test_data_that_differs_from_that_of_the_others(self):
+    def test_data_marked_as_damaged_is_quarantined(self):
         self.disk.start()
         self.disk.store.distrust("it differs")
         self.disk.stop()
-        self.begins_anew()
+        self.assert_quarantined_on_start()
 
-    def test_a_second_time(self):
-        """The disk may be failing: nothing is moved, and a person has to look."""
+    def test_server_refuses_to_start_when_data_is_damaged_a_second_time(self):
+        """The disk may be failing, so nothing is moved until an operator has checked it."""
         self.database.write_bytes(b"")
-        self.begins_anew()
+        self.assert_quarantined_on_start()
         self.database.write_bytes(b"")
         for _ in range(2):
             error = self.assertRaises(StoreError, self.disk.start)
             self.assertIn(str(self.damaged), str(error))
             self.disk.store = None
         shutil.rmtree(self.damaged)
-        self.begins_anew()
+        self.assert_quarantined_on_start()
 
-    def test_another_application_s_file(self):
+    def test_database_of_another_application_is_left_untouched(self):
         self.database.unlink()
         with closing(sqlite3.connect(self.database)) as connection, connection:
             connection.execute("CREATE TABLE notes (text)")
@@ -152,18 +152,18 @@ class BeginningAnewTests(DamageTests):
         self.disk.store = None
         self.assertEqual(self.database.read_bytes(), before)
 
-    def test_a_newer_version_s_data(self):
+    def test_data_of_a_newer_version_is_refused_but_not_quarantined(self):
         self.change("UPDATE meta SET value = ? WHERE key = 'compatible'", VERSION + 1)
         self.assertIn("newer", str(self.assertRaises(StoreError, self.disk.start)))
         self.disk.store = None
         self.assertFalse(self.damaged.exists())
 
 
-class AloneTests(DamageTests):
-    fellows = ()
+class SingleServerTests(DamageTestCase):
+    peer_ids = ()
 
-    def test_the_only_server_of_a_board(self):
-        """Nobody else has the data, so it stays where it is."""
+    def test_only_server_of_a_board_does_not_quarantine_its_data(self):
+        """No other server has the data, so it stays in place."""
         self.change("UPDATE heads SET body = x'00'")
         self.assertIn("backup", str(self.assertRaises(StoreError, self.disk.start)))
         self.disk.store = None

@@ -14,157 +14,157 @@ from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.server_directory import DATABASE
 from bulletin.storage.tables import found
-from tests.storage.system_calls import recorded_syncs
+from tests.storage.system_calls import record_syncs
 from tests.support.fake_server_core import document
 
 
-def take_and_tell(path, start, told, end):
+def claim_and_report(path, start, results, end):
     start.wait()
-    told.put(take_place(Path(path)).name)
+    results.put(take_place(Path(path)).name)
     end.wait()
 
 
 class PoolTests(SynchronousTestCase):
     def setUp(self):
         self.pool = Path(self.mktemp())
-        self.taken = []
-        self.addCleanup(lambda: [place.release() for place in self.taken])
+        self.claimed = []
+        self.addCleanup(lambda: [slot.release() for slot in self.claimed])
 
-    def take(self):
-        place = take_place(self.pool)
-        self.taken.append(place)
-        return place
+    def claim(self):
+        slot = take_place(self.pool)
+        self.claimed.append(slot)
+        return slot
 
-    def free(self, *names):
-        """The processes that have these end."""
-        for place in [place for place in self.taken if place.name in names]:
-            self.taken.remove(place)
-            place.release()
+    def release_slots(self, *names):
+        """Release these directories, as if their processes had exited."""
+        for slot in [slot for slot in self.claimed if slot.name in names]:
+            self.claimed.remove(slot)
+            slot.release()
 
-    def use(self, name, cluster=b""):
-        """A place as a server leaves it: a member's of a cluster, or of one that waited."""
+    def create_database(self, name, cluster=b""):
+        """Create the database of a cluster member or, without ``cluster``, of a server waiting to join."""
         path = self.pool / name / DATABASE
         create(path, b"m" * 16, name, SYSTEM_FILES)
         if cluster:
             with closing(open_writer(path)) as connection:
                 found(connection, document())
 
-    def test_each_takes_a_place_of_its_own_and_a_name(self):
-        places = [self.take() for _ in range(3)]
-        self.assertEqual([place.name for place in places], ["servidor-1", "servidor-2", "servidor-3"])
-        self.assertEqual([place.directory for place in places], [self.pool / place.name for place in places])
-        self.assertTrue(all(place.directory.is_dir() for place in places))
+    def test_each_process_gets_its_own_directory_and_name(self):
+        slots = [self.claim() for _ in range(3)]
+        self.assertEqual([slot.name for slot in slots], ["servidor-1", "servidor-2", "servidor-3"])
+        self.assertEqual([slot.directory for slot in slots], [self.pool / slot.name for slot in slots])
+        self.assertTrue(all(slot.directory.is_dir() for slot in slots))
 
-    def test_its_own_name_and_those_in_it_are_synced(self):
-        synced = recorded_syncs(self)
-        self.take()
+    def test_pool_and_its_parent_directory_are_synced(self):
+        synced = record_syncs(self)
+        self.claim()
         pool = self.pool.absolute()
         self.assertEqual(synced[-2:], [pool.parent, pool])
 
-    def test_what_a_dead_one_had_is_taken_before_a_new_one_is_made(self):
+    def test_released_directory_is_reused_before_a_new_one_is_created(self):
         for _ in range(3):
-            self.take()
-        self.free("servidor-2")
-        self.assertEqual(self.take().name, "servidor-2")
-        self.assertEqual(self.take().name, "servidor-4")
+            self.claim()
+        self.release_slots("servidor-2")
+        self.assertEqual(self.claim().name, "servidor-2")
+        self.assertEqual(self.claim().name, "servidor-4")
 
-    def test_members_come_first_then_those_that_wait_then_the_unused(self):
-        names = [self.take().name for _ in range(5)]
-        self.free(*names)
-        self.use("servidor-2")
-        self.use("servidor-4", cluster=b"k" * 16)
-        self.use("servidor-5", cluster=b"k" * 16)
+    def test_members_are_claimed_first_then_waiting_servers_then_empty_directories(self):
+        names = [self.claim().name for _ in range(5)]
+        self.release_slots(*names)
+        self.create_database("servidor-2")
+        self.create_database("servidor-4", cluster=b"k" * 16)
+        self.create_database("servidor-5", cluster=b"k" * 16)
         self.assertEqual(
-            [self.take().name for _ in names],
+            [self.claim().name for _ in names],
             ["servidor-4", "servidor-5", "servidor-2", "servidor-1", "servidor-3"],
         )
 
-    def test_a_member_whose_data_is_damaged_is_still_one(self):
-        names = [self.take().name for _ in range(4)]
-        self.free(*names)
+    def test_damaged_directory_has_the_priority_of_a_member(self):
+        names = [self.claim().name for _ in range(4)]
+        self.release_slots(*names)
         for name in names[1:3]:
-            self.use(name, cluster=b"k" * 16)
+            self.create_database(name, cluster=b"k" * 16)
         for name in names[1:3]:
             (self.pool / name / DATABASE).write_bytes(b"junk")
-        self.use(names[3])
-        self.assertEqual([self.take().name for _ in names], [names[1], names[2], names[3], names[0]])
+        self.create_database(names[3])
+        self.assertEqual([self.claim().name for _ in names], [names[1], names[2], names[3], names[0]])
 
-    def test_a_damaged_one_keeps_nobody_from_the_whole_ones(self):
-        names = [self.take().name for _ in range(3)]
+    def test_restarts_alternate_between_free_directories(self):
+        names = [self.claim().name for _ in range(3)]
         for name in names:
-            self.use(name, cluster=b"k" * 16)
-        self.free("servidor-1", "servidor-2")
+            self.create_database(name, cluster=b"k" * 16)
+        self.release_slots("servidor-1", "servidor-2")
         seen = []
-        for _ in range(4):  # one process that takes a place, fails and is started again
-            seen.append(self.take().name)
-            self.free(seen[-1])
+        for _ in range(4):  # one process claims a directory, fails and is restarted
+            seen.append(self.claim().name)
+            self.release_slots(seen[-1])
         self.assertEqual(seen, ["servidor-1", "servidor-2"] * 2)
 
-    def test_one_that_cannot_be_used_at_all_is_passed_over_and_named_where_there_is_no_other(self):
-        """Whatever of it it is that cannot be used; and no new one is made in its stead."""
+    def test_unusable_directory_is_skipped_and_reported_if_no_other_is_free(self):
+        """This holds whichever of its files is unusable, and no new directory is created instead."""
         for file in (
             "servidor-1/lock",
             "servidor-1.lock",
             f"servidor-1/{DATABASE}",
         ):
             self.pool = Path(self.mktemp())
-            names = [self.take().name for _ in range(2)]
+            names = [self.claim().name for _ in range(2)]
             for name in names:
-                self.use(name, cluster=b"k" * 16)
-            self.free(*names)
+                self.create_database(name, cluster=b"k" * 16)
+            self.release_slots(*names)
             (self.pool / file).unlink(missing_ok=True)
             (self.pool / file).mkdir()
-            self.assertIn("servidor-2", {self.take().name, *self.another()}, file)
+            self.assertIn("servidor-2", {self.claim().name, *self.try_claim()}, file)
             self.assertFalse((self.pool / "servidor-3").exists(), file)
 
-    def another(self):
-        """The name of one more place; none, where one cannot be used."""
+    def try_claim(self):
+        """Claim one more directory, and return a list with its name, or an empty list if it is unusable."""
         try:
-            return [self.take().name]
+            return [self.claim().name]
         except StoreError as error:
             self.assertRegex(str(error), r"servidor-1|Is a directory")
             return []
 
-    def test_a_file_with_the_name_of_a_place_is_none(self):
+    def test_regular_file_named_like_a_server_directory_is_skipped(self):
         self.pool.mkdir()
         (self.pool / "servidor-1").touch()
-        self.assertEqual([self.take().name for _ in range(2)], ["servidor-2", "servidor-3"])
+        self.assertEqual([self.claim().name for _ in range(2)], ["servidor-2", "servidor-3"])
 
-    def test_a_directory_that_a_server_was_started_with_by_name_is_left_to_it(self):
-        self.free(self.take().name)
+    def test_directory_locked_outside_the_pool_is_skipped(self):
+        self.release_slots(self.claim().name)
         lock = DirectoryLock(self.pool / "servidor-1")
         lock.acquire()
         self.addCleanup(lock.release)
-        self.assertEqual(self.take().name, "servidor-2")
+        self.assertEqual(self.claim().name, "servidor-2")
 
-    def test_what_else_lies_there_is_left_alone(self):
+    def test_unrelated_entries_in_the_pool_are_ignored(self):
         self.pool.mkdir()
         for name in ("servidor-01", "servidor-0", "servidor-x", "alfa", "servidor-1.bak"):
             (self.pool / name).mkdir()
         (self.pool / "servidor-7").touch()
-        self.assertEqual(self.take().name, "servidor-1")
+        self.assertEqual(self.claim().name, "servidor-1")
 
-    def test_a_pool_that_cannot_be_used_is_a_sentence(self):
+    def test_error_for_an_unusable_pool_names_its_path(self):
         self.pool.touch()
         self.assertRaisesRegex(StoreError, re.escape(str(self.pool)), take_place, self.pool)
 
-    def test_a_pool_that_is_full_is_a_sentence(self):
-        self.patch(pool_module, "PLACES_MAX", 2)
-        self.take(), self.take()
+    def test_error_for_a_full_pool_names_the_limit(self):
+        self.patch(pool_module, "DIRECTORIES_MAX", 2)
+        self.claim(), self.claim()
         self.assertRaisesRegex(StoreError, "All 2 ", take_place, self.pool)
 
-    def test_processes_that_come_at_once_get_different_ones_and_the_dead_leave_theirs(self):
-        for _ in range(2):  # the second time all places are there, and free again
+    def test_concurrent_processes_get_distinct_directories_and_release_them_when_killed(self):
+        for _ in range(2):  # in the second round, all directories exist and are free again
             spawn = multiprocessing.get_context("spawn")
-            start, end, told = spawn.Event(), spawn.Event(), spawn.SimpleQueue()
+            start, end, results = spawn.Event(), spawn.Event(), spawn.SimpleQueue()
             processes = [
-                spawn.Process(target=take_and_tell, args=(os.fspath(self.pool), start, told, end))
+                spawn.Process(target=claim_and_report, args=(os.fspath(self.pool), start, results, end))
                 for _ in range(4)
             ]
             for process in processes:
                 process.start()
             start.set()
-            names = {told.get() for _ in processes}
+            names = {results.get() for _ in processes}
             for process in processes:
                 process.kill()
                 process.join()

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.store.interface import StoreBusy, StoreError
 from bulletin.storage import directory
 from bulletin.storage.directory import DirectoryLock, make_directory
-from tests.storage.system_calls import recorded_syncs
+from tests.storage.system_calls import record_syncs
 
 HOLDER = """
 import sys
@@ -34,7 +34,7 @@ class DirectoryLockTests(SynchronousTestCase):
         self.addCleanup(lock.release)
         return lock
 
-    def test_one_at_a_time(self):
+    def test_directory_can_be_locked_only_once_at_a_time(self):
         first = self.acquire()
         error = self.assertRaises(StoreBusy, self.acquire)
         self.assertIn(str(self.directory), str(error))
@@ -54,52 +54,52 @@ class DirectoryLockTests(SynchronousTestCase):
             holder.communicate()
         self.acquire()
 
-    def test_the_lock_of_a_directory_that_took_the_place_of_the_own_one_is_left_alone(self):
+    def test_release_does_not_unlock_a_directory_that_replaced_the_locked_one(self):
         own = self.acquire()
         self.directory.rename(self.mktemp())
         self.acquire()
         own.release()
         self.assertRaises(StoreBusy, self.acquire)
 
-    def test_a_directory_in_which_nothing_was_put_is_left_as_it_was_found(self):
+    def test_release_restores_an_unused_directory_to_its_prior_state(self):
         self.acquire().release()
         self.assertFalse(self.directory.parent.exists())
         self.directory.mkdir(parents=True)
         self.acquire().release()
         self.assertEqual(list(self.directory.iterdir()), [])
 
-    def test_a_directory_with_something_in_it_stays(self):
+    def test_release_keeps_a_directory_that_has_files(self):
         lock = self.acquire()
         (self.directory / "data").touch()
         lock.release()
         self.assertEqual(sorted(path.name for path in self.directory.iterdir()), ["data", "lock"])
 
-    def test_parents_in_which_something_is_stay(self):
+    def test_release_keeps_parent_directories_that_have_files(self):
         lock = self.acquire()
         (self.directory.parent / "other").touch()
         lock.release()
         self.assertEqual([path.name for path in self.directory.parent.iterdir()], ["other"])
 
-    def test_a_file_that_was_removed_before_it_was_locked_is_no_lock(self):
-        """Another process releases, and removes the file, between our opening and our locking it."""
+    def test_acquire_retries_if_the_lock_file_is_removed_before_it_is_locked(self):
+        """Another process releases the lock and removes the file between our ``open`` and ``flock``."""
         first, lock = self.acquire(), DirectoryLock(self.directory)
         self.addCleanup(lock.release)
         flock, opened = fcntl.flock, []
 
-        def late(descriptor, how):
+        def delayed_flock(descriptor, how):
             opened.append(descriptor)
             if len(opened) == 1:
                 first.release()
             flock(descriptor, how)
 
-        self.patch(fcntl, "flock", late)
+        self.patch(fcntl, "flock", delayed_flock)
         lock.acquire()
         self.assertEqual(len(opened), 2)
         self.assertRaises(StoreBusy, self.acquire)
         self.assertTrue((self.directory / "lock").exists())
 
-    def test_a_parent_that_its_maker_removes_is_made_again(self):
-        """Several servers are started at once, each with a directory of its own in a new one."""
+    def test_acquire_recreates_a_parent_that_another_process_removed(self):
+        """This happens when several servers start at once, with their directories in the same new parent."""
         tries = []
 
         def make(path, mode):
@@ -113,29 +113,29 @@ class DirectoryLockTests(SynchronousTestCase):
         parent = self.directory.parent
         self.assertEqual(tries, [parent, self.directory] * 2)
 
-    def test_one_that_cannot_be_made_is_not_tried_for_ever(self):
+    def test_acquire_gives_up_if_the_directory_can_never_be_created(self):
         self.directory = Path("/proc/nothing/here")
         self.assertIn(str(self.directory), str(self.assertRaises(StoreError, self.acquire)))
 
-    def test_it_is_this_user_s_alone(self):
+    def test_new_directory_is_accessible_only_to_its_owner(self):
         self.acquire()
         self.assertEqual(stat.S_IMODE(self.directory.stat().st_mode), 0o700)
 
-    def test_the_names_of_what_was_made_are_synced(self):
-        synced = recorded_syncs(self)
+    def test_parents_of_new_directories_are_synced(self):
+        synced = record_syncs(self)
         self.acquire()
-        made = self.directory.absolute()
-        self.assertEqual(synced[-2:], [made.parent.parent, made.parent])
+        created = self.directory.absolute()
+        self.assertEqual(synced[-2:], [created.parent.parent, created.parent])
 
-    def test_a_folder_in_which_one_may_make_something_and_not_look(self):
+    def test_acquire_succeeds_in_a_writable_but_unreadable_parent(self):
         self.fail_syncs(errno.EACCES)
         self.acquire()
 
-    def test_a_file_system_that_syncs_no_folders(self):
+    def test_acquire_succeeds_on_a_file_system_that_cannot_sync_directories(self):
         self.fail_syncs(errno.EINVAL)
         self.acquire()
 
-    def test_a_folder_whose_name_may_not_last_is_not_left_behind(self):
+    def test_new_directory_is_removed_if_its_sync_fails(self):
         self.fail_syncs(errno.EIO)
         self.assertRaises(StoreError, self.acquire)
         self.assertFalse(self.directory.parent.exists())
@@ -146,6 +146,6 @@ class DirectoryLockTests(SynchronousTestCase):
 
         self.patch(os, "fsync", refuse)
 
-    def test_a_directory_that_cannot_be_made(self):
+    def test_error_names_the_directory_that_cannot_be_created(self):
         self.directory.parent.write_text("a file is in the way")
         self.assertIn(str(self.directory), str(self.assertRaises(StoreError, self.acquire)))

@@ -1,4 +1,4 @@
-"""The system's file system, as a store uses it."""
+"""Tests the real file system implementation and atomic file replacement."""
 
 import os
 import stat
@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.storage.filesystem import SYSTEM_FILES, coming, replace_durably
+from bulletin.storage.filesystem import SYSTEM_FILES, atomic_write, replace_durably
 
 
 class ReplaceDurablyTests(SynchronousTestCase):
@@ -15,13 +15,13 @@ class ReplaceDurablyTests(SynchronousTestCase):
         directory.mkdir()
         self.path = directory / "file"
 
-    def test_the_new_one_takes_the_place_of_the_old(self):
+    def test_new_content_replaces_the_old_without_leaving_temporary_files(self):
         for data in (b"first", b"", b"x" * 100_000):
             replace_durably(self.path, data)
             self.assertEqual(self.path.read_bytes(), data)
         self.assertEqual([path.name for path in self.path.parent.iterdir()], ["file"])
 
-    def test_a_failed_write_leaves_the_old_one(self):
+    def test_failed_write_keeps_the_old_content(self):
         replace_durably(self.path, b"old")
 
         def fail(_):
@@ -31,7 +31,7 @@ class ReplaceDurablyTests(SynchronousTestCase):
         self.assertRaises(OSError, replace_durably, self.path, b"new")
         self.assertEqual(self.path.read_bytes(), b"old")
 
-    def test_the_file_is_synced_before_its_name_and_the_name_before_the_return(self):
+    def test_file_is_synced_before_the_rename_and_the_directory_after_it(self):
         steps = []
         sync, replace = os.fsync, Path.replace
 
@@ -54,7 +54,7 @@ class SystemFilesTests(SynchronousTestCase):
         self.directory = Path(self.mktemp())
         self.directory.mkdir()
 
-    def test_a_file_is_its_owner_s_and_read_at_any_place(self):
+    def test_new_file_is_private_and_supports_positional_reads_and_writes(self):
         path = self.directory / "file"
         file = SYSTEM_FILES.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL)
         self.addCleanup(file.close)
@@ -65,11 +65,11 @@ class SystemFilesTests(SynchronousTestCase):
         self.assertEqual(stat.S_IMODE(path.stat().st_mode), 0o600)
         self.assertRaises(FileExistsError, SYSTEM_FILES.open, path, os.O_CREAT | os.O_EXCL)
 
-    def test_what_was_left_half_written_goes_and_what_is_whole_gets_its_name(self):
+    def test_atomic_write_removes_leftovers_and_renames_the_finished_file(self):
         path = self.directory / "file"
-        for left in ("file.new", "file.new-wal"):
-            (self.directory / left).write_bytes(b"half")
-        with coming(path, SYSTEM_FILES) as draft:
+        for leftover in ("file.new", "file.new-wal"):
+            (self.directory / leftover).write_bytes(b"half")
+        with atomic_write(path, SYSTEM_FILES) as draft:
             self.assertEqual(SYSTEM_FILES.names(self.directory), [])
             draft.write_bytes(b"whole")
         self.assertEqual(SYSTEM_FILES.names(self.directory), ["file"])

@@ -1,4 +1,4 @@
-"""A directory that is removed or replaced under a running server."""
+"""Tests that a running store fails when its directory is removed or replaced."""
 
 import shutil
 from pathlib import Path
@@ -14,45 +14,45 @@ from tests.storage.stores import SqliteHarness
 class LostDirectoryTests(SynchronousTestCase):
     def setUp(self):
         self.disk = SqliteHarness.hasty(self)
-        self.patch(store, "LOOK_SECONDS", 0.01)
+        self.patch(store, "CHECK_INTERVAL_SECONDS", 0.01)
         self.disk.begin()
         self.addCleanup(self.disk.stop)
 
-    def notices(self):
+    def assert_store_fails(self):
         self.disk.loop.run(lambda: self.disk.failures)
         (error,) = self.disk.failures
         self.assertIsInstance(error, StoreError)
-        self.assertNotIsInstance(error, StoreFull)  # it would wait for room
+        self.assertNotIsInstance(error, StoreFull)  # StoreFull would make the server wait for free space
         self.assertIn(str(self.disk.directory), str(error))
 
     def contents(self, directory):
         return {path.name: path.read_bytes() for path in directory.iterdir()}
 
-    def test_removed(self):
+    def test_store_fails_when_its_directory_is_removed(self):
         shutil.rmtree(self.disk.directory)
-        self.notices()
+        self.assert_store_fails()
 
-    def test_moved_away(self):
+    def test_store_fails_when_its_directory_is_moved(self):
         self.disk.directory.rename(self.mktemp())
-        self.notices()
+        self.assert_store_fails()
 
-    def test_replaced_by_a_copy(self):
-        """The copy stays as it is: another server may use it."""
+    def test_store_fails_when_its_directory_is_replaced_by_a_copy(self):
+        """The copy must stay unchanged, because another server may be using it."""
         copy = Path(self.mktemp())
         shutil.copytree(self.disk.directory, copy)
         before = self.contents(copy)
         self.disk.directory.rename(self.mktemp())
         copy.rename(self.disk.directory)
-        self.notices()
+        self.assert_store_fails()
         self.disk.stop()
         self.assertEqual(self.contents(self.disk.directory), before)
         self.disk.start()
 
-    def test_a_file_in_the_place_of_its_folder(self):
+    def test_store_fails_when_its_directory_is_replaced_by_a_file(self):
         shutil.rmtree(self.disk.directory)
         self.disk.directory.write_text("no folder")
-        self.notices()
+        self.assert_store_fails()
 
-    def test_its_database_removed(self):
+    def test_store_fails_when_its_database_is_removed(self):
         (self.disk.directory / DATABASE).unlink()
-        self.notices()
+        self.assert_store_fails()

@@ -1,6 +1,7 @@
-"""Databases of earlier versions open whole.
+"""Tests that the databases of earlier versions are migrated without loss.
 
-Each was stored by its own version, and copied while the server ran, so its last entries are only in its log.
+Each fixture was written by its own version and copied while the server ran, so its last entries are only in
+the log.
 """
 
 import tarfile
@@ -27,22 +28,22 @@ GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 
 class UpgradeTests(SynchronousTestCase):
     def disk(self, version):
-        """A server's directory as it was stored."""
+        """Return a harness on a data directory that this version wrote."""
         disk = SqliteHarness.hasty(self)
         disk.window = disk.tuning["window"] = WINDOW
         with tarfile.open(Path(__file__).with_name(f"version-{version}.tar.xz")) as packed:
             packed.extractall(disk.directory, filter="data")
         return disk
 
-    def check_whole(self, disk):
+    def assert_intact(self, disk):
         path = str(disk.directory / "board.sqlite")
         connection = apsw.Connection(path, flags=apsw.SQLITE_OPEN_READONLY)
         self.addCleanup(connection.close)
         self.assertEqual(connection.pragma("user_version"), VERSION)
         check(connection, WINDOW)
 
-    def test_changed_and_removed_posts(self):
-        for version, left, digest in ((6, 20, "c1566623950bbb8a"), (7, 0, "86df442cce3e7ed7")):
+    def test_migration_keeps_edits_deletions_and_removals(self):
+        for version, remaining, digest in ((6, 20, "c1566623950bbb8a"), (7, 0, "86df442cce3e7ed7")):
             disk = self.disk(version)
             opened = disk.start()
             self.assertEqual(opened.notes, ())
@@ -58,12 +59,12 @@ class UpgradeTests(SynchronousTestCase):
             texts = [f"{text} {number}" for number in range(1, 21) for text in ("olá", "olé")]
             self.assertEqual([post.message for post in disk.page(inbox).posts], texts)
             outro = attrs.evolve(GENERAL, stream="outro")
-            self.assertEqual(len(disk.page(outro).posts), left)
+            self.assertEqual(len(disk.page(outro).posts), remaining)
             board = Board(opened.board, WINDOW)
             apply(board, entry_of(journal, 24))
             self.assertEqual(board.marks().digest.hex()[:16], digest)
             disk.stop()
-            self.check_whole(disk)
+            self.assert_intact(disk)
             names = {path.name for path in disk.directory.iterdir()} - {"lock"}
             self.assertEqual({name.split("-")[0] for name in names}, {"board.sqlite", "log.1"})
             again = disk.start()
@@ -71,7 +72,7 @@ class UpgradeTests(SynchronousTestCase):
             disk.stop()
             self.assertEqual(disk.failures, [])
 
-    def test_version_4(self):
+    def test_migration_from_version_4_keeps_the_log_vote_and_posts(self):
         disk = self.disk(4)
         opened = disk.start()
         journal = opened.journal
@@ -80,13 +81,13 @@ class UpgradeTests(SynchronousTestCase):
         messages = [post.message for post in disk.page(GENERAL).posts]
         self.assertEqual(messages, [f"texto {number}" for number in range(12)])
         disk.stop()
-        self.check_whole(disk)
+        self.assert_intact(disk)
 
-    def test_files_of_version_9_are_found_by_their_names(self):
+    def test_attachments_from_version_9_are_searchable_by_name(self):
         disk = SqliteHarness.hasty(self)
-        scribe = disk.begin()
-        commands = scribe.channel("geral"), *scribe.post_with_file("geral", "vejam", "ab" * 16, "plano.pdf")
-        disk.write(scribe.persist(commands), scribe.apply())
+        core = disk.begin()
+        commands = core.channel("geral"), *core.post_with_file("geral", "vejam", "ab" * 16, "plano.pdf")
+        disk.write(core.persist(commands), core.apply())
         disk.stop()
         with closing(apsw.Connection(str(disk.directory / "board.sqlite"))) as connection:
             connection.execute("DROP TABLE attachments; UPDATE meta SET value = 9 WHERE key = 'compatible'")
@@ -96,8 +97,7 @@ class UpgradeTests(SynchronousTestCase):
         self.assertEqual([post.message for post in disk.search("plano").posts], ["vejam"])
         disk.stop()
 
-    def test_one_that_does_not_come_to_an_end(self):
-        """The database is as it was, and the next start does it again."""
+    def test_interrupted_migration_is_repeated_at_the_next_start(self):
         disk = self.disk(7)
         patch = self.patch(migrations, "amend_post", lambda *_: 1 // 0)
         self.assertRaises(ZeroDivisionError, disk.start)
@@ -106,7 +106,7 @@ class UpgradeTests(SynchronousTestCase):
         self.assertEqual(len(disk.page(GENERAL).posts), 10)
         disk.stop()
 
-    def test_before_the_first_release(self):
+    def test_database_from_before_the_first_release_is_refused(self):
         disk = self.disk(4)
         with apsw.Connection(str(disk.directory / "board.sqlite")) as connection:
             connection.pragma("user_version", 3)

@@ -1,4 +1,4 @@
-"""The power fails at any moment, and whatever was acknowledged is there."""
+"""Tests that acknowledged data survives a power loss at any moment."""
 
 import tarfile
 from pathlib import Path
@@ -18,8 +18,8 @@ from tests.support.simulated_disk.keeping import everything, nothing, some
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 
 
-def board_of(opened, window=131_072):
-    """The board of a start: that of the tables, and all entries of the log after them."""
+def replayed_state(opened, window=131_072):
+    """Return the applied state after replaying the log on top of the tables that a store loaded."""
     board = Board(opened.board, window)
     for index in range(opened.board.marks.applied + 1, opened.journal.last + 1):
         apply(board, entry_of(opened.journal, index))
@@ -29,93 +29,98 @@ def board_of(opened, window=131_072):
 class PowerLossTests(SynchronousTestCase):
     VARIANTS = (nothing, everything, some(Random(1)))
 
-    def each_moment(self, disk, work, look):
-        """Have something done, and look at what a start finds, for each moment of it, and for each of several cuts."""
-        found = []
-        disk.disk.watch = lambda path, what: found.extend(
-            (disk.disk.image(keep), f"before operation {len(found)}, a {what} of {path}", self.acknowledged)
+    def check_every_crash_point(self, disk, work, verify):
+        """Run ``work``, then restart and ``verify`` the store for a power loss before each of its disk operations.
+
+        Every policy in ``VARIANTS`` is tried at each point. Return the number of disk images checked.
+        """
+        images = []
+        disk.disk.watch = lambda path, what: images.extend(
+            (disk.disk.image(keep), f"before operation {len(images)}, a {what} of {path}", self.acknowledged)
             for keep in self.VARIANTS
         )
         work()
         disk.disk.watch = lambda _path, _what: None
         self.assertEqual(disk.failures, [])
-        for image, where, acknowledged in found:
+        for image, where, acknowledged in images:
             harness = SimulatedHarness(image, disk.window)
             try:
-                look(harness, harness.start(), where, acknowledged)
+                verify(harness, harness.start(), where, acknowledged)
             except StoreError as error:
                 raise self.failureException(f"{where}: {error}") from error
             harness.stop()
             self.assertEqual(harness.failures, [], where)
-        return len(found)
+        return len(images)
 
     acknowledged = 0
 
-    def served(self):
-        """A server with a bit of everything, and its scribe."""
+    def running_server(self):
+        """Return a running server with a user, a channel and a post, and its fake core."""
         disk = SimulatedHarness()
-        scribe = disk.begin()
-        commands = [scribe.login("ana"), scribe.channel("geral"), scribe.post("geral", "olá")]
-        disk.write(scribe.persist(commands), scribe.apply())
-        return disk, scribe
+        core = disk.begin()
+        commands = [core.login("ana"), core.channel("geral"), core.post("geral", "olá")]
+        disk.write(core.persist(commands), core.apply())
+        return disk, core
 
-    def test_writes(self):
-        """Every acknowledged entry is in the log or in the tables, and the two go on from each other."""
-        disk, scribe = self.served()
-        boards = {scribe.last_index: scribe.board.marks()}
-        self.acknowledged = scribe.last_index
+    def test_acknowledged_writes_survive_a_power_loss(self):
+        """Every acknowledged entry is in the log or the tables, and the log continues where the tables end."""
+        disk, core = self.running_server()
+        boards = {core.last_index: core.board.marks()}
+        self.acknowledged = core.last_index
 
         def work():
             for number in range(12):
-                record = scribe.persist([scribe.post("geral", f"{number} " * 300)])
+                record = core.persist([core.post("geral", f"{number} " * 300)])
                 disk.write(record)
-                self.acknowledged = scribe.last_index
-                applied = scribe.apply()
-                boards[scribe.last_index] = scribe.board.marks()
+                self.acknowledged = core.last_index
+                applied = core.apply()
+                boards[core.last_index] = core.board.marks()
                 if number % 3:
                     disk.write(None, applied)
                 else:
                     disk.store.write(applied, 1, lambda: None)
                 if number % 4 == 3:
-                    disk.journal.trim(disk.ask(disk.store.sync))
+                    disk.journal.trim(disk.call(disk.store.sync))
 
-        def look(_harness, opened, where, acknowledged):
+        def verify(_harness, opened, where, acknowledged):
             self.assertEqual(opened.notes, (), where)
             self.assertGreaterEqual(opened.journal.last, acknowledged, where)
-            self.assertEqual(board_of(opened), boards[opened.journal.last], where)
+            self.assertEqual(replayed_state(opened), boards[opened.journal.last], where)
 
-        self.assertGreater(self.each_moment(disk, work, look), 60)
+        self.assertGreater(self.check_every_crash_point(disk, work, verify), 60)
 
-    def test_a_founding(self):
+    def test_bootstrap_is_atomic_under_power_loss(self):
         disk = SimulatedHarness()
         member = disk.start().member
 
-        def look(harness, opened, where, _acknowledged):
+        def verify(harness, opened, where, _acknowledged):
             self.assertEqual(opened.member, member, where)
-            opened = harness.found(member) if opened.document is None else opened
+            opened = harness.bootstrap(member) if opened.document is None else opened
             self.assertEqual((opened.journal.last, opened.board.marks.applied), (1, 1), where)
 
-        self.assertGreater(self.each_moment(disk, lambda: disk.found(member), look), 20)
+        self.assertGreater(self.check_every_crash_point(disk, lambda: disk.bootstrap(member), verify), 20)
 
-    def test_a_copy_that_takes_the_place_of_the_tables(self):
-        """The server has the old tables and their log, or the new ones and a log that goes on from them."""
-        source, theirs = self.served()
-        disk, scribe = self.served()
+    def test_snapshot_installation_is_atomic_under_power_loss(self):
+        """The server has either the old tables with their log, or the new tables with a log that continues them."""
+        source, source_core = self.running_server()
+        disk, core = self.running_server()
         for text in "abc":
-            source.write(theirs.persist([theirs.post("geral", text)]), theirs.apply())
-        boards = {scribe.last_index: scribe.board.marks(), theirs.last_index: theirs.board.marks()}
-        wanted = 0
-        while wanted is not None:
-            wanted = disk.ask(disk.store.take, source.ask(source.store.copy, wanted))
+            source.write(source_core.persist([source_core.post("geral", text)]), source_core.apply())
+        boards = {core.last_index: core.board.marks(), source_core.last_index: source_core.board.marks()}
+        offset = 0
+        while offset is not None:
+            offset = disk.call(disk.store.take, source.call(source.store.copy, offset))
 
-        def look(harness, opened, where, _acknowledged):
-            self.assertEqual(board_of(opened), boards[opened.journal.last], where)
-            scribe = Scribe(opened)
-            self.assertTrue(harness.write(scribe.persist([scribe.post("geral", "x")]), scribe.apply()))
+        def verify(harness, opened, where, _acknowledged):
+            self.assertEqual(replayed_state(opened), boards[opened.journal.last], where)
+            core = Scribe(opened)
+            self.assertTrue(harness.write(core.persist([core.post("geral", "x")]), core.apply()))
 
-        self.assertGreater(self.each_moment(disk, lambda: disk.ask(disk.store.install), look), 20)
+        self.assertGreater(
+            self.check_every_crash_point(disk, lambda: disk.call(disk.store.install), verify), 20
+        )
 
-    def test_upgrades(self):
+    def test_migration_survives_a_power_loss(self):
         for version, last, term, digest in (
             (4, 16, 3, None),
             (6, 24, 1, "c1566623950bbb8a"),
@@ -126,24 +131,24 @@ class PowerLossTests(SynchronousTestCase):
                 for member in stored:
                     disk.disk.put(disk.path(member.name), stored.extractfile(member).read())
 
-            def look(_harness, opened, where, _acknowledged, last=last, term=term, digest=digest):
+            def verify(_harness, opened, where, _acknowledged, last=last, term=term, digest=digest):
                 self.assertEqual(opened.notes, (), where)
                 self.assertEqual((opened.journal.last, opened.journal.term), (last, term), where)
                 if digest is not None:
-                    self.assertEqual(board_of(opened, 40).digest.hex()[:16], digest, where)
+                    self.assertEqual(replayed_state(opened, 40).digest.hex()[:16], digest, where)
 
-            self.assertGreater(self.each_moment(disk, disk.start, look), 60)
+            self.assertGreater(self.check_every_crash_point(disk, disk.start, verify), 60)
 
-    def test_damaged_data_is_moved_away(self):
-        """All of it, whenever the power fails; and the server begins anew."""
-        disk, _ = self.served()
+    def test_quarantine_completes_after_a_power_loss(self):
+        """All damaged files are moved, whenever the power fails, and the server starts empty."""
+        disk, _ = self.running_server()
         disk.stop()
         disk.disk.put(disk.path("damage"), b"a post")
         before = {path for path in disk.disk.files() if "lock" not in path and "sqlite-" not in path}
 
-        def look(harness, opened, where, _acknowledged):
+        def verify(harness, opened, where, _acknowledged):
             self.assertIsNone(opened.board, where)
             moved = {path.replace("damaged/", "") for path in harness.disk.files() if "damaged" in path}
             self.assertLessEqual(before, moved, where)
 
-        self.assertGreater(self.each_moment(disk, disk.start, look), 60)
+        self.assertGreater(self.check_every_crash_point(disk, disk.start, verify), 60)

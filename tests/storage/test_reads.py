@@ -1,4 +1,4 @@
-"""Who asks how long rows are does not read them: a log has hundreds of megabytes, and the writer's time is everybody's."""
+"""Tests that a page of history reads only a small part of a large stream from the disk."""
 
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
@@ -7,12 +7,12 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.limits import PAGE_BYTES_MAX
 from tests.storage.stores import SqliteHarness
-from tests.support.unsynced_files import HastyFile, HastyFiles
+from tests.support.unsynced_files import UnsyncedFile, UnsyncedFiles
 
 POSTS = 120
 TEXT = "x" * 60_000
-FEW = POSTS * len(TEXT) // 3
-"""More than any part that is handed out or removed at once, and the pages that lead to it."""
+READ_BYTES_MAX = POSTS * len(TEXT) // 3
+"""This exceeds the size of one page of history plus the B-tree pages that lead to it."""
 
 
 class CountingVFS(apsw.VFS):
@@ -26,7 +26,7 @@ class CountingVFS(apsw.VFS):
         return CountingFile(name, flags, self)
 
 
-class CountingFile(HastyFile):
+class CountingFile(UnsyncedFile):
     def __init__(self, name, flags, vfs):
         super().__init__("", name, flags)
         self.vfs = vfs
@@ -36,35 +36,37 @@ class CountingFile(HastyFile):
         return super().xRead(amount, offset)
 
 
-class CountingFiles(HastyFiles):
+class CountingFiles(UnsyncedFiles):
     VFS = CountingVFS()
 
 
-class ReadsTests(SynchronousTestCase):
-    """A board with 7 MB in one channel, and as much in one conversation."""
+class ReadAmplificationTests(SynchronousTestCase):
+    """The board has 7 MB of posts in one channel, and another 7 MB in one conversation."""
 
     def setUp(self):
         self.disk = SqliteHarness(self, files=CountingFiles())
-        self.scribe = self.disk.begin()
-        self.write(self.scribe.login("ana"), self.scribe.login("rui"), self.scribe.channel("c"))
+        self.core = self.disk.begin()
+        self.write(self.core.login("ana"), self.core.login("rui"), self.core.channel("c"))
         for _ in range(POSTS):
-            self.write(self.scribe.post("c", TEXT))
-            self.write(self.scribe.send("rui", TEXT))
+            self.write(self.core.post("c", TEXT))
+            self.write(self.core.send("rui", TEXT))
         self.addCleanup(lambda: self.disk.store is None or self.disk.stop())
 
     def write(self, *commands):
-        persist = self.scribe.persist(commands)
-        self.disk.write(persist, self.scribe.apply())
+        record = self.core.persist(commands)
+        self.disk.write(record, self.core.apply())
 
-    def reads(self, call, *args):
-        """What a call gives, and how many bytes were read for it."""
+    def measure_reads(self, call, *args):
+        """Call a function, and return its result and the number of bytes that SQLite read for it."""
         before = CountingFiles.VFS.read
-        given = call(*args)
-        return given, CountingFiles.VFS.read - before
+        result = call(*args)
+        return result, CountingFiles.VFS.read - before
 
-    def test_a_page(self):
+    def test_page_reads_only_a_small_part_of_a_large_stream(self):
         for partner, stream, kind in ((None, "c", StreamKind.CHANNEL), ("ana", "rui", StreamKind.INBOX)):
             for since in (None, 0):
-                page, read = self.reads(self.disk.page, PageQuery(kind, stream, partner, since, None, POSTS))
+                page, read = self.measure_reads(
+                    self.disk.page, PageQuery(kind, stream, partner, since, None, POSTS)
+                )
                 self.assertEqual(len(page.posts), PAGE_BYTES_MAX // len(TEXT))
-                self.assertLess(read, FEW)
+                self.assertLess(read, READ_BYTES_MAX)

@@ -25,24 +25,24 @@ class RankStoreTests(SynchronousTestCase):
         self.addCleanup(store.close)
         return store, record
 
-    def written(self):
+    def write_record(self):
         store, _ = self.open()
         store.write(RECORD)
         store.close()
         return self.path.read_bytes()
 
-    def test_a_new_directory_holds_nothing(self):
+    def test_new_directory_has_an_empty_record(self):
         self.assertEqual(self.open()[1], Record())
 
-    def test_what_was_written_is_found(self):
-        self.written()
+    def test_written_record_is_read_back(self):
+        self.write_record()
         self.assertEqual(self.open()[1], RECORD)
 
     def test_two_references_do_not_share_a_directory(self):
         self.open()
         self.assertRaises(StoreBusy, RankStore(self.directory).open)
 
-    def test_a_failed_write_says_what_to_do(self):
+    def test_failed_write_reports_the_system_error(self):
         store, _ = self.open()
 
         def fail(_):
@@ -51,8 +51,8 @@ class RankStoreTests(SynchronousTestCase):
         self.patch(os, "fsync", fail)
         self.assertIn("No space left on device", str(self.assertRaises(StoreError, store.write, RECORD)))
 
-    def test_what_a_crash_left_half_written_does_no_harm(self):
-        self.written()
+    def test_partial_file_from_a_crash_is_ignored(self):
+        self.write_record()
         (self.directory / (FILE_NAME + ".new")).write_bytes(b"half")
         store, record = self.open()
         self.assertEqual(record, RECORD)
@@ -60,34 +60,34 @@ class RankStoreTests(SynchronousTestCase):
         store.close()
         self.assertEqual(self.open()[1], Record())
 
-    def test_a_newer_version_is_not_read(self):
-        data = self.written()
+    def test_file_of_a_newer_version_is_refused(self):
+        data = self.write_record()
         self.path.write_bytes(data.replace(b"ranks 1\n", b"ranks 12\n"))
         self.assertIn("newer version", str(self.assertRaises(StoreError, self.open)))
 
-    def test_a_refused_directory_is_not_kept_locked(self):
+    def test_failed_open_releases_the_lock(self):
         self.directory.mkdir()
         self.path.write_bytes(b"junk")
         self.assertRaises(StoreError, self.open)
         self.path.unlink()
         self.open()
 
-    def test_a_file_that_cannot_be_read(self):
+    def test_unreadable_file_is_reported(self):
         self.path.mkdir(parents=True)
         self.assertIn("cannot be read", str(self.assertRaises(StoreError, self.open)))
 
-    def test_any_damage_is_found(self):
-        whole = self.written()
+    def test_any_corruption_or_truncation_is_detected(self):
+        intact = self.write_record()
 
         @settings(deadline=None, max_examples=150, derandomize=True)
-        @given(st.integers(0, len(whole) - 1), st.integers(1, 255), st.booleans())
-        def damage(place, flip, cut):
-            data = bytearray(whole)
-            data[place] ^= flip
-            self.path.write_bytes(bytes(whole[:place] if cut else data))
+        @given(st.integers(0, len(intact) - 1), st.integers(1, 255), st.booleans())
+        def damage(offset, flip, truncate):
+            data = bytearray(intact)
+            data[offset] ^= flip
+            self.path.write_bytes(bytes(intact[:offset] if truncate else data))
             error = self.assertRaises(StoreError, RankStore(self.directory).open)
             self.assertIn(str(self.path), str(error))
 
         damage()
-        self.path.write_bytes(whole + b"x")
+        self.path.write_bytes(intact + b"x")
         self.assertIn(str(self.path), str(self.assertRaises(StoreError, self.open)))

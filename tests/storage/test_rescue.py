@@ -1,4 +1,4 @@
-"""What is made of the disks of a board that has lost most of its servers."""
+"""Tests rescuing a board that has lost its quorum from the surviving data directories."""
 
 import shutil
 from pathlib import Path
@@ -15,8 +15,8 @@ from bulletin.storage.reference_state import RankStore
 from tests.storage.stores import SqliteHarness
 
 
-def silent(_what, _done, _whole):
-    """Nobody looks at the progress."""
+def ignore_progress(_step, _done, _total):
+    """Discard progress reports."""
 
 
 class RescueTests(SynchronousTestCase):
@@ -30,30 +30,30 @@ class RescueTests(SynchronousTestCase):
         reference.close()
 
     def server(self, name, posts, applied):
-        """A stopped server, whose tables lack what its log has."""
+        """Create a stopped server whose log has posts that are not applied to its tables."""
         disk = SqliteHarness.hasty(self, self.data / name)
-        scribe = disk.begin()
-        disk.write(scribe.persist([scribe.channel("geral")]), scribe.apply())
+        core = disk.begin()
+        disk.write(core.persist([core.channel("geral")]), core.apply())
         for number in range(posts):
-            persist = scribe.persist([scribe.post("geral", f"{number}")])
-            disk.write(persist, scribe.apply() if number < applied else None)
+            record = core.persist([core.post("geral", f"{number}")])
+            disk.write(record, core.apply() if number < applied else None)
         disk.stop()
 
-    def look(self):
+    def inspect_all(self):
         return [look(path) for path in servers_in(self.data)]
 
     def rescue(self):
-        best = best_of(self.look())
-        return rescue(best, best.directory, best.name, self.data, silent)
+        best = best_of(self.inspect_all())
+        return rescue(best, best.directory, best.name, self.data, ignore_progress)
 
-    def test_the_longest_log_is_best(self):
-        one, two = self.look()
+    def test_rescue_prefers_the_latest_term_then_the_longest_log(self):
+        one, two = self.inspect_all()
         self.assertEqual((one.contents.posts, two.contents.posts), (4, 9))
         self.assertIs(best_of([one, two]), two)
         later = attrs.evolve(one, end=(one.end[0] + 1, 1))
         self.assertIs(best_of([later, two]), later)
 
-    def test_it_becomes_the_whole_board(self):
+    def test_rescued_server_becomes_the_only_member(self):
         aside = self.rescue()
         self.assertEqual({path.name for path in aside}, {"one.old", "two.old", "reference.old"})
         self.assertEqual(servers_in(self.data), [self.data / "two"])
@@ -62,33 +62,33 @@ class RescueTests(SynchronousTestCase):
         self.assertEqual([stream.seq for stream in opened.board.streams if stream.name == "geral"], [9])
         self.assertEqual(len(opened.document.members), 1)
         disk.stop()
-        self.assertEqual(len(self.rescue()), 1)  # once more, though the first directory is still there
+        self.assertEqual(len(self.rescue()), 1)  # a second rescue works although "two.old" exists
 
-    def test_nothing_is_changed_when_it_fails(self):
+    def test_failed_rescue_changes_nothing(self):
         before = sorted(self.data.rglob("*"))
         self.patch(SystemFiles, "free", lambda _files, _directory: 1 << 20)
         self.assertRaises(Complaint, self.rescue)
         self.assertEqual(sorted(self.data.rglob("*")), before)
 
-    def test_refused(self):
-        one, two = self.look()
+    def test_rescue_refuses_mixed_boards_and_running_servers(self):
+        one, two = self.inspect_all()
         other = attrs.evolve(one, document=attrs.evolve(one.document, cluster=bytes(16)))
         self.assertRaises(Complaint, best_of, [other, two])
         disk = SqliteHarness.hasty(self, self.data / "one")
         disk.start()
         self.assertRaises(InUse, look, self.data / "one")
-        self.assertRaises(InUse, rescue, two, two.directory, "two", self.data, silent)
+        self.assertRaises(InUse, rescue, two, two.directory, "two", self.data, ignore_progress)
         disk.stop()
 
-    def test_data_that_was_put_aside(self):
-        """A backup must not fail because of it.  Who names the folder can still rescue it."""
+    def test_quarantined_data_is_found_only_when_named_explicitly(self):
+        """Quarantined data must not make a backup fail, but an operator can still rescue it by naming its directory."""
         damaged = self.data / "one" / "damaged"
         shutil.copytree(self.data / "two", damaged)
         self.assertEqual(servers_in(self.data), [self.data / "one", self.data / "two"])
         self.assertEqual(servers_in(damaged), [damaged])
 
-    def test_the_rest_of_a_damaged_log(self):
-        """What stands before the damage counts, and the loss is known."""
+    def test_damaged_log_is_read_up_to_the_damage(self):
+        """The entries before the damage are used, and the number of lost entries is reported."""
         path = self.data / "two" / "log.1"
         data = path.read_bytes()
         end = len(data.rstrip(b"\0"))

@@ -1,4 +1,4 @@
-"""The search of both stores, and what becomes of the index on a disk."""
+"""Tests search in both stores, and the life cycle of the on-disk index."""
 
 import gc
 from random import Random
@@ -15,15 +15,13 @@ from tests.storage.stores import MemoryHarness, SqliteHarness
 WORDS = ("bom", "dia", "Olá", "olaria", "e", "会", "会議", "ol-bo", "👍", '"', "OL")
 
 
-class Searches:
-    """The tests; a case says how its store is made."""
+class SearchTestsMixin:
+    """Holds the shared tests. Each subclass provides the harness for its store."""
 
     def setUp(self):
         self.disk = self.harness()
-        self.scribe = self.disk.begin()
-        self.write(
-            *map(self.scribe.login, ("ana", "rui", "eva")), *map(self.scribe.channel, ("geral", "outro"))
-        )
+        self.core = self.disk.begin()
+        self.write(*map(self.core.login, ("ana", "rui", "eva")), *map(self.core.channel, ("geral", "outro")))
         self.addCleanup(self.close)
 
     def close(self):
@@ -32,22 +30,22 @@ class Searches:
         self.assertEqual(self.disk.failures, [])
 
     def write(self, *commands):
-        persist = self.scribe.persist(commands)
-        self.disk.write(persist, self.scribe.apply())
+        record = self.core.persist(commands)
+        self.disk.write(record, self.core.apply())
 
-    def found(self, text, **query):
+    def search_texts(self, text, **query):
         page = self.disk.search(text, **query)
         return [post.message for post in page.posts]
 
-    def test_newest_first(self):
+    def test_search_returns_the_newest_posts_first(self):
         for number in range(10):
-            self.write(self.scribe.post(("geral", "outro")[number % 2], f"café {number}"))
-        self.assertEqual(self.found("cafe"), [f"café {number}" for number in reversed(range(10))])
-        self.assertEqual(self.found("CAF 7"), ["café 7"])
-        self.assertEqual(self.found("chá"), [])
+            self.write(self.core.post(("geral", "outro")[number % 2], f"café {number}"))
+        self.assertEqual(self.search_texts("cafe"), [f"café {number}" for number in reversed(range(10))])
+        self.assertEqual(self.search_texts("CAF 7"), ["café 7"])
+        self.assertEqual(self.search_texts("chá"), [])
 
-    def test_pages(self):
-        self.write(*(self.scribe.post("geral", f"café {number}") for number in range(10)))
+    def test_search_results_are_paginated_by_clock(self):
+        self.write(*(self.core.post("geral", f"café {number}") for number in range(10)))
         texts, before = [], None
         while True:
             page = self.disk.search("café", before=before, limit=4)
@@ -57,63 +55,63 @@ class Searches:
             before = page.posts[-1].clock
         self.assertEqual(texts, [["9", "8", "7", "6"], ["5", "4", "3", "2"], ["1", "0"]])
         self.assertFalse(self.disk.search("café", limit=10).more)
-        self.assertEqual(self.found("café", before=0), [])
-        self.assertEqual(len(self.found("café", before=CLOCK_MAX)), 10)
+        self.assertEqual(self.search_texts("café", before=0), [])
+        self.assertEqual(len(self.search_texts("café", before=CLOCK_MAX)), 10)
 
-    def test_a_page_ends_early_where_it_is_large(self):
+    def test_search_page_ends_early_at_the_size_limit(self):
         text = "café " * 10_000
         for _ in range(12):
-            self.write(self.scribe.post("geral", text))
+            self.write(self.core.post("geral", text))
         page = self.disk.search("café")
         self.assertEqual((len(page.posts), page.more), (PAGE_BYTES_MAX // len(text.encode()), True))
 
-    def test_who_may_read_what(self):
+    def test_search_returns_only_posts_that_the_user_may_read(self):
         self.write(
-            self.scribe.post("geral", "x 1"),
-            self.scribe.post("outro", "x 2"),
-            self.scribe.send("ana", "x 3", user="rui"),
-            self.scribe.send("rui", "x 4", user="ana"),
-            self.scribe.send("eva", "x 5", user="rui"),
-            self.scribe.send("eva", "x 6", user="eva"),
+            self.core.post("geral", "x 1"),
+            self.core.post("outro", "x 2"),
+            self.core.send("ana", "x 3", user="rui"),
+            self.core.send("rui", "x 4", user="ana"),
+            self.core.send("eva", "x 5", user="rui"),
+            self.core.send("eva", "x 6", user="eva"),
         )
 
-        def found(**query):
-            return "".join(sorted(text[-1] for text in self.found("x", **query)))
+        def visible(**query):
+            return "".join(sorted(text[-1] for text in self.search_texts("x", **query)))
 
-        self.assertEqual(found(), "12")
-        self.assertEqual(found(inbox="ana"), "1234")
-        self.assertEqual(found(inbox="eva"), "1256")
-        self.assertEqual(found(inbox="geral"), "12")
-        self.assertEqual(found(channel="outro", inbox="ana"), "2")
-        self.assertEqual(found(channel="ana", inbox="ana"), "")
-        self.assertEqual(found(hidden=frozenset({"geral", "nenhum"})), "2")
-        self.assertEqual(found(hidden=frozenset({"geral"}), channel="geral"), "")
-        self.assertEqual(found(hidden=frozenset({"geral", "outro"}), inbox="ana"), "34")
+        self.assertEqual(visible(), "12")
+        self.assertEqual(visible(inbox="ana"), "1234")
+        self.assertEqual(visible(inbox="eva"), "1256")
+        self.assertEqual(visible(inbox="geral"), "12")
+        self.assertEqual(visible(channel="outro", inbox="ana"), "2")
+        self.assertEqual(visible(channel="ana", inbox="ana"), "")
+        self.assertEqual(visible(hidden=frozenset({"geral", "nenhum"})), "2")
+        self.assertEqual(visible(hidden=frozenset({"geral"}), channel="geral"), "")
+        self.assertEqual(visible(hidden=frozenset({"geral", "outro"}), inbox="ana"), "34")
 
-    def test_what_was_edited_or_deleted(self):
-        self.write(*(self.scribe.post("geral", f"café {number}") for number in range(4)))
-        self.assertEqual(len(self.found("café")), 4)
-        self.write(self.scribe.amend("geral", 2, "chá 1"), self.scribe.amend("geral", 3, ""))
-        self.assertEqual(self.found("café"), ["café 3", "café 0"])
-        self.assertEqual(self.found("chá"), ["chá 1"])
-        self.write(self.scribe.amend("geral", 2, "mate"))
-        self.assertEqual((self.found("chá"), self.found("mate")), ([], ["mate"]))
+    def test_search_does_not_match_the_old_text_of_edited_or_deleted_posts(self):
+        self.write(*(self.core.post("geral", f"café {number}") for number in range(4)))
+        self.assertEqual(len(self.search_texts("café")), 4)
+        self.write(self.core.edit("geral", 2, "chá 1"), self.core.edit("geral", 3, ""))
+        self.assertEqual(self.search_texts("café"), ["café 3", "café 0"])
+        self.assertEqual(self.search_texts("chá"), ["chá 1"])
+        self.write(self.core.edit("geral", 2, "mate"))
+        self.assertEqual((self.search_texts("chá"), self.search_texts("mate")), ([], ["mate"]))
 
-    def test_files_are_found_by_their_names_and_not_by_their_addresses(self):
+    def test_attachments_match_by_name_but_not_by_url(self):
         file = "ab" * 16
         text = f"vejam\nplano.pdf https://mural.example/api/file/{file}/plano.pdf"
-        self.write(*self.scribe.post_with_file("geral", text, file, "plano.pdf"))
-        self.write(self.scribe.post("geral", "https://example.org/api/file/docs"))
-        self.assertEqual((self.found("plano.pdf"), self.found("vejam plano")), ([text], [text]))
-        self.assertEqual(self.found("api"), ["https://example.org/api/file/docs"])
-        self.assertEqual((self.found("mural"), self.found(file)), ([], []))
-        self.write(self.scribe.amend("geral", 1, "corrigido"))
-        self.assertEqual(self.found("plano"), ["corrigido"])
-        self.write(self.scribe.amend("geral", 1, ""))
-        self.assertEqual(self.found("plano"), [])
+        self.write(*self.core.post_with_file("geral", text, file, "plano.pdf"))
+        self.write(self.core.post("geral", "https://example.org/api/file/docs"))
+        self.assertEqual((self.search_texts("plano.pdf"), self.search_texts("vejam plano")), ([text], [text]))
+        self.assertEqual(self.search_texts("api"), ["https://example.org/api/file/docs"])
+        self.assertEqual((self.search_texts("mural"), self.search_texts(file)), ([], []))
+        self.write(self.core.edit("geral", 1, "corrigido"))
+        self.assertEqual(self.search_texts("plano"), ["corrigido"])
+        self.write(self.core.edit("geral", 1, ""))
+        self.assertEqual(self.search_texts("plano"), [])
 
-    def test_nothing_that_is_typed_is_an_error(self):
-        self.write(self.scribe.post("geral", "and or not near ana"))
+    def test_fts_syntax_in_a_query_is_treated_as_plain_text(self):
+        self.write(self.core.post("geral", "and or not near ana"))
         for text in (
             "",
             '"',
@@ -131,75 +129,78 @@ class Searches:
             "NEAR(and or, 2)",
             "+",
         ):
-            self.found(text)
-        self.assertEqual(len(self.found("AND OR (NOT near*")), 1)
+            self.search_texts(text)
+        self.assertEqual(len(self.search_texts("AND OR (NOT near*")), 1)
 
 
-class MemorySearchTests(Searches, SynchronousTestCase):
+class MemorySearchTests(SearchTestsMixin, SynchronousTestCase):
     def harness(self):
         return MemoryHarness()
 
 
-class SqliteSearchTests(Searches, SynchronousTestCase):
+class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
     def harness(self):
         return SqliteHarness(self, search=True)
 
     def index(self):
         return self.disk.directory / SEARCH
 
-    def test_nobody_else_reads_the_file(self):
-        self.found("x")
+    def test_index_file_is_readable_only_by_its_owner(self):
+        self.search_texts("x")
         self.assertEqual(self.index().stat().st_mode & 0o777, 0o600)
 
-    def test_the_next_start_goes_on(self):
-        self.write(self.scribe.post("geral", "café 1"))
-        self.assertEqual(len(self.found("café")), 1)
+    def test_index_is_reused_after_a_restart(self):
+        self.write(self.core.post("geral", "café 1"))
+        self.assertEqual(len(self.search_texts("café")), 1)
         self.disk.stop()
         before = self.index().read_bytes()
         self.disk.start()
-        self.assertEqual(len(self.found("café")), 1)
+        self.assertEqual(len(self.search_texts("café")), 1)
         self.disk.stop()
         self.assertEqual(self.index().read_bytes(), before)
         self.disk.start()
-        self.write(self.scribe.post("geral", "café 2"))
-        self.assertEqual(len(self.found("café")), 2)
+        self.write(self.core.post("geral", "café 2"))
+        self.assertEqual(len(self.search_texts("café")), 2)
 
-    def test_an_index_that_missed_amendments(self):
-        """As after a power cut."""
-        self.write(*(self.scribe.post("geral", f"café {number}") for number in range(300)))
-        self.found("café")
+    def test_stale_index_catches_up_with_edits(self):
+        """A power loss can undo the index's last changes."""
+        self.write(*(self.core.post("geral", f"café {number}") for number in range(300)))
+        self.search_texts("café")
         self.disk.stop()
         before = self.index().read_bytes()
         self.disk.start()
-        self.write(*(self.scribe.amend("geral", seq, f"chá {seq}") for seq in range(1, 300)))
-        self.assertEqual(len(self.found("chá", limit=500)), 299)
+        self.write(*(self.core.edit("geral", seq, f"chá {seq}") for seq in range(1, 300)))
+        self.assertEqual(len(self.search_texts("chá", limit=500)), 299)
         self.disk.stop()
         self.index().write_bytes(before)
         self.disk.start()
-        self.assertEqual(len(self.found("chá", limit=500)), 299)
+        self.assertEqual(len(self.search_texts("chá", limit=500)), 299)
 
-    def test_posts_are_not_kept_in_memory_while_the_index_has_no_room(self):
-        """They are indexed from the tables when there is room again."""
-        self.found("x")
-        no_room = self.patch(search, "ROOM_BYTES", 2**62)
+    def test_posts_are_not_kept_in_memory_while_the_disk_is_too_full_to_index(self):
+        """The posts are indexed from the tables once there is free space again."""
+        self.search_texts("x")
+        no_room = self.patch(search, "FREE_BYTES_MIN", 2**62)
         for number in range(20):
-            self.write(self.scribe.post("geral", f"cafezinho {number}"))
-        self.assertEqual(self.found("cafezinho"), [])
+            self.write(self.core.post("geral", f"cafezinho {number}"))
+        self.assertEqual(self.search_texts("cafezinho"), [])
         gc.collect()
         kept = [one for one in gc.get_objects() if type(one) is Post and one.message.startswith("cafezinho")]
         self.assertLess(len(kept), 5)
         no_room.restore()
-        self.assertEqual(len(self.found("cafezinho")), 20)
+        self.assertEqual(len(self.search_texts("cafezinho")), 20)
 
-    def test_a_new_index(self):
-        """Whatever the file was."""
-        self.write(*(self.scribe.post("geral", f"café {number}") for number in range(500)))
-        self.found("café")
-        for spoil in (self.index().unlink, lambda: self.index().write_bytes(b"x" * 10_000), self._make_old):
+    def test_missing_damaged_or_outdated_index_is_rebuilt(self):
+        self.write(*(self.core.post("geral", f"café {number}") for number in range(500)))
+        self.search_texts("café")
+        for break_index in (
+            self.index().unlink,
+            lambda: self.index().write_bytes(b"x" * 10_000),
+            self._make_old,
+        ):
             self.disk.stop()
-            spoil()
+            break_index()
             self.disk.start()
-            self.assertEqual(len(self.found("café", limit=500)), 500)
+            self.assertEqual(len(self.search_texts("café", limit=500)), 500)
 
     def _make_old(self):
         connection = apsw.Connection(str(self.index()))
@@ -208,16 +209,16 @@ class SqliteSearchTests(Searches, SynchronousTestCase):
 
 
 class BothStoresTests(SynchronousTestCase):
-    def test_they_find_the_same(self):
-        """One by its index, the other by looking at each post."""
+    def test_both_stores_return_the_same_search_results(self):
+        """The SQLite store uses its index, while the in-memory store scans every post."""
         random = Random(1)
         texts = [" ".join(random.choices(WORDS, k=random.randrange(1, 6))) for _ in range(300)]
         queries = [" ".join(random.choices(WORDS, k=random.randrange(1, 4))) for _ in range(300)]
         answers = []
         for disk in (MemoryHarness(), SqliteHarness(self, search=True)):
-            scribe = disk.begin()
-            commands = [scribe.channel("geral"), *(scribe.post("geral", text) for text in texts)]
-            disk.write(scribe.persist(commands), scribe.apply())
+            core = disk.begin()
+            commands = [core.channel("geral"), *(core.post("geral", text) for text in texts)]
+            disk.write(core.persist(commands), core.apply())
             answers.append([disk.search(query, limit=20) for query in queries])
             disk.stop()
         self.assertEqual(*answers)

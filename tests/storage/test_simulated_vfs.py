@@ -1,4 +1,4 @@
-"""Real SQLite on a simulated disk."""
+"""Tests the real SQLite on a simulated disk."""
 
 from pathlib import Path
 from random import Random
@@ -14,7 +14,7 @@ DIRECTORY = Path("/db")
 DATABASE = str(DIRECTORY / "x.sqlite")
 
 
-class Case(SynchronousTestCase):
+class VfsTestCase(SynchronousTestCase):
     def setUp(self):
         self.disk = SimulatedDisk(Random(1))
         self.mount = self.disk.mount()
@@ -41,8 +41,8 @@ class Case(SynchronousTestCase):
         return [row[0] for row in connection.execute("SELECT x FROM t ORDER BY x")]
 
 
-class VfsTests(Case):
-    def test_two_connections_see_the_same(self):
+class VfsTests(VfsTestCase):
+    def test_reader_sees_the_commits_of_another_connection(self):
         reader = self.open(self.mount, apsw.SQLITE_OPEN_READONLY)
         self.put(1, 2)
         self.assertEqual(self.rows(reader), [1, 2])
@@ -51,40 +51,40 @@ class VfsTests(Case):
         self.assertEqual(self.rows(reader), [1, 2, 3])
         self.assertRaises(apsw.ReadOnlyError, reader.execute, "INSERT INTO t VALUES (4)")
 
-    def test_what_is_committed_outlives_every_cut(self):
+    def test_synced_commits_survive_any_power_loss(self):
         self.put(*range(30))
         self.connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_PASSIVE)
         self.put(*range(30, 40))
         self.connection.pragma("synchronous", "normal")
         self.put(40)
-        found = set()
+        outcomes = set()
         for seed in range(40):
             image = self.disk.image(any_of(Random(seed)))
             rows = self.rows(self.open(image.mount()))
             self.assertEqual(rows[:40], list(range(40)))
-            found.add(len(rows))
-        self.assertEqual(found, {40, 41})
+            outcomes.add(len(rows))
+        self.assertEqual(outcomes, {40, 41})
 
-    def test_a_journal_is_rolled_back(self):
-        """Of a database without a WAL; its name is synced with its bytes, and its end by ``extra`` alone."""
+    def test_interrupted_transaction_is_rolled_back_from_the_journal(self):
+        """A rollback journal's directory entry is synced with its content, but its removal only with ``extra``."""
         self.connection.pragma("journal_mode", "delete")
         self.connection.pragma("synchronous", "extra")
         self.put(*range(200))
-        self.disk.stop_after(3, self.disk.cut)
+        self.disk.stop_after(3, self.disk.cut_power)
         self.assertRaises(apsw.IOError, self.connection.execute, "UPDATE t SET x = x + 1000")
         self.assertEqual(self.rows(self.open(self.disk.mount())), list(range(200)))
 
-    def test_a_full_disk(self):
+    def test_full_disk_raises_full_error(self):
         self.disk.capacity = sum(map(len, self.disk.files().values())) + 5000
         self.assertRaises(apsw.FullError, self.put, *[bytes(4000)] * 3)
 
-    def test_one_seed_gives_one_wal(self):
-        found = []
+    def test_same_seed_produces_the_same_wal(self):
+        outcomes = []
         for seed in (1, 1, 2):
             seed_sqlite(Random(seed))
             self.setUp()
             self.put(*range(5))
-            found.append(self.disk.files())
-        self.assertEqual(found[0], found[1])
-        self.assertNotEqual(found[0], found[2])
+            outcomes.append(self.disk.files())
+        self.assertEqual(outcomes[0], outcomes[1])
+        self.assertNotEqual(outcomes[0], outcomes[2])
         self.assertEqual(apsw.vfs_names()[0], "unix")

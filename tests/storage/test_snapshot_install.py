@@ -1,4 +1,4 @@
-"""A store installs a snapshot by replacing its database's file."""
+"""Tests how a store sends, receives and installs snapshots."""
 
 import errno
 
@@ -10,39 +10,39 @@ from tests.storage.stores import SqliteHarness
 class InstallTests(SynchronousTestCase):
     def setUp(self):
         self.source, self.disk = SqliteHarness(self), SqliteHarness(self, search=True)
-        self.theirs, self.ours = self.source.begin(), self.disk.begin()
+        self.source_core, self.receiver_core = self.source.begin(), self.disk.begin()
         self.addCleanup(self.source.stop)
         self.addCleanup(lambda: self.disk.store is None or self.disk.stop())
-        for disk, scribe in ((self.source, self.theirs), (self.disk, self.ours)):
-            commands = [scribe.channel("geral"), scribe.post("geral", "banana")]
-            disk.write(scribe.persist(commands), scribe.apply())
-        self.write(self.theirs.amend("geral", 1, "laranja"), self.theirs.post("geral", "manga"))
+        for disk, core in ((self.source, self.source_core), (self.disk, self.receiver_core)):
+            commands = [core.channel("geral"), core.post("geral", "banana")]
+            disk.write(core.persist(commands), core.apply())
+        self.write(self.source_core.edit("geral", 1, "laranja"), self.source_core.post("geral", "manga"))
 
     def write(self, *commands):
-        self.source.write(self.theirs.persist(commands), self.theirs.apply())
+        self.source.write(self.source_core.persist(commands), self.source_core.apply())
 
     def receive(self):
         offset = 0
         while offset is not None:
-            offset = self.disk.ask(self.disk.store.take, self.source.ask(self.source.store.copy, offset))
+            offset = self.disk.call(self.disk.store.take, self.source.call(self.source.store.copy, offset))
 
-    def test_the_received_file_becomes_the_database(self):
-        """So the receiver needs no third copy on its disk or in its memory."""
+    def test_received_snapshot_is_renamed_to_become_the_database(self):
+        """Renaming means that the receiver needs no third copy on disk or in memory."""
         self.receive()
         received = (self.disk.directory / "incoming.sqlite").stat().st_ino
-        self.disk.ask(self.disk.store.install)
+        self.disk.call(self.disk.store.install)
         self.assertEqual((self.disk.directory / "board.sqlite").stat().st_ino, received)
         self.assertEqual(
             {path.name for path in self.disk.directory.glob("*.sqlite")} - {"search.sqlite"}, {"board.sqlite"}
         )
 
-    def test_a_trim_that_waits_for_a_sync_does_not_touch_the_new_log(self):
+    def test_pending_trim_does_not_touch_the_log_after_a_snapshot_is_installed(self):
         self.receive()
         journal, late = self.disk.journal, []
         journal.come = lambda *call: late.append(call)
         journal.trim(journal.last, erased=journal.last)
         journal.sync()
-        installed = self.disk.ask(self.disk.store.install)
+        installed = self.disk.call(self.disk.store.install)
         ((function, *arguments),) = late
         function(*arguments)
         self.disk.stop()
@@ -50,11 +50,11 @@ class InstallTests(SynchronousTestCase):
         reopened = self.disk.start()
         self.assertEqual((reopened.notes, reopened.board), ((), installed.board))
 
-    def test_closing_waits_for_the_installation(self):
+    def test_close_waits_for_a_snapshot_installation(self):
         self.receive()
         self.disk.store.install(self.fail)
         self.disk.stop()
-        self.assertEqual(self.disk.start().board.marks.applied, self.theirs.last_index)
+        self.assertEqual(self.disk.start().board.marks.applied, self.source_core.last_index)
 
     def test_a_failed_installation_is_reported_and_keeps_the_old_tables(self):
         self.receive()
@@ -63,35 +63,35 @@ class InstallTests(SynchronousTestCase):
             raise OSError(errno.EIO, "Input/output error")
 
         self.patch(self.disk.files, "rename", fail)
-        self.assertIsNone(self.disk.ask(self.disk.store.install))
+        self.assertIsNone(self.disk.call(self.disk.store.install))
         self.disk.stop()
-        self.assertEqual(self.disk.start().board.marks.applied, self.ours.last_index)
+        self.assertEqual(self.disk.start().board.marks.applied, self.receiver_core.last_index)
 
-    def test_the_search_follows_the_snapshot(self):
+    def test_search_index_reflects_an_installed_snapshot(self):
         self.assertEqual(len(self.disk.search("banana").posts), 1)
         self.receive()
-        self.disk.ask(self.disk.store.install)
+        self.disk.call(self.disk.store.install)
         found = [len(self.disk.search(word).posts) for word in ("banana", "laranja", "manga")]
         self.assertEqual(found, [0, 1, 1])
 
     def test_an_abandoned_transfer_frees_its_space(self):
         self.receive()
-        self.disk.ask(self.disk.store.take, None)
+        self.disk.call(self.disk.store.take, None)
         self.assertFalse((self.disk.directory / "incoming.sqlite").exists())
 
     def test_a_snapshot_that_is_too_old_is_replaced(self):
-        old = self.source.ask(self.source.store.copy, 0)
-        self.write(self.theirs.post("geral", "later"))
-        self.assertEqual(self.source.ask(self.source.store.copy, 0), old)
-        new = self.source.ask(lambda done: self.source.store.copy(10**9, done, old.index + 1))
+        old = self.source.call(self.source.store.copy, 0)
+        self.write(self.source_core.post("geral", "later"))
+        self.assertEqual(self.source.call(self.source.store.copy, 0), old)
+        new = self.source.call(lambda done: self.source.store.copy(10**9, done, old.index + 1))
         self.assertEqual((new.index, new.offset), (old.index + 1, 0))
 
-    def test_a_snapshot_that_the_sender_s_disk_has_damaged_is_made_again(self):
-        self.source.ask(self.source.store.copy, 0)
+    def test_snapshot_corrupted_on_the_senders_disk_is_recreated(self):
+        self.source.call(self.source.store.copy, 0)
         with (self.source.directory / "copy.sqlite").open("r+b") as file:
             file.seek(5000)
             file.write(b"rot")
-        self.assertIsNone(self.disk.ask(self.disk.store.take, self.source.ask(self.source.store.copy, 0)))
+        self.assertIsNone(self.disk.call(self.disk.store.take, self.source.call(self.source.store.copy, 0)))
         self.assertEqual(self.disk.failures, [])
 
     def test_a_start_removes_a_partial_snapshot_that_fills_the_disk(self):
@@ -99,9 +99,9 @@ class InstallTests(SynchronousTestCase):
         self.disk.stop()
         partial = self.disk.directory / "incoming.sqlite"
         self.patch(self.disk.files, "free", lambda _path: 0 if partial.exists() else 2**30)
-        self.assertEqual(self.disk.start().board.marks.applied, self.ours.last_index)
+        self.assertEqual(self.disk.start().board.marks.applied, self.receiver_core.last_index)
 
-    def test_only_the_server_s_user_can_read_a_snapshot(self):
+    def test_snapshot_files_are_readable_only_by_their_owner(self):
         self.receive()
         for path in (self.source.directory / "copy.sqlite", self.disk.directory / "incoming.sqlite"):
             self.assertEqual(path.stat().st_mode & 0o077, 0)

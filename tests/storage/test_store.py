@@ -1,4 +1,4 @@
-"""The store on a disk as a whole: batches, processes that are killed, directories that others use."""
+"""Tests the SQLite store: erasure, batching, checkpoints, settings, and other programs that open its database."""
 
 import stat
 import time
@@ -24,53 +24,51 @@ TABLES = (
 )
 
 
-class DeletedTests(SynchronousTestCase):
+class ErasureTests(SynchronousTestCase):
     def test_no_deleted_text_stays_in_the_database(self):
         disk = SqliteHarness.hasty(self)
-        scribe = disk.begin()
+        core = disk.begin()
         texts = [f"{number:03}-segredo " * length for number, length in enumerate((1, 300, 4000))]
-        commands = [scribe.channel("geral"), *(scribe.post("geral", text) for text in texts)]
-        disk.write(scribe.persist(commands), scribe.apply())
-        disk.write(scribe.persist([scribe.amend("geral", 1, "outro")]), scribe.apply())
+        commands = [core.channel("geral"), *(core.post("geral", text) for text in texts)]
+        disk.write(core.persist(commands), core.apply())
+        disk.write(core.persist([core.edit("geral", 1, "outro")]), core.apply())
         disk.stop()
         path = disk.directory / "board.sqlite"
         self.assertEqual(
             [f"{number:03}-segredo".encode() in path.read_bytes() for number in range(3)], [False, True, True]
         )
         disk.start()
-        disk.write(scribe.persist([scribe.amend("geral", seq, "") for seq in (1, 2, 3)]), scribe.apply())
+        disk.write(core.persist([core.edit("geral", seq, "") for seq in (1, 2, 3)]), core.apply())
         disk.stop()
         self.assertNotIn(b"-segredo", path.read_bytes())
 
-    def test_it_goes_from_the_write_ahead_log_while_the_server_runs(self):
-        self.patch(store, "ERASE_SECONDS", 0.05)
+    def test_deleted_text_is_purged_from_the_wal_while_the_server_runs(self):
+        self.patch(store, "ERASE_DELAY_SECONDS", 0.05)
         disk = SqliteHarness.hasty(self)
-        scribe = disk.begin()
+        core = disk.begin()
         for commands in (
-            [scribe.channel("geral"), scribe.post("geral", "segredo 1"), scribe.post("geral", "segredo 2")],
-            [scribe.amend("geral", 2, "")],
-            [scribe.remove("geral", 1)],
+            [core.channel("geral"), core.post("geral", "segredo 1"), core.post("geral", "segredo 2")],
+            [core.edit("geral", 2, "")],
+            [core.remove("geral", 1)],
         ):
-            disk.write(scribe.persist(commands), scribe.apply())
+            disk.write(core.persist(commands), core.apply())
         paths = [disk.directory / "board.sqlite", disk.directory / "board.sqlite-wal"]
-        end = time.monotonic() + 10
+        deadline = time.monotonic() + 10
         while any(b"segredo" in path.read_bytes() for path in paths):
-            self.assertLess(time.monotonic(), end)
+            self.assertLess(time.monotonic(), deadline)
             time.sleep(0.01)
         disk.stop()
 
-    def test_removed_posts_take_no_room(self):
+    def test_space_of_removed_posts_is_reused(self):
         disk = SqliteHarness.hasty(self)
         disk.window = disk.tuning["window"] = 1000
-        scribe = disk.begin()
-        disk.write(scribe.persist([scribe.login("ana"), scribe.channel("geral")]), scribe.apply())
+        core = disk.begin()
+        disk.write(core.persist([core.login("ana"), core.channel("geral")]), core.apply())
         sizes = []
         for number in range(1, 7):
             for _ in range(10):
-                disk.write(
-                    scribe.persist([scribe.post("geral", "x" * 100) for _ in range(100)]), scribe.apply()
-                )
-            disk.write(scribe.persist([scribe.remove("geral", number * 1000 - 10)]), scribe.apply())
+                disk.write(core.persist([core.post("geral", "x" * 100) for _ in range(100)]), core.apply())
+            disk.write(core.persist([core.remove("geral", number * 1000 - 10)]), core.apply())
             disk.stop()
             sizes.append((disk.directory / "board.sqlite").stat().st_size)
             disk.start()
@@ -79,7 +77,7 @@ class DeletedTests(SynchronousTestCase):
 
 
 class InUseTests(SynchronousTestCase):
-    def test_somebody_who_looks_into_the_database_in_a_transaction(self):
+    def test_start_fails_while_another_program_holds_a_write_transaction(self):
         disk = SqliteHarness.hasty(self)
         disk.begin()
         disk.stop()
@@ -89,7 +87,7 @@ class InUseTests(SynchronousTestCase):
         disk.start()
         disk.stop()
 
-    def test_somebody_who_only_reads_keeps_no_server_from_its_start(self):
+    def test_start_succeeds_while_another_program_reads_the_database(self):
         disk = SqliteHarness.hasty(self)
         disk.begin()
         with closing(apsw.Connection(str(disk.directory / "board.sqlite"))) as shell:
@@ -100,7 +98,7 @@ class InUseTests(SynchronousTestCase):
 
 
 class BatchingTests(SynchronousTestCase):
-    """The same log, applied by other steps and stored by other batches, gives the same tables."""
+    """The same log must produce the same tables, however its entries are batched."""
 
     def dump(self, directory):
         connection = open_writer(directory / "board.sqlite")
@@ -119,37 +117,37 @@ class BatchingTests(SynchronousTestCase):
     def run_with(self, seed):
         disk = SqliteHarness.hasty(self)
         disk.window = disk.tuning["window"] = 30
-        scribe = disk.begin()
+        core = disk.begin()
         random = Random(seed)
         done = []
         writes = 0
         for number in range(60):
             commands = [
-                scribe.post("geral", f"texto {number}", id_=f"{number % 20:x}:{number}"),
-                scribe.post("b", f"texto {number}", user="rui"),
-                scribe.send("ana", f"olá {number}", user="rui"),
-                scribe.send("rui", f"olé {number}", user="ana"),
+                core.post("geral", f"texto {number}", id_=f"{number % 20:x}:{number}"),
+                core.post("b", f"texto {number}", user="rui"),
+                core.send("ana", f"olá {number}", user="rui"),
+                core.send("rui", f"olé {number}", user="ana"),
             ][: 1 + number % 4]
             if number == 0:
                 commands = [
-                    scribe.login("ana"),
-                    scribe.login("rui"),
-                    scribe.channel("geral"),
-                    scribe.channel("b"),
+                    core.login("ana"),
+                    core.login("rui"),
+                    core.channel("geral"),
+                    core.channel("b"),
                 ]
-            scribe.persist(commands)
+            core.persist(commands)
             if random.randrange(4):
                 writes += 1
-                disk.store.write(scribe.apply(), 1, lambda: done.append(1))
+                disk.store.write(core.apply(), 1, lambda: done.append(1))
             if random.randrange(3) == 0:
                 disk.loop.run(lambda writes=writes: len(done) >= writes)
-        scribe.persist(body=b"")
-        self.assertIsNotNone(disk.ask(disk.store.write, scribe.apply(), 1))
+        core.persist(body=b"")
+        self.assertIsNotNone(disk.call(disk.store.write, core.apply(), 1))
         disk.stop()
         self.assertEqual(disk.failures, [])
         return self.dump(disk.directory)
 
-    def test_the_same_tables(self):
+    def test_tables_do_not_depend_on_how_writes_are_batched(self):
         first = self.run_with(1)
         self.assertEqual(len(first["operations"]), 2)
         self.assertEqual(len(first["sessions"]), 1)
@@ -157,22 +155,22 @@ class BatchingTests(SynchronousTestCase):
             self.assertEqual(self.run_with(seed), first)
 
 
-class FoldingTests(SynchronousTestCase):
-    def test_the_write_ahead_log_does_not_grow_for_ever(self):
+class CheckpointTests(SynchronousTestCase):
+    def test_write_ahead_log_stays_bounded(self):
         disk = SqliteHarness.hasty(self)
-        scribe = disk.begin()
+        core = disk.begin()
         wal = disk.directory / "board.sqlite-wal"
         sizes = []
         for _ in range(250):
-            commands = [scribe.channel("geral"), scribe.post("geral", "x" * 60_000)]
-            disk.write(scribe.persist(commands), scribe.apply())
+            commands = [core.channel("geral"), core.post("geral", "x" * 60_000)]
+            disk.write(core.persist(commands), core.apply())
             sizes.append(wal.stat().st_size)
         disk.stop()
         self.assertLess(max(sizes), 8 * MIB)
         self.assertEqual(wal.stat().st_size, 0)
 
-    def test_a_start_goes_on_with_the_same_file(self):
-        """Somebody's shell may have it open, and would fold an old one into the database when it closes."""
+    def test_start_reuses_the_existing_wal_file(self):
+        """An SQLite shell may have the file open, and would checkpoint an outdated one into the database on exit."""
         disk = SqliteHarness.hasty(self)
         disk.begin()
         disk.stop()
@@ -181,7 +179,7 @@ class FoldingTests(SynchronousTestCase):
             shell.config(apsw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
             shell.execute(
                 "CREATE TABLE of_somebody (x); DROP TABLE of_somebody"
-            )  # so that there is something in it
+            )  # makes the write-ahead log non-empty
             before = wal.stat()
             self.assertGreater(before.st_size, 0)
             disk.start()
@@ -190,9 +188,9 @@ class FoldingTests(SynchronousTestCase):
 
 
 class OptionsTests(SynchronousTestCase):
-    """What RAFT's storage rests on is really turned on."""
+    """The SQLite settings that durability depends on must be in effect."""
 
-    def test_the_writer(self):
+    def test_writer_connection_has_the_expected_pragmas(self):
         disk = SqliteHarness(self)
         disk.start()
         disk.stop()
@@ -208,11 +206,11 @@ class OptionsTests(SynchronousTestCase):
             self.assertEqual(connection.pragma(pragma), value, pragma)
         self.assertEqual(connection.config(apsw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, -1), 1)
 
-    def test_the_library_has_no_bug_that_corrupts(self):
-        """Before SQLite 3.51.3 a reset of the write-ahead log could corrupt it."""
+    def test_sqlite_version_includes_the_wal_reset_fix(self):
+        """Before SQLite 3.51.3, a reset of the write-ahead log could corrupt the database."""
         self.assertGreaterEqual(tuple(map(int, apsw.sqlite_lib_version().split("."))), (3, 51, 3))
 
-    def test_nobody_else_reads_the_files(self):
+    def test_data_files_are_readable_only_by_their_owner(self):
         disk = SqliteHarness(self)
         disk.start()
         disk.stop()
@@ -229,21 +227,19 @@ class OptionsTests(SynchronousTestCase):
         self.assertEqual(modes, dict.fromkeys(modes, "0o600"))
 
 
-class MovingTests(SynchronousTestCase):
-    """Etcd is to have the log from now on."""
-
-    def test_posts_that_only_the_log_has(self):
-        """They would be lost, so the server does not start."""
+class SwitchToEtcdTests(SynchronousTestCase):
+    def test_switch_to_etcd_is_refused_while_the_log_has_unapplied_posts(self):
+        """The posts would be lost, so the server does not start."""
         harness = SqliteHarness(self)
-        scribe = harness.begin()
-        harness.write(scribe.persist([scribe.channel("geral")]), scribe.apply())
+        core = harness.begin()
+        harness.write(core.persist([core.channel("geral")]), core.apply())
         harness.stop()
         harness.has_journal = False
         self.assertIsNone(harness.start().journal)
         harness.stop()
         harness.has_journal = True
         harness.start()
-        harness.write(scribe.persist([scribe.post("geral", "x")]))
+        harness.write(core.persist([core.post("geral", "x")]))
         harness.stop()
         harness.has_journal = False
         with self.assertRaisesRegex(StoreError, "make a backup"):

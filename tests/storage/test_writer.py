@@ -1,4 +1,4 @@
-"""A disk that fails: the store stops, says so once, and acknowledges nothing of which it does not know that it is there."""
+"""Tests that a store on a failing disk stops, reports the error once, and acknowledges no uncertain write."""
 
 import contextlib
 import errno
@@ -21,49 +21,49 @@ QUERY = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 class FailingDiskTests(SynchronousTestCase):
     def setUp(self):
         self.fails = {}
-        """(end of the path, operation) -> the system's error."""
+        """Maps a path suffix and an operation to the errno that the operation fails with."""
         self.disk = SimulatedHarness()
         self.disk.disk.fault = self.fault
-        self.scribe = self.disk.begin()
+        self.core = self.disk.begin()
         self.post("antes")
 
-    def fault(self, path, what):
-        for (end, operation), number in self.fails.items():
-            if operation == what and fnmatch(path, f"*{end}"):
+    def fault(self, path, kind):
+        for (suffix, operation), number in self.fails.items():
+            if operation == kind and fnmatch(path, f"*{suffix}"):
                 return OSError(number, os.strerror(number))
         return None
 
     def post(self, text):
-        """Whether it was stored."""
-        scribe = self.scribe
-        commands = [scribe.login("ana"), scribe.channel("geral"), scribe.post("geral", text)]
-        return self.disk.write(scribe.persist(commands), scribe.apply())
+        """Post a message, and return whether it was stored."""
+        core = self.core
+        commands = [core.login("ana"), core.channel("geral"), core.post("geral", text)]
+        return self.disk.write(core.persist(commands), core.apply())
 
-    def ends(self):
-        """The store has failed: nothing is tried again, and the next start has what the log has."""
+    def assert_fail_stop(self):
+        """Assert that the store failed once and accepts no more writes, and that the log survives a restart."""
         (error,) = self.disk.failures
         self.assertIsInstance(error, StoreError)
-        self.assertNotIsInstance(error, StoreFull)  # only a start waits for room
+        self.assertNotIsInstance(error, StoreFull)  # only startup can wait for free space
         self.assertIn(str(self.disk.directory), str(error))
         self.fails.clear()
-        self.disk.store.write(self.scribe.apply(), 1, self.fail)
+        self.disk.store.write(self.core.apply(), 1, self.fail)
         self.disk.stop()
         opened = self.disk.start()
         self.assertEqual((opened.board.marks.applied, opened.journal.last), (2, 3))
         self.assertEqual([post.message for post in self.disk.page(QUERY).posts], ["antes"])
         self.disk.stop()
 
-    def test_tables_that_cannot_be_written(self):
+    def test_write_error_stops_the_store(self):
         self.fails["-wal", "write"] = errno.EIO
         self.assertFalse(self.post("x"))
-        self.ends()
+        self.assert_fail_stop()
 
-    def test_a_full_disk(self):
+    def test_full_disk_stops_the_store(self):
         self.fails["-wal", "write"] = errno.ENOSPC
         self.assertFalse(self.post("x"))
-        self.ends()
+        self.assert_fail_stop()
 
-    def test_a_start_waits_for_room(self):
+    def test_start_fails_on_a_full_disk_and_succeeds_once_space_is_free(self):
         self.disk.stop()
         self.disk.disk.capacity = self.disk.disk.used + 1
         self.assertIn("MiB", str(self.assertRaises(StoreFull, self.disk.start)))
@@ -71,48 +71,48 @@ class FailingDiskTests(SynchronousTestCase):
         self.disk.start()
         self.disk.stop()
 
-    def test_rows_that_contradict_the_tables(self):
-        """A post that exists already: a defect somewhere, and not to be written over."""
-        scribe = self.scribe
-        record = scribe.persist([scribe.post("geral", "de novo")])
-        applied = scribe.apply()
+    def test_writing_an_existing_post_again_fails(self):
+        """A duplicate post indicates a bug elsewhere, so it must not overwrite the stored one."""
+        core = self.core
+        record = core.persist([core.post("geral", "de novo")])
+        applied = core.apply()
         self.assertTrue(self.disk.write(record, applied))
         self.assertFalse(self.disk.write(None, applied))
         self.disk.stop()
 
 
 class CreationTests(SynchronousTestCase):
-    """A start in a new directory that ends anywhere leaves nothing that the next one stumbles over."""
+    """An interrupted first start must leave nothing behind that breaks the next start."""
 
-    def test_a_first_start_that_fails_anywhere(self):
-        for last in range(self.operations()):
+    def test_store_recovers_from_an_io_error_at_any_point_of_its_first_start(self):
+        for last in range(self.count_operations()):
             disk = SimulatedHarness()
-            disk.disk.fault = FailsFrom(last)
+            disk.disk.fault = FailAfter(last)
             with contextlib.suppress(StoreError):
                 disk.start()
-                disk.stop()  # what fails late is the fold at the end
-            self.goes_on(disk)
+                disk.stop()  # the last operations to fail belong to the final checkpoint
+            self.assert_recovers(disk)
 
-    def test_a_first_start_in_which_the_power_fails_anywhere(self):
+    def test_store_recovers_from_a_power_loss_at_any_point_of_its_first_start(self):
         for keep in (nothing, everything, some(Random(1)), some(Random(2))):
-            for last in range(self.operations()):
+            for last in range(self.count_operations()):
                 disk = SimulatedHarness()
-                disk.stop_in_start(last, partial(disk.disk.cut, keep))
+                disk.stop_in_start(last, partial(disk.disk.cut_power, keep))
                 with contextlib.suppress(StoreError):
                     disk.start()
                     disk.stop()
-                self.goes_on(disk)
+                self.assert_recovers(disk)
 
-    def operations(self):
-        """How many a first start has, and a stop."""
+    def count_operations(self):
+        """Return the number of modifying disk operations in a first start and stop."""
         disk = SimulatedHarness()
         disk.start()
         disk.stop()
         self.assertGreater(disk.disk.operations, 50)
         return disk.disk.operations
 
-    def goes_on(self, disk):
-        disk.disk.fault = lambda _path, _what: None
+    def assert_recovers(self, disk):
+        disk.disk.fault = lambda _path, _kind: None
         disk.failures.clear()
         disk.begin()
         disk.stop()
@@ -120,14 +120,14 @@ class CreationTests(SynchronousTestCase):
         disk.stop()
 
 
-class FailsFrom:
-    """Lets so many operations that change something happen, and no further one."""
+class FailAfter:
+    """Lets a number of modifying operations succeed, and fails all later ones."""
 
     def __init__(self, count):
         self.left = count
 
-    def __call__(self, _path, what):
-        if what == "read":
+    def __call__(self, _path, kind):
+        if kind == "read":
             return None
         self.left -= 1
         return OSError(errno.EIO, "Input/output error") if self.left < 0 else None

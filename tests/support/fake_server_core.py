@@ -1,4 +1,4 @@
-"""A server's core in miniature: it proposes to itself, commits at once, and says what a store has to write."""
+"""Provides a minimal stand-in for a server's core, which commits commands at once and yields the rows to store."""
 
 from random import Random
 
@@ -29,7 +29,7 @@ def document(*members, users_max=100_000):
 
 
 class Scribe:
-    """Makes entries of commands, and the rows that applying them gives."""
+    """Builds commands, packs them into log entries, and applies them to produce rows for a store."""
 
     def __init__(self, opened: Opened, window: int = 131_072, seed: int = 0):
         self.board = Board(opened.board, window)
@@ -39,17 +39,17 @@ class Scribe:
         self.clock = opened.board.marks.clock
         self.unapplied = {}
         self.answers = []
-        """(command, first answer) of all operations that were applied, in order."""
+        """This lists each applied command with its answer, in order."""
 
     def persist(self, commands=(), body=None, kind=EntryKind.OPERATIONS):
-        """The record of an entry with these commands, or with the body."""
+        """Return the encoded log record for a new entry that holds these commands, or the given raw body."""
         self.last_index += 1
         self.unapplied[self.last_index] = tuple(commands)
         packed = encode_batch(encode(command) for command in commands) if body is None else body
         return pack(self.last_index, self.term, bytes([kind]) + packed)
 
     def apply(self) -> Applied:
-        """Apply all entries."""
+        """Apply all pending entries, and return the rows to store."""
         outcomes = []
         for index, commands in self.unapplied.items():
             for offset, command in enumerate(commands, 1):
@@ -61,7 +61,7 @@ class Scribe:
 
     # Commands
 
-    def _command(self, kind, user, target="", message="", id_=None, **more):
+    def _command(self, kind, user, target="", message="", id_=None, **fields):
         self.clock += 1
         return Command(
             kind=kind,
@@ -72,10 +72,10 @@ class Scribe:
             target=target,
             message=message,
             timestamp=1_700_000_000.25 + self.clock,
-            sent=more.get("sent"),
+            sent=fields.get("sent"),
             clock=self.clock,
             time=1_700_000_000.5 + self.clock,
-            bound=more.get("bound", 0.001),
+            bound=fields.get("bound", 0.001),
             salt=self.random.randbytes(16),
         )
 
@@ -85,25 +85,25 @@ class Scribe:
     def channel(self, name, user="ana"):
         return self._command(Kind.CREATE_CHANNEL, user, name)
 
-    def post(self, channel, text, user="ana", **more):
-        return self._command(Kind.PUBLISH, user, channel, text, **more)
+    def post(self, channel, text, user="ana", **fields):
+        return self._command(Kind.PUBLISH, user, channel, text, **fields)
 
-    def send(self, receiver, text, user="ana", **more):
-        return self._command(Kind.SEND, user, receiver, text, **more)
+    def send(self, receiver, text, user="ana", **fields):
+        return self._command(Kind.SEND, user, receiver, text, **fields)
 
     def post_with_file(self, channel, text, file, name):
-        """The commands that upload an empty file, and post it."""
+        """Return the two commands that upload an empty file and post it as an attachment."""
         piece = attrs.evolve(self._command(Kind.UPLOAD, "ana", file), detail=Piece(1, 0).pack())
         extras = Extras(files=([file, name, "text/plain", 0, 0],))
         return piece, attrs.evolve(self.post(channel, text), detail=extras.pack())
 
-    def amend(self, channel, seq, text, user="ana"):
-        """Edit a post of a channel; without a text, delete it."""
+    def edit(self, channel, seq, text, user="ana"):
+        """Return a command that edits a channel post, or deletes it if the text is empty."""
         command = self._command(Kind.AMEND, user, channel, text)
         return attrs.evolve(command, proof=Proof.TOKEN, detail=Amendment(False, seq, user).pack())
 
     def remove(self, channel, last):
-        """Remove the oldest posts of a channel."""
+        """Return a command that removes a channel's posts up to and including ``last``."""
         command = self._command(Kind.SET, "")
         change = Change(GONE, channel, "", last)
         return attrs.evolve(

@@ -1,8 +1,8 @@
-"""The roles' sockets without ZeroMQ: the same names, arguments and outcomes, on a network that does what the test says.
+"""Provides in-memory fakes of the roles' sockets, on a network that the test controls.
 
-Nothing moves by itself: a test calls `Network.deliver`, or gives the network a `task.Clock` and advances that.  What is delivered
-comes in the order of sending, in turns of at most 64 messages of a socket, each followed by its ``turn_ended``, so a
-run is the same every time.  Give a role ``sockets=network.sockets``.
+Nothing is delivered by itself: a test calls `Network.deliver`, or gives the network a `task.Clock` and
+advances it. Messages arrive in the order of sending, in turns of at most 64 per socket, each followed by the
+socket's ``turn_ended``, so every run is deterministic. Pass ``sockets=network.sockets`` to a role.
 """
 
 from collections import Counter, deque
@@ -13,80 +13,80 @@ from bulletin.core.limits import PUBLICATION_BYTES_MAX
 from bulletin.transport.bounds import BETWEEN_ROLES, FACING_CLIENTS, TOPIC_BYTES_MAX, Counters, Full
 from bulletin.transport.endpoints import EndpointError
 
-BATCH = 64
+MESSAGES_PER_TURN = 64
 TURNS_MAX = 100_000
 
 
 class Network:
-    """What connects the sockets of one test.
+    """Connects the in-memory sockets of one test.
 
-    :param clock: delivers by itself in the clock's next moment; None: only in `deliver`.
+    :param clock: if given, messages are delivered when the clock advances; otherwise only by `deliver`.
     """
 
     def __init__(self, clock=None):
         self.clock = clock
         self.listening = {}
-        self.under_way = deque()
+        self.in_flight = deque()
         self.loses = lambda _sender, _receiver, _parts: False
-        """Decides which messages are lost, by the two sockets and the frames."""
+        """This hook takes the sender, the receiver and the frames, and returns whether the message is lost."""
         self._scheduled = False
         self._ports = 0
         self._identities = 0
         self.sockets = Sockets(self)
 
     def deliver(self):
-        """Deliver all that is under way, and what that brings about, until nothing is."""
+        """Deliver all messages in flight, and those sent in response, until none are left."""
         turns = 0
-        while self.under_way:
+        while self.in_flight:
             turns += 1
             assert turns < TURNS_MAX, "the sockets never stop answering each other"
             self._turn()
 
     def _turn(self):
-        """One turn: at most a batch for each socket that has something to hear."""
-        heard, waiting = Counter(), deque()
-        turn, self.under_way = self.under_way, deque()
+        """Deliver at most one batch of messages to each socket."""
+        received_counts, waiting = Counter(), deque()
+        turn, self.in_flight = self.in_flight, deque()
         for message in turn:
             receiver = message.receiver
             if not receiver.open:
                 continue
-            if heard[receiver] == BATCH:
+            if received_counts[receiver] == MESSAGES_PER_TURN:
                 waiting.append(message)
                 continue
-            heard[receiver] += 1
+            received_counts[receiver] += 1
             message.link.queued[receiver] -= 1
-            receiver.take(message.parts, message.link)
-        self.under_way = waiting + self.under_way
-        for receiver in heard:
+            receiver.receive(message.parts, message.link)
+        self.in_flight = waiting + self.in_flight
+        for receiver in received_counts:
             if receiver.open and receiver.turn_ended is not None:
                 receiver.turn_ended()
         for link in {message.link for message in turn}:
             for end in link.ends:
-                end.room()
+                end.on_writable()
 
-    def carry(self, link, sender, parts):
-        """Put a message under way; whether there was room for it."""
+    def enqueue(self, link, sender, parts):
+        """Queue a message for delivery, and return whether the queue had space."""
         receiver = link.other(sender)
         if link.queued[receiver] >= sender.bounds.send_mark:
             return False
         if not self.loses(sender, receiver, parts):
             link.queued[receiver] += 1
-            self.under_way.append(Message(link, receiver, parts))
-            self.wake()
+            self.in_flight.append(Message(link, receiver, parts))
+            self.schedule_delivery()
         return True
 
-    def wake(self):
-        """Have the clock deliver, if there is one."""
+    def schedule_delivery(self):
+        """Schedule a delivery on the clock, if there is one."""
         if self.clock is not None and not self._scheduled:
             self._scheduled = True
-            self.clock.callLater(0, self._woken)
+            self.clock.callLater(0, self._deliver_scheduled)
 
-    def _woken(self):
+    def _deliver_scheduled(self):
         self._scheduled = False
         self.deliver()
 
     def endpoint(self, text):
-        """Where a socket listens, with a port of its own if the text leaves it open."""
+        """Return the endpoint to bind, assigning a free port if the text asks for any port."""
         if text.endswith((":0", ":*")):
             self._ports += 1
             text = f"{text[:-2]}:{50_000 + self._ports}"
@@ -95,14 +95,14 @@ class Network:
         return text
 
     def identity(self):
-        """A routing id as ZeroMQ makes them."""
+        """Return a new routing id in the format that ZeroMQ generates."""
         self._identities += 1
         return b"\0" + self._identities.to_bytes(4, "big")
 
 
 @attrs.frozen(eq=False)
 class Message:
-    """One message under way."""
+    """Represents a message in flight."""
 
     link: object
     receiver: object
@@ -110,7 +110,7 @@ class Message:
 
 
 class Link:
-    """A connection of two sockets."""
+    """Represents a connection between two sockets."""
 
     def __init__(self, ends, identity):
         self.ends = ends
@@ -118,12 +118,12 @@ class Link:
         self.queued = Counter()
 
     def other(self, end):
-        """The socket at the other end."""
+        """Return the socket at the other end."""
         return self.ends[1] if end is self.ends[0] else self.ends[0]
 
 
 class MemoryTransport:
-    """Closes its sockets, once."""
+    """Fakes `bulletin.transport.connection.Transport`."""
 
     def __init__(self, network, reactor):
         self.network = network
@@ -131,22 +131,20 @@ class MemoryTransport:
         self.connections = []
 
     def turn(self, begin):
-        """As the real one."""
         begin()
 
     def soon(self, function):
-        """As the real one, but in a turn of the reactor."""
+        """Schedule a function on the reactor, and return a function that cancels the call."""
         call = self.reactor.callLater(0, function)
         return lambda: call.cancel() if call.active() else None
 
     def shutdown(self):
-        """As the real one."""
         for connection in self.connections:
             connection.close()
 
 
 class MemoryConnection:
-    """What all the sockets have in common."""
+    """Implements the behaviour that all in-memory sockets share."""
 
     bounds = BETWEEN_ROLES
 
@@ -161,31 +159,30 @@ class MemoryConnection:
         self.open = True
         self.links = []
         self.bound = ()
-        self.wanted = list(connect)
+        self.targets = list(connect)
         transport.connections.append(self)
         for text in listen:
             endpoint = self.network.endpoint(text)
             self.network.listening[endpoint] = self
             self.bound += (endpoint,)
-        self._meet()
+        self._connect_peers()
 
     @property
     def endpoint(self):
-        """As the real one's."""
         return self.bound[0]
 
-    def _meet(self):
-        """Connect whoever waited for this."""
-        for endpoint in self.wanted:
+    def _connect_peers(self):
+        """Connect to the sockets that already listen, and accept those that were waiting for this one."""
+        for endpoint in self.targets:
             if endpoint in self.network.listening:
-                self.network.listening[endpoint].link(self)
+                self.network.listening[endpoint].accept(self)
         if self.bound:
             for other in {each for each in self.network.sockets.all if each.open and each is not self}:
-                for endpoint in other.wanted:
+                for endpoint in other.targets:
                     if endpoint in self.bound:
-                        self.link(other)
+                        self.accept(other)
 
-    def link(self, other):
+    def accept(self, other):
         """Accept a connection."""
         identity = other.identity or self.network.identity()
         if any(link.identity == identity for link in self.links):
@@ -194,28 +191,27 @@ class MemoryConnection:
         self.links.append(link)
         other.links.append(link)
         for end in link.ends:
-            end.linked_up()
+            end.on_connected()
 
-    def linked_up(self):
-        """A connection is there."""
+    def on_connected(self):
+        """Handle a new connection. Subclasses may override this."""
 
-    def linked_down(self):
-        """A connection is lost."""
+    def on_disconnected(self):
+        """Handle a lost connection. Subclasses may override this."""
 
-    def room(self):
-        """A queue may have room again."""
+    def on_writable(self):
+        """Handle newly available queue space. Subclasses may override this."""
 
-    def take(self, parts, link):
+    def receive(self, parts, link):
         """Receive one message."""
         raise NotImplementedError
 
-    def hand_on(self, *arguments):
-        """Count it, and call the role; its exceptions are the test's."""
+    def dispatch(self, *arguments):
+        """Count a message and pass it to the role's handler. Exceptions propagate to the test."""
         self.counters.received += 1
         self.received(*arguments)
 
     def close(self):
-        """As the real one."""
         if not self.open:
             return
         self.open = False
@@ -225,32 +221,32 @@ class MemoryConnection:
             other = link.other(self)
             other.links.remove(link)
             if other.open:
-                other.linked_down()
+                other.on_disconnected()
         self.links = []
 
 
 class MemoryRouter(MemoryConnection):
-    """As `bulletin.transport.sockets.Router`."""
+    """Fakes `bulletin.transport.sockets.Router`."""
 
     bounds = FACING_CLIENTS
 
-    def take(self, parts, link):
+    def receive(self, parts, link):
         frames = [link.identity, *parts]
         end = frames.index(b"", 1) + 1 if b"" in frames[1:] else 1
-        self.hand_on(tuple(frames[:end]), frames[end:])
+        self.dispatch(tuple(frames[:end]), frames[end:])
 
     def send_to(self, envelope, *parts):
-        frames = checked((*envelope, *parts))
+        frames = validate_frames((*envelope, *parts))
         link = next((link for link in self.links if link.identity == frames[0]), None)
-        if link is not None and self.open and self.network.carry(link, self, frames[1:]):
+        if link is not None and self.open and self.network.enqueue(link, self, frames[1:]):
             self.counters.sent += 1
             return True
         self.counters.dropped += 1
         return False
 
 
-class MemoryLinked(MemoryConnection):
-    """As `bulletin.transport.reconnecting.Linked`."""
+class MemoryReconnectingConnection(MemoryConnection):
+    """Fakes `bulletin.transport.reconnecting.ReconnectingConnection`."""
 
     locked_out = False
 
@@ -262,34 +258,34 @@ class MemoryLinked(MemoryConnection):
     def connected(self):
         return self.linked is not None and bool(self.links)
 
-    def linked_up(self):
+    def on_connected(self):
         if self.linked is not None and len(self.links) == 1:
             self.linked(True)
 
-    def linked_down(self):
+    def on_disconnected(self):
         if self.linked is not None and not self.links:
             self.linked(False)
 
 
-class MemoryDealer(MemoryLinked):
-    """As `bulletin.transport.sockets.Dealer`."""
+class MemoryDealer(MemoryReconnectingConnection):
+    """Fakes `bulletin.transport.sockets.Dealer`."""
 
     def __init__(self, transport, *, max_backlog=1000, **arguments):
         self.max_backlog = max_backlog
         self.backlog = deque()
-        self.turn = 0
+        self.next_peer = 0
         super().__init__(transport, **arguments)
 
-    def linked_up(self):
-        super().linked_up()
-        self.room()
+    def on_connected(self):
+        super().on_connected()
+        self.on_writable()
 
-    def take(self, parts, _link):
-        self.hand_on(list(parts))
+    def receive(self, parts, _link):
+        self.dispatch(list(parts))
 
     def send(self, *parts):
-        checked(parts)
-        if self.open and not self.backlog and self._pass_on(parts):
+        validate_frames(parts)
+        if self.open and not self.backlog and self._try_send(parts):
             return
         if not self.open or len(self.backlog) >= self.max_backlog:
             self.counters.dropped += 1
@@ -297,23 +293,23 @@ class MemoryDealer(MemoryLinked):
         self.backlog.append(parts)
         self.counters.backlog = len(self.backlog)
 
-    def room(self):
-        while self.backlog and self._pass_on(self.backlog[0]):
+    def on_writable(self):
+        while self.backlog and self._try_send(self.backlog[0]):
             self.backlog.popleft()
         self.counters.backlog = len(self.backlog)
 
-    def _pass_on(self, parts):
-        """To the next peer in turn that has room; whether there was one."""
+    def _try_send(self, parts):
+        """Send to the next peer with queue space, round-robin, and return whether there was one."""
         for _ in self.links:
-            self.turn += 1
-            if self.network.carry(self.links[self.turn % len(self.links)], self, parts):
+            self.next_peer += 1
+            if self.network.enqueue(self.links[self.next_peer % len(self.links)], self, parts):
                 self.counters.sent += 1
                 return True
         return False
 
 
 class MemoryPublisher(MemoryConnection):
-    """As `bulletin.transport.sockets.Publisher`; there is always somebody who might have subscribed."""
+    """Fakes `bulletin.transport.sockets.Publisher`, and always reports that there are subscribers."""
 
     def __init__(self, transport, *, subscribed=None, **arguments):
         super().__init__(transport, **arguments)
@@ -321,28 +317,28 @@ class MemoryPublisher(MemoryConnection):
             subscribed(True)
 
     def publish(self, topic, body):
-        checked((topic, body))
+        validate_frames((topic, body))
         if not self.open:
             self.counters.dropped += 1
             return
         self.counters.sent += 1
         for link in self.links:
-            if link.other(self).wants(topic):
-                self.network.carry(link, self, (topic, body))
+            if link.other(self).is_subscribed_to(topic):
+                self.network.enqueue(link, self, (topic, body))
 
 
-class MemorySubscriber(MemoryLinked):
-    """As `bulletin.transport.sockets.Subscriber`."""
+class MemorySubscriber(MemoryReconnectingConnection):
+    """Fakes `bulletin.transport.sockets.Subscriber`."""
 
     def __init__(self, transport, **arguments):
         self.topics = set()
         super().__init__(transport, **arguments)
 
-    def wants(self, topic):
+    def is_subscribed_to(self, topic):
         return any(map(topic.startswith, self.topics))
 
-    def take(self, parts, _link):
-        self.hand_on(*parts)
+    def receive(self, parts, _link):
+        self.dispatch(*parts)
 
     def subscribe(self, topic):
         self.topics.add(topic)
@@ -352,7 +348,7 @@ class MemorySubscriber(MemoryLinked):
 
 
 class MemoryFrontXSub(MemoryConnection):
-    """As `bulletin.transport.sockets.FrontXSub`; it wants everything always."""
+    """Fakes `bulletin.transport.sockets.FrontXSub`, and is always subscribed to everything."""
 
     def __init__(self, transport, *, wanted=True, **arguments):
         super().__init__(transport, **arguments)
@@ -360,19 +356,19 @@ class MemoryFrontXSub(MemoryConnection):
     def want(self, wanted):
         pass
 
-    def wants(self, _topic):
+    def is_subscribed_to(self, _topic):
         return True
 
-    def take(self, parts, _link):
+    def receive(self, parts, _link):
         topic, body = parts
         if 0 < len(topic) <= TOPIC_BYTES_MAX and len(body) <= PUBLICATION_BYTES_MAX:
-            self.hand_on(topic, body)
+            self.dispatch(topic, body)
         else:
             self.counters.malformed += 1
 
 
 class MemoryBackXPub(MemoryPublisher):
-    """As `bulletin.transport.sockets.BackXPub`, with subscribers that ask for no more than they may."""
+    """Fakes `bulletin.transport.sockets.BackXPub`, without its limits on subscriptions."""
 
     forward = MemoryPublisher.publish
 
@@ -392,7 +388,7 @@ class MemoryBackXPub(MemoryPublisher):
 
 
 class Sockets:
-    """As `bulletin.transport.sockets.Sockets`: what a role makes its sockets from."""
+    """Fakes `bulletin.transport.sockets.Sockets`, from which a role creates its sockets."""
 
     def __init__(self, network):
         self.network = network
@@ -402,7 +398,7 @@ class Sockets:
         return MemoryTransport(self.network, reactor)
 
     def __getattr__(self, name):
-        made = {
+        cls = {
             "Router": MemoryRouter,
             "Dealer": MemoryDealer,
             "Publisher": MemoryPublisher,
@@ -412,14 +408,14 @@ class Sockets:
         }[name]
 
         def make(transport, **arguments):
-            self.all.append(made(transport, **arguments))
+            self.all.append(cls(transport, **arguments))
             return self.all[-1]
 
         return make
 
 
-def checked(parts):
-    """The frames, if they are some."""
+def validate_frames(parts):
+    """Validate a message's frames, and return them as a tuple."""
     if not parts:
         raise ValueError("a message has at least one frame")
     for part in parts:

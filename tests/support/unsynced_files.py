@@ -1,4 +1,4 @@
-"""Real files of which nothing is synced, so that a test may open a hundred databases in a second or two."""
+"""Provides real files that skip fsync, so that a test can open a hundred databases in a second or two."""
 
 import os
 
@@ -7,25 +7,25 @@ import apsw
 from bulletin.storage.filesystem import SystemFiles
 
 
-class HastyVFS(apsw.VFS):
-    NAME = "hasty"
+class UnsyncedVFS(apsw.VFS):
+    NAME = "unsynced"
 
     def __init__(self):
         super().__init__(self.NAME, base="")
 
     def xOpen(self, name, flags):
-        return HastyFile("", name, flags)
+        return UnsyncedFile("", name, flags)
 
 
-class HastyFile(apsw.VFSFile):
+class UnsyncedFile(apsw.VFSFile):
     def xSync(self, flags):
         pass
 
 
-class HastyFiles(SystemFiles):
-    """The same files outside of the database."""
+class UnsyncedFiles(SystemFiles):
+    """Skips fsync both in SQLite and for the store's other files."""
 
-    VFS = HastyVFS()
+    VFS = UnsyncedVFS()
 
     @property
     def vfs(self):

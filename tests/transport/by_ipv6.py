@@ -1,8 +1,8 @@
-"""In network and mount namespaces of its own, as root: a board and its client whose every endpoint has this host.
+"""Runs a board and a client with every endpoint on one host. It needs root and its own network and mount namespaces.
 
     python -m tests.transport.by_ipv6 HOST
 
-Prints what the client follows, which is what another one published.
+It prints the post that one client receives after another client has published it.
 """
 
 import subprocess
@@ -14,7 +14,7 @@ from bulletin.torture.cluster import TWISTD, Board
 
 
 class SameHost:
-    """All roles at one host."""
+    """Places all roles on the same host."""
 
     def __init__(self, host):
         self.host = host

@@ -1,4 +1,4 @@
-"""What the tests of real sockets share: a transport that leaves nothing behind, plain pyzmq peers, conditions to wait for."""
+"""Provides the base class and helpers for tests that use real ZeroMQ sockets."""
 
 import zmq
 from twisted.internet import reactor
@@ -8,12 +8,12 @@ from twisted.trial.unittest import TestCase
 
 from bulletin.transport.connection import Transport
 
-PATIENCE = 60
-"""Seconds after which a condition that does not come true fails the test."""
+WAIT_TIMEOUT_SECONDS = 60
+"""A test fails if a condition does not become true within this time."""
 
 
-class StillReactor(Clock):
-    """A reactor that watches no descriptor: whatever is read was looked at on a socket's own account."""
+class ManualReactor(Clock):
+    """Fakes a reactor that watches no descriptors, so that sockets are read only if the transport schedules it."""
 
     def addReader(self, reader):
         pass
@@ -22,7 +22,7 @@ class StillReactor(Clock):
         pass
 
     def turn(self):
-        """Run what is due at the turn's begin, and not what that brings about; whether there was anything."""
+        """Run the calls that are due now, but not those that they schedule. Return whether there were any."""
         due = [call for call in self.calls if call.getTime() <= self.seconds()]
         for call in due:
             if call.active():
@@ -36,13 +36,13 @@ class StillReactor(Clock):
         for _ in range(turns):
             if not self.turn():
                 return
-        raise AssertionError("it never came to rest")
+        raise AssertionError("the reactor never became idle")
 
 
 class Loopback(TestCase):
-    """A test with real sockets on the loopback interface.  It waits for conditions, never for time."""
+    """Sets up real sockets on the loopback interface. Tests wait for conditions, never for a fixed time."""
 
-    timeout = 2 * PATIENCE
+    timeout = 2 * WAIT_TIMEOUT_SECONDS
 
     def setUp(self):
         self.transport = Transport()
@@ -53,21 +53,23 @@ class Loopback(TestCase):
         self.addCleanup(self.context.destroy, 0)
 
     def peer(self, kind, endpoint, **options):
-        """A plain socket of another context, connected; read it with `heard` only, never blocking."""
+        """Return a connected plain pyzmq socket in another context. Read it with `heard`, which does not block."""
         peer = self.context.socket(kind)
         peer.linger = 0
         for name, value in options.items():
             peer.set(getattr(zmq, name), value)
         peer.connect(endpoint)
-        self.peers.append(peer)  # one that nobody holds would close, and take with it what it has not sent
+        self.peers.append(peer)  # an unreferenced socket would be closed, and lose its unsent messages
         return peer
 
     def until(self, condition):
-        """Fires with the condition's first true value, looked at in every turn of the reactor."""
+        """Poll a condition, and return a Deferred that fires with its first true value."""
         done = Deferred()
-        timeout = reactor.callLater(PATIENCE, done.errback, AssertionError("the condition never came true"))
+        timeout = reactor.callLater(
+            WAIT_TIMEOUT_SECONDS, done.errback, AssertionError("the condition never came true")
+        )
 
-        def look():
+        def poll():
             if done.called:
                 return
             value = condition()
@@ -75,16 +77,16 @@ class Loopback(TestCase):
                 timeout.cancel()
                 done.callback(value)
             else:
-                reactor.callLater(0.001, look)
+                reactor.callLater(0.001, poll)
 
-        look()
+        poll()
         return done
 
     def heard(self, peer, count=1):
-        """Fires with the next messages of a plain peer."""
+        """Return a Deferred that fires with the next messages that a plain socket receives."""
         messages = []
 
-        def look():
+        def poll():
             try:
                 while len(messages) < count:
                     messages.append(peer.recv_multipart(zmq.NOBLOCK))
@@ -92,4 +94,4 @@ class Loopback(TestCase):
                 return None
             return messages
 
-        return self.until(look)
+        return self.until(poll)

@@ -1,4 +1,4 @@
-"""Modules that tests run in network, mount and process namespaces of their own, since they change hosts, names or links."""
+"""Runs helper modules in their own network, mount and PID namespaces, where they may change DNS and links."""
 
 import subprocess
 import sys
@@ -7,22 +7,22 @@ from pathlib import Path
 from twisted.trial.unittest import SkipTest
 
 ROOT = Path(__file__).parents[2]
-ALONE = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
+UNSHARE = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
 def run_alone(module, *arguments, prepare="true"):
-    """Run a module there; its standard output.
+    """Run a module in new namespaces, and return its standard output.
 
-    :param prepare: a line of shell that comes first.
-    :raises AssertionError: it fails.
-    :raises SkipTest: this machine has no such namespaces.
+    :param prepare: a shell command to run in the namespaces first.
+    :raises AssertionError: the module failed.
+    :raises SkipTest: this machine does not support such namespaces.
     """
-    tried = subprocess.run([*ALONE, "ip", "link"], capture_output=True, text=True, check=False)
-    if tried.returncode:
-        raise SkipTest(f"this machine has no network namespaces: {tried.stderr.strip()}")
-    done = subprocess.run(
+    probe = subprocess.run([*UNSHARE, "ip", "link"], capture_output=True, text=True, check=False)
+    if probe.returncode:
+        raise SkipTest(f"this machine has no network namespaces: {probe.stderr.strip()}")
+    result = subprocess.run(
         [
-            *ALONE,
+            *UNSHARE,
             *("sh", "-c", f'{prepare} && exec "$@"', "sh", sys.executable, "-m", module, *arguments),
         ],
         capture_output=True,
@@ -30,6 +30,6 @@ def run_alone(module, *arguments, prepare="true"):
         check=False,
         cwd=ROOT,
     )
-    if done.returncode:
-        raise AssertionError(f"{module}: status {done.returncode}\n{done.stdout}{done.stderr}")
-    return done.stdout
+    if result.returncode:
+        raise AssertionError(f"{module}: status {result.returncode}\n{result.stdout}{result.stderr}")
+    return result.stdout

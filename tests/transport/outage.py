@@ -1,8 +1,8 @@
-"""In namespaces of its own, as root: the link between a proxy and its readers is down until the proxy gives them up.
+"""Cuts the link between a proxy and its subscribers until the proxy drops them. It needs root and its own namespaces.
 
     python -m tests.transport.outage
 
-Prints who heard something before and after that.
+It prints which subscribers received a message before and after the outage.
 """
 
 import sys
@@ -19,18 +19,18 @@ from tests.interop.running import Running
 
 PORT = 5558
 LINKS = [("reader", "proxy"), ("proxy", "reader")]
-PROXY = attrs.evolve(FACING_SUBSCRIBERS, keepalive=1, patience=2000)
-"""As the proxy's, but for the patience: a test should take less than a minute."""
+PROXY_BOUNDS = attrs.evolve(FACING_SUBSCRIBERS, keepalive_seconds=1, peer_timeout_milliseconds=2000)
+"""These are the proxy's limits with shorter timeouts, so that the test takes less than a minute."""
 
 KEEPALIVE = {"tcp_keepalive": 1, "tcp_keepalive_idle": 1, "tcp_keepalive_intvl": 1, "tcp_keepalive_cnt": 3}
 
 
 def publish():
-    """Publish ``before``, and ``after`` once all subscribers have been given up."""
-    back = ZEROMQ.BackXPub(ZEROMQ.Transport(), listen=[f"tcp://*:{PORT}"], bounds=PROXY)
+    """Publish ``before`` repeatedly, and switch to ``after`` once all subscribers have been dropped."""
+    back = ZEROMQ.BackXPub(ZEROMQ.Transport(), listen=[f"tcp://*:{PORT}"], bounds=PROXY_BOUNDS)
     words = [b"before"]
 
-    def beat():
+    def tick():
         if back.subscribers == 3 and len(words) == 1:
             words.append(b"before")
             print("all are here", flush=True)
@@ -39,18 +39,18 @@ def publish():
             print("all are gone", flush=True)
         back.forward(b"geral", words[-1])
 
-    LoopingCall(beat).start(0.1)
+    LoopingCall(tick).start(0.1)
     reactor.run()
 
 
 def read(endpoint):
-    """Print each word once for each reader that hears it."""
+    """Subscribe with three kinds of socket, and print each word once per socket that receives it."""
     heard = set()
 
-    def hear(who, word):
-        if (who, word) not in heard:
-            heard.add((who, word))
-            print(who, word.decode(), flush=True)
+    def report(subscriber_name, word):
+        if (subscriber_name, word) not in heard:
+            heard.add((subscriber_name, word))
+            print(subscriber_name, word.decode(), flush=True)
 
     context = zmq.Context()
     plain = {"plain": context.socket(zmq.SUB), "with keepalive": context.socket(zmq.SUB)}
@@ -61,16 +61,16 @@ def read(endpoint):
         socket.subscribe(b"geral")
         socket.connect(endpoint)
 
-    def look():
-        for who, socket in plain.items():
+    def poll():
+        for subscriber_name, socket in plain.items():
             while socket.poll(0):
-                hear(who, socket.recv_multipart()[1])
+                report(subscriber_name, socket.recv_multipart()[1])
 
     ours = ZEROMQ.Subscriber(
-        ZEROMQ.Transport(), connect=[endpoint], received=lambda _topic, word: hear("ours", word)
+        ZEROMQ.Transport(), connect=[endpoint], received=lambda _topic, word: report("ours", word)
     )
     ours.subscribe(b"geral")
-    LoopingCall(look).start(0.1)
+    LoopingCall(poll).start(0.1)
     reactor.run()
 
 

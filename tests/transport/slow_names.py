@@ -1,10 +1,10 @@
-"""In a network namespace of its own, as root: a name server that never answers, sockets that ask it, two others.
+"""Exchanges a message while a DNS server never answers other sockets. It needs root and its own network namespace.
 
     python -m tests.transport.slow_names ENDPOINTS
 
-The endpoints, separated by commas, are what the sender of the two connects to; PORT stands for the other one's port.  Prints which
-came first: the message between the two, or the second asking for the same name (the lookup is still under way then).  After the
-message the process ends as a role does, and prints the second asking, too, if that comes before its end.
+The sender connects to the comma-separated ENDPOINTS, in which PORT stands for the receiver's port. The
+program prints ``message`` when the message arrives, and then shuts down like a role. It prints ``lookup`` if
+the DNS query is retried before the process has exited, which means that something waited for the lookup.
 """
 
 import os
@@ -16,8 +16,8 @@ from twisted.internet import reactor
 
 from bulletin.transport.sockets import ZEROMQ
 
-NAME_BYTES = 2
-"""The number of a query, at its beginning."""
+QUERY_ID_BYTES = 2
+"""A DNS query starts with an id of this size."""
 
 
 def main():
@@ -30,26 +30,26 @@ def main():
         reactor.stop()
 
     router = ZEROMQ.Router(transport, listen=["tcp://127.0.0.1:0"], received=received)
-    kept = [ZEROMQ.Dealer(transport, connect=["tcp://nobody.example:1"], received=print) for _ in range(2)]
+    dealers = [ZEROMQ.Dealer(transport, connect=["tcp://nobody.example:1"], received=print) for _ in range(2)]
 
-    def ask():
-        """Wait for the lookup; then have a message sent."""
-        asked = {server.recv(512)[:NAME_BYTES]}
+    def watch_dns_queries():
+        """Wait for the first DNS query, trigger the message, and exit if the query is retried."""
+        query_ids = {server.recv(512)[:QUERY_ID_BYTES]}
         reactor.callFromThread(send)
-        while (number := server.recv(512)[:NAME_BYTES]) not in asked:
-            asked.add(number)
+        while (query_id := server.recv(512)[:QUERY_ID_BYTES]) not in query_ids:
+            query_ids.add(query_id)
         print("lookup", flush=True)
         os._exit(0)
 
     def send():
         port = router.endpoint.rpartition(":")[2]
-        fellow = ZEROMQ.Dealer(
+        sender = ZEROMQ.Dealer(
             transport, connect=sys.argv[1].replace("PORT", port).split(","), received=print
         )
-        fellow.send(b"hello")
-        kept.append(fellow)
+        sender.send(b"hello")
+        dealers.append(sender)
 
-    reactor.callWhenRunning(threading.Thread(target=ask, daemon=True).start)
+    reactor.callWhenRunning(threading.Thread(target=watch_dns_queries, daemon=True).start)
     reactor.run()
     transport.shutdown()
 

@@ -1,4 +1,4 @@
-"""Endpoints are listened on without harm to others."""
+"""Tests binding to ``ipc://`` paths and wildcard hosts."""
 
 import socket
 from pathlib import Path
@@ -9,11 +9,11 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 from bulletin.transport import binding
 from bulletin.transport.endpoints import EndpointError
 
-PATIENCE_MS = 20_000
+CONNECT_TIMEOUT_MILLISECONDS = 20_000
 
 
 class PathTests(SynchronousTestCase):
-    def test_a_file_at_a_path_is_not_removed(self):
+    def test_regular_file_at_an_ipc_path_is_not_replaced(self):
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
         path = Path(self.mktemp()[-60:].replace("/", "_"))
@@ -22,32 +22,32 @@ class PathTests(SynchronousTestCase):
         self.assertEqual(path.read_text(), "precious")
 
 
-class EverywhereTests(SynchronousTestCase):
-    """The host ``*`` is all addresses of this machine, of either kind."""
+class WildcardTests(SynchronousTestCase):
+    """The host ``*`` stands for all IPv4 and IPv6 addresses of this machine."""
 
     def setUp(self):
         if not socket.has_dualstack_ipv6():
             raise SkipTest("this machine has no IPv6")
 
-    def reach(self, port):
+    def assert_reachable(self, port):
         for host in ("127.0.0.1", "::1"):
-            socket.create_connection((host, port), PATIENCE_MS / 1000).close()
+            socket.create_connection((host, port), CONNECT_TIMEOUT_MILLISECONDS / 1000).close()
 
-    def test_a_zeromq_socket(self):
+    def test_zeromq_wildcard_bind_accepts_ipv4_and_ipv6(self):
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
         role = context.socket(zmq.ROUTER)
         endpoint = binding.bind(role, "tcp://*:0")
         self.assertTrue(endpoint.startswith("tcp://*:"), endpoint)
-        self.reach(int(endpoint.rpartition(":")[2]))
+        self.assert_reachable(int(endpoint.rpartition(":")[2]))
 
-    def test_a_web_page(self):
+    def test_plain_socket_wildcard_bind_accepts_ipv4_and_ipv6(self):
         with socket.socket(socket.AF_INET6) as page:
             page.bind((binding.interface_of("*"), 0))
             page.listen()
-            self.reach(page.getsockname()[1])
+            self.assert_reachable(page.getsockname()[1])
 
-    def test_an_address_and_a_name_are_served_alone(self):
+    def test_specific_host_maps_to_a_single_address(self):
         self.assertEqual(binding.interface_of("[::1]"), "::1")
         self.assertEqual(binding.interface_of("0.0.0.0"), "0.0.0.0")
         self.assertEqual(binding.interface_of("localhost"), "127.0.0.1")

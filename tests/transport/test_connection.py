@@ -1,4 +1,4 @@
-"""The traps of txZMQ and libzmq that `Connection` is there for, each by name."""
+"""Tests that `Connection` avoids each known pitfall of txZMQ and libzmq."""
 
 import gc
 import itertools
@@ -18,7 +18,7 @@ from bulletin.transport.bounds import BETWEEN_ROLES, FACING_CLIENTS, Bounds, Ful
 from bulletin.transport.connection import ROUNDS_PER_TURN, TURN_SECONDS, Connection, Transport
 from bulletin.transport.endpoints import EndpointError
 from bulletin.transport.sockets import Dealer, Publisher, Router
-from tests.transport.loopback import PATIENCE, Loopback, StillReactor
+from tests.transport.loopback import WAIT_TIMEOUT_SECONDS, Loopback, ManualReactor
 
 
 def ignore(*_arguments):
@@ -38,11 +38,11 @@ class Push(Connection):
         self._send(*parts)
 
 
-class Still(SynchronousTestCase):
-    """Sockets inside one context, under a reactor that never tells of a descriptor."""
+class InprocTestCase(SynchronousTestCase):
+    """Sets up sockets in one context, with a reactor that never reports a readable descriptor."""
 
     def setUp(self):
-        self.reactor = StillReactor()
+        self.reactor = ManualReactor()
         self.transport = Transport(self.reactor)
         self.transport.lingerPeriod = 0
         self.addCleanup(self.transport.shutdown)
@@ -55,16 +55,16 @@ class Still(SynchronousTestCase):
         for name, value in options.items():
             peer.set(getattr(zmq, name), value)
         peer.connect(address)
-        self.peers.append(peer)  # one that nobody holds would close
+        self.peers.append(peer)  # an unreferenced socket would be closed
         return peer
 
     def pull(self, **arguments):
         return Pull(self.transport, listen=["inproc://pull"], received=self.heard.append, **arguments)
 
 
-class Reading(Still):
+class ReadingTests(InprocTestCase):
     def test_the_handler_does_not_run_inside_the_constructor(self):
-        """Not even for a message that was there before."""
+        """This holds even if a message is already waiting."""
         self.plain(zmq.PUSH, "inproc://pull").send(b"early")
         self.pull()
         self.assertEqual(self.heard, [])
@@ -72,7 +72,7 @@ class Reading(Still):
         self.assertEqual(self.heard, [[b"early"]])
 
     def test_a_turn_takes_a_bounded_time(self):
-        """Some requests take long to read, and timers have to run in between."""
+        """Some requests are slow to handle, and timers must run in between."""
         now = [0.0]
         self.transport.seconds = lambda: now[0]
 
@@ -94,15 +94,15 @@ class Reading(Still):
         pull = self.pull()
         peer = self.plain(zmq.PUSH, "inproc://pull")
         pull.batch = 8
-        most = ROUNDS_PER_TURN * pull.batch
-        for number in range(2 * most + 5):
+        messages_per_turn = ROUNDS_PER_TURN * pull.batch
+        for number in range(2 * messages_per_turn + 5):
             peer.send(b"%d" % number)
         sizes = []
         while self.reactor.turn():
             sizes.append(len(self.heard) - sum(sizes))
-        self.assertEqual(sizes, [most, most, 5])
+        self.assertEqual(sizes, [messages_per_turn, messages_per_turn, 5])
 
-    def test_a_turn_ends_once_and_only_if_something_was_received(self):
+    def test_turn_ended_is_called_once_and_only_after_messages(self):
         events = []
         Pull(
             self.transport,
@@ -115,16 +115,16 @@ class Reading(Still):
         peer = self.plain(zmq.PUSH, "inproc://pull")
         for _ in range(66):
             peer.send(b"x")
-        self.transport_doRead()
+        self.notify_readable()
         self.reactor.settle()
         self.assertEqual(events, [b"x"] * 66 + ["end"])
 
-    def transport_doRead(self):
+    def notify_readable(self):
         for connection in self.transport.connections:
             connection.doRead()
 
-    def test_very_many_frames(self):
-        """A high-water mark counts messages, and MAXMSGSIZE frames: neither stops a message of many empty ones."""
+    def test_message_with_too_many_frames_is_dropped(self):
+        """The high-water mark counts messages and MAXMSGSIZE limits each frame, so neither stops many empty frames."""
         pull = self.pull()
         peer = self.plain(zmq.PUSH, "inproc://pull")
         for _ in range(20_000):
@@ -135,7 +135,7 @@ class Reading(Still):
         self.assertEqual(self.heard, [[b"next"]])
         self.assertEqual(pull.counters.malformed, 1)
 
-    def test_a_failing_handler_does_not_stop_the_loop_nor_flood_the_log(self):
+    def test_failing_handler_neither_stops_reading_nor_floods_the_log(self):
         def fail(parts):
             self.heard.append(parts)
             raise ValueError(parts)
@@ -150,7 +150,7 @@ class Reading(Still):
         self.assertEqual(pull.counters.failed, 100)
         self.assertEqual(len(self.flushLoggedErrors(ValueError, ZeroDivisionError)), self.transport.log.burst)
 
-    def test_closing_inside_the_handler(self):
+    def test_closing_inside_the_handler_stops_further_callbacks(self):
         def close(parts):
             self.heard.append(parts)
             pull.close()
@@ -163,8 +163,8 @@ class Reading(Still):
         self.assertEqual(self.heard, [[b"1"]])
         self.assertEqual(self.reactor.getDelayedCalls(), [])
 
-    def test_a_socket_that_cannot_receive_takes_its_commands_in(self):
-        """Else its descriptor would stay readable, and the reactor would spin."""
+    def test_send_only_socket_clears_its_readable_notification(self):
+        """Otherwise its descriptor would stay readable, and the reactor would spin."""
         push = Push(self.transport, listen=["inproc://push"])
         self.plain(zmq.PULL, "inproc://push")
         push.doRead()
@@ -174,9 +174,9 @@ class Reading(Still):
         self.assertEqual(poller.poll(0), [])
 
 
-class Sending(Still):
+class SendingTests(InprocTestCase):
     def test_a_failed_send_loses_no_wakeup(self):
-        """A send that ends in EAGAIN has taken the descriptor's edge; an answer lies waiting all the same."""
+        """A send that fails with EAGAIN consumes the edge-triggered notification, although a reply is waiting."""
         bounds = Bounds(send_mark=1, receive_mark=1)
         dealer = Dealer(
             self.transport,
@@ -199,7 +199,7 @@ class Sending(Still):
         self.reactor.settle()
         self.assertEqual(self.heard, [[b"answer"]])
 
-    def test_a_send_outside_of_reading_looks_for_what_waits(self):
+    def test_send_outside_a_turn_schedules_a_read(self):
         router = Router(
             self.transport, listen=["inproc://router"], received=lambda *message: self.heard.append(message)
         )
@@ -210,7 +210,7 @@ class Sending(Still):
         self.assertEqual(len(self.heard), 1)
 
     def test_a_timer_that_fails_loses_no_wakeup(self):
-        """It has used the socket, which may have taken the announcement."""
+        """The timer has used the socket, which may have consumed the notification."""
         router = Router(
             self.transport, listen=["inproc://router"], received=lambda *message: self.heard.append(message)
         )
@@ -225,8 +225,8 @@ class Sending(Still):
         self.reactor.settle()
         self.assertEqual(len(self.heard), 1)
 
-    def test_what_is_sent_when_a_turn_ends_loses_no_wakeup(self):
-        """By then the reading has seen EAGAIN, and what comes in between is told of only once."""
+    def test_send_from_turn_ended_loses_no_wakeup(self):
+        """By then the read loop has seen EAGAIN, and a message that arrives in between is signalled only once."""
         late = []
 
         def answer():
@@ -255,14 +255,14 @@ class Sending(Still):
         self.assertEqual((dealer.counters.backlog, dealer.counters.dropped, dealer.counters.sent), (3, 2, 0))
 
     def test_the_backlog_is_bounded_in_bytes_too(self):
-        """One message may wait, whatever its length."""
+        """A single message may wait regardless of its size."""
         bounds = Bounds(backlog_bytes=1000)
         dealer = Dealer(self.transport, connect=["tcp://127.0.0.1:1"], received=ignore, bounds=bounds)
         dealer.send(bytes(2000))
         self.assertRaises(Full, dealer.send, b"x")
         self.assertEqual((dealer.counters.backlog, dealer.counters.dropped), (1, 1))
 
-    def test_what_went_out_makes_room_in_the_backlog(self):
+    def test_sent_messages_free_space_in_the_backlog(self):
         bounds = Bounds(send_mark=1, backlog_bytes=1000)
         dealer = Dealer(self.transport, connect=["inproc://peer"], received=ignore, bounds=bounds)
         peer = self.transport.context.socket(zmq.DEALER)
@@ -279,8 +279,8 @@ class Sending(Still):
                 self.assertEqual(peer.recv(), bytes(100))
                 dealer.doRead()
 
-    def test_the_backlog_goes_out_in_order_once_there_is_room(self):
-        """Whether or not the descriptor tells: the edge that says "writable" may have been taken by a read."""
+    def test_backlog_is_sent_in_order_once_the_queue_has_space(self):
+        """This must not rely on the "writable" notification, which a read may have consumed."""
         bounds = Bounds(send_mark=2)
         dealer = Dealer(self.transport, connect=["inproc://peer"], received=ignore, bounds=bounds)
         peer = self.transport.context.socket(zmq.DEALER)
@@ -290,21 +290,21 @@ class Sending(Still):
         for number in range(50):
             dealer.send(b"%d" % number)
         self.assertGreater(dealer.counters.backlog, 0)
-        got = []
-        while len(got) < 50:
+        numbers = []
+        while len(numbers) < 50:
             try:
-                got.append(int(peer.recv(zmq.NOBLOCK)))
+                numbers.append(int(peer.recv(zmq.NOBLOCK)))
             except zmq.Again:
                 before = dealer.counters.sent
-                dealer.doRead()  # as the descriptor would have it
+                dealer.doRead()  # as the reactor would
                 self.reactor.settle()
                 self.assertGreater(dealer.counters.sent, before)
-        self.assertEqual(got, list(range(50)))
+        self.assertEqual(numbers, list(range(50)))
         self.assertEqual((dealer.counters.backlog, dealer.counters.sent), (0, 50))
 
 
-class Ending(Still):
-    def test_shutting_down_twice(self):
+class ShutdownTests(InprocTestCase):
+    def test_shutdown_is_idempotent(self):
         dealer = Dealer(self.transport, connect=["tcp://127.0.0.1:1"], received=ignore)
         dealer.send(b"x")
         for _ in range(2):
@@ -313,7 +313,7 @@ class Ending(Still):
             self.transport.shutdown()
         self.assertEqual(self.reactor.getDelayedCalls(), [])
 
-    def test_sending_after_the_end(self):
+    def test_messages_sent_after_shutdown_are_dropped_and_counted(self):
         dealer = Dealer(self.transport, received=ignore)
         router = Router(self.transport, received=ignore)
         publisher = Publisher(self.transport)
@@ -325,8 +325,8 @@ class Ending(Still):
             self.assertEqual((closed.counters.dropped, closed.counters.sent), (1, 0))
 
     def test_a_failed_bind_leaves_no_socket(self):
-        """With one left open, the context would wait for it for ever."""
-        gc.collect()  # else what earlier tests have left is closed meanwhile
+        """The context would wait forever for a socket that was left open."""
+        gc.collect()  # otherwise the leftovers of earlier tests might be closed during this one
         before = len(list(Path("/proc/self/fd").iterdir()))
         transport = Transport(self.reactor)
         taken = Pull(transport, listen=["inproc://pull"], received=ignore)
@@ -336,23 +336,23 @@ class Ending(Still):
         ]
         self.assertIn(taken.endpoint, str(errors[0]))
         self.assertEqual(transport.connections, {taken})
-        transport.shutdown()  # comes back
+        transport.shutdown()  # must not hang
         self.assertEqual(len(list(Path("/proc/self/fd").iterdir())), before)
 
-    def test_a_socket_made_behind_its_back_does_not_hang_the_end(self):
+    def test_socket_created_directly_on_the_context_does_not_block_shutdown(self):
         self.transport.context.socket(zmq.PULL)
         self.transport.shutdown()
 
-    def test_a_name_that_is_being_looked_up_does_not_hold_up_the_end(self):
-        """ZeroMQ's end of a context waits for the lookup."""
+    def test_pending_dns_lookup_does_not_block_shutdown(self):
+        """ZeroMQ itself waits for the lookup when it terminates a context."""
         answered, ended = threading.Event(), []
 
         class Context:
             def destroy(self, _linger):
-                ended.append(answered.wait(PATIENCE))
+                ended.append(answered.wait(WAIT_TIMEOUT_SECONDS))
 
         transport = Transport(self.reactor)
-        transport.lookup_seconds = 0
+        transport.lookup_timeout_seconds = 0
         transport.context.destroy()
         transport.context = Context()
         transport.thread_for("tcp://nobody.example:1")
@@ -360,13 +360,13 @@ class Ending(Still):
         self.assertEqual(ended, [])
         answered.set()
 
-    def test_one_socket_that_cannot_be_closed_leaves_none_of_the_others_open(self):
+    def test_shutdown_closes_all_sockets_even_if_closing_fails(self):
         first, second = self.pull(), Push(self.transport, listen=["inproc://push"])
         for connection in (first, second):
-            connection.close_it = connection.shutdown
+            connection.real_shutdown = connection.shutdown
 
             def fail(connection=connection):
-                connection.close_it()
+                connection.real_shutdown()
                 raise ValueError
 
             connection.shutdown = fail
@@ -376,23 +376,23 @@ class Ending(Still):
         self.assertIsNone(second.socket)
 
 
-class Options(Still):
-    def test_what_is_bounded(self):
-        """TxZMQ's own default is no high-water mark at all."""
+class OptionsTests(InprocTestCase):
+    def test_bounds_are_applied_as_socket_options(self):
+        """By default, txZMQ sets no high-water mark at all."""
         for bounds in (BETWEEN_ROLES, FACING_CLIENTS):
             router = Router(self.transport, received=ignore, bounds=bounds)
             for option, value in (
                 (zmq.SNDHWM, bounds.send_mark),
                 (zmq.RCVHWM, bounds.receive_mark),
                 (zmq.MAXMSGSIZE, bounds.frame_bytes),
-                (zmq.HANDSHAKE_IVL, bounds.handshake),
+                (zmq.HANDSHAKE_IVL, bounds.handshake_timeout_milliseconds),
                 (zmq.RECONNECT_IVL, 100),
                 (zmq.RECONNECT_IVL_MAX, 1000),
                 (zmq.TCP_KEEPALIVE, 1),
-                (zmq.TCP_KEEPALIVE_IDLE, bounds.keepalive),
-                (zmq.TCP_KEEPALIVE_INTVL, bounds.keepalive),
+                (zmq.TCP_KEEPALIVE_IDLE, bounds.keepalive_seconds),
+                (zmq.TCP_KEEPALIVE_INTVL, bounds.keepalive_seconds),
                 (zmq.TCP_KEEPALIVE_CNT, 3),
-                (zmq.TCP_MAXRT, bounds.patience),
+                (zmq.TCP_MAXRT, bounds.peer_timeout_milliseconds),
             ):
                 self.assertEqual(router.socket.get(option), value)
             router.close()
@@ -404,9 +404,9 @@ class Options(Still):
         )
 
 
-class OnTheWire(Loopback):
-    async def test_the_longest_frame_is_bounded_from_the_first_bind_on(self):
-        """Options set after a bind have no effect on it: libzmq would let a longer one in."""
+class NetworkTests(Loopback):
+    async def test_frame_size_limit_applies_to_the_first_bound_endpoint(self):
+        """Options set after a bind do not affect that endpoint, so libzmq would accept a longer frame."""
         heard = []
         router = Router(
             self.transport,
@@ -425,8 +425,8 @@ class OnTheWire(Loopback):
         await self.heard(other)
         self.assertEqual(heard, [[bytes(1000)]])
 
-    async def test_a_dead_peer_swallows_nothing(self):
-        """Without IMMEDIATE every other message would be queued for the endpoint at which nobody is."""
+    async def test_no_messages_are_queued_for_an_unreachable_peer(self):
+        """Without IMMEDIATE, every second message would be queued for the endpoint where nobody listens."""
         heard = []
         router = Router(
             self.transport, listen=["tcp://127.0.0.1:0"], received=lambda _envelope, body: heard.extend(body)
@@ -437,25 +437,28 @@ class OnTheWire(Loopback):
         await self.until(lambda: len(heard) == 100)
         self.assertEqual(heard, [b"%d" % number for number in range(100)])
 
-    async def test_a_stranger_that_finishes_no_handshake_is_cut(self):
+    async def test_connection_without_a_handshake_is_closed_after_the_timeout(self):
         router = Router(
-            self.transport, listen=["tcp://127.0.0.1:0"], received=ignore, bounds=Bounds(handshake=50)
+            self.transport,
+            listen=["tcp://127.0.0.1:0"],
+            received=ignore,
+            bounds=Bounds(handshake_timeout_milliseconds=50),
         )
-        stranger = socket.create_connection(("127.0.0.1", int(router.endpoint.rpartition(":")[2])))
-        self.addCleanup(stranger.close)
-        await self.until(lambda: _ended(stranger))
+        raw = socket.create_connection(("127.0.0.1", int(router.endpoint.rpartition(":")[2])))
+        self.addCleanup(raw.close)
+        await self.until(lambda: _is_closed(raw))
 
-    async def test_a_peer_that_stopped_reading_is_gone_in_the_end(self):
-        """As one whose process is stopped: TCP keeps such a connection for ever, and its queue stays in memory."""
+    async def test_peer_that_stops_reading_is_eventually_disconnected(self):
+        """By default, TCP keeps the connection to a suspended process forever, and its queue stays in memory."""
         heard = []
         router = Router(
             self.transport,
             listen=["tcp://127.0.0.1:0"],
             received=lambda envelope, _body: heard.append(envelope),
-            bounds=Bounds(send_mark=10, patience=100),
+            bounds=Bounds(send_mark=10, peer_timeout_milliseconds=100),
         )
         stopped = self.raw_dealer(router.endpoint)
-        await self.until(lambda: b"READY" in _read_into(stopped))
+        await self.until(lambda: b"READY" in _read_available(stopped))
         stopped.sendall(b"\x00\x05hello")
         (envelope,) = await self.until(lambda: heard)
         await self.until(lambda: not router.send_to(envelope, bytes(1_000_000)))
@@ -468,7 +471,7 @@ class OnTheWire(Loopback):
         await self.until(gone)
 
     def raw_dealer(self, endpoint):
-        """A TCP connection that has sent all of a DEALER's handshake."""
+        """Return a raw TCP connection that has sent a complete DEALER handshake."""
         raw = socket.create_connection(("127.0.0.1", int(endpoint.rpartition(":")[2])))
         self.addCleanup(raw.close)
         raw.sendall(b"\xff" + bytes(8) + b"\x7f\x03\x01NULL" + bytes(48))
@@ -476,8 +479,8 @@ class OnTheWire(Loopback):
         raw.sendall(b"\x04" + bytes([len(ready)]) + ready)
         return raw
 
-    async def test_a_reset_behind_the_mark_does_not_end_the_process(self):
-        """With ZMTP's heartbeats libzmq fails an assertion as soon as one is due for such a connection."""
+    async def test_connection_reset_at_the_high_water_mark_does_not_abort_the_process(self):
+        """With ZMTP heartbeats, libzmq fails an assertion as soon as one is due on such a connection."""
         heard = []
         router = Router(
             self.transport,
@@ -489,7 +492,7 @@ class OnTheWire(Loopback):
         router.batch = 1
         for _ in range(20):
             raw = self.raw_dealer(router.endpoint)
-            await self.until(lambda raw=raw: b"READY" in _read_into(raw))
+            await self.until(lambda raw=raw: b"READY" in _read_available(raw))
             raw.sendall(b"\0\1x" * 50)
             raw.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             raw.close()
@@ -497,8 +500,8 @@ class OnTheWire(Loopback):
         peer.send(b"last")
         await self.until(lambda: [b"last"] in heard)
 
-    async def test_timers_go_on_in_a_flood(self):
-        """Reading until nothing is left would last as long as the flood: no heartbeat, no election timer."""
+    async def test_timers_keep_running_during_a_message_flood(self):
+        """Reading until the queue is empty would starve the heartbeat and election timers for the whole flood."""
         heard = []
         pull = Pull(self.transport, listen=["tcp://127.0.0.1:0"], received=heard.append)
         peer = self.peer(zmq.PUSH, pull.endpoint, SNDHWM=0)
@@ -517,8 +520,7 @@ class OnTheWire(Loopback):
             max(b - a for a, b in itertools.pairwise(ticks)), 2 * ROUNDS_PER_TURN * pull.batch
         )
 
-    async def test_what_was_sent_last_goes_out(self):
-        """Closing lingers for what is on its way."""
+    async def test_messages_sent_just_before_shutdown_are_delivered(self):
         self.transport.lingerPeriod = 1000
         listening = self.context.socket(zmq.PULL)
         listening.linger = 0
@@ -529,7 +531,7 @@ class OnTheWire(Loopback):
         self.transport.shutdown()
         self.assertEqual(len(await self.heard(listening, 100)), 100)
 
-    async def test_an_ipc_path_is_free_at_the_end_and_not_stolen_before(self):
+    async def test_ipc_path_can_be_bound_again_only_after_its_socket_closes(self):
         path = f"{self.mktemp()[-60:].replace('/', '_')}.sock"
         first = Pull(self.transport, listen=[f"ipc://{path}"], received=ignore)
         error = self.assertRaises(
@@ -560,7 +562,7 @@ class OnTheWire(Loopback):
         self.peer(zmq.PUSH, f"ipc://{path}").send(b"x")
         self.assertEqual(await done, [b"x"])
 
-    async def test_ipv6(self):
+    async def test_message_is_delivered_over_ipv6(self):
         if not socket.has_dualstack_ipv6():
             raise SkipTest("this machine has no IPv6")
         done = Deferred()
@@ -569,16 +571,16 @@ class OnTheWire(Loopback):
         self.assertEqual(await done, [b"x"])
 
 
-class Imports(SynchronousTestCase):
-    def test_what_options_need_leaves_the_choice_of_the_reactor_to_twistd(self):
+class ImportTests(SynchronousTestCase):
+    def test_modules_used_by_options_do_not_install_a_reactor(self):
         modules = "endpoints, binding, bounds, rate_limit"
         program = f"import sys\nfrom bulletin.transport import {modules}\nprint('twisted.internet.reactor' in sys.modules)"
-        shown = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
-        self.assertEqual(shown.stdout, "False\n")
+        result = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
+        self.assertEqual(result.stdout, "False\n")
 
 
-def _read_into(raw):
-    """What can be read at the moment."""
+def _read_available(raw):
+    """Return the bytes that can be read without blocking."""
     raw.setblocking(False)
     try:
         return raw.recv(1000)
@@ -588,12 +590,12 @@ def _read_into(raw):
         raw.setblocking(True)
 
 
-def _ended(stranger):
-    """Whether the other side has closed the connection."""
-    stranger.setblocking(False)
+def _is_closed(raw):
+    """Return whether the other side has closed the connection."""
+    raw.setblocking(False)
     try:
         while True:
-            if not stranger.recv(1000):
+            if not raw.recv(1000):
                 return True
     except BlockingIOError:
         return False

@@ -1,4 +1,4 @@
-"""Sockets with keys: who may connect where, and what both sides learn of it."""
+"""Tests CURVE encryption: who may connect to which port, and how a rejection is detected."""
 
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
@@ -10,7 +10,7 @@ from bulletin.transport.sockets import BackXPub, Dealer, FrontXSub, Publisher, R
 from tests.transport.loopback import Loopback
 
 ANY = "tcp://127.0.0.1:0"
-KEYS, OTHERS = Keys(*zmq.curve_keypair()), Keys(*zmq.curve_keypair())
+KEYS, OTHER_KEYS = Keys(*zmq.curve_keypair()), Keys(*zmq.curve_keypair())
 PUBLIC = Keys(KEYS.public)
 
 FAILED = (
@@ -24,14 +24,14 @@ def ignore(*_arguments):
     pass
 
 
-class WithKeys(Loopback):
+class CurveTestCase(Loopback):
     def setUp(self):
         super().setUp()
         self.transport.keys = KEYS
-        self.heard_here = []
+        self.received_bodies = []
 
-    def elsewhere(self, keys):
-        """The transport of another process."""
+    def other_transport(self, keys):
+        """Return a separate transport that stands for another process."""
         transport = Transport()
         transport.lingerPeriod = 0
         transport.keys = keys
@@ -39,26 +39,26 @@ class WithKeys(Loopback):
         return transport
 
     def router(self, endpoint=ANY, **arguments):
-        """Answers with what it hears."""
+        """Return a router that echoes every message."""
 
         def received(envelope, body):
-            self.heard_here.append(body)
+            self.received_bodies.append(body)
             router.send_to(envelope, *body)
 
         router = Router(self.transport, listen=[endpoint], received=received, **arguments)
         return router
 
     def dealer(self, keys, endpoint, word):
-        """Sends a word; what comes back is in its ``answers``."""
+        """Return a dealer that has sent a word, and collects the replies in its ``answers``."""
         answers = []
-        dealer = Dealer(self.elsewhere(keys), connect=[endpoint], received=answers.append)
+        dealer = Dealer(self.other_transport(keys), connect=[endpoint], received=answers.append)
         dealer.answers = answers
         dealer.send(word)
         return dealer
 
 
-class BetweenRoles(WithKeys):
-    async def test_only_roles_of_the_board_get_in(self):
+class InternalPortTests(CurveTestCase):
+    async def test_internal_port_admits_only_roles_with_the_secret_key(self):
         router = self.router(bounds=BETWEEN_ROLES)
         plain = self.context.socket(zmq.DEALER)
         plain.linger = 0
@@ -66,25 +66,27 @@ class BetweenRoles(WithKeys):
         plain.connect(router.endpoint)
         plain.send(b"plain")
         client = self.dealer(PUBLIC, router.endpoint, b"client")
-        stranger = self.dealer(OTHERS, router.endpoint, b"stranger")
+        stranger = self.dealer(OTHER_KEYS, router.endpoint, b"stranger")
         keyless = self.dealer(None, router.endpoint, b"keyless")
         await self.heard(monitor)
         plain.disable_monitor()
         await self.until(lambda: stranger.locked_out)
-        await self.until(lambda: self.transport._doorkeeper.counters.received)  # the client has asked
+        await self.until(
+            lambda: self.transport._authenticator.counters.received
+        )  # the client's handshake has been checked
         role = self.dealer(KEYS, router.endpoint, b"role")
         await self.until(lambda: role.answers)
-        self.assertEqual(self.heard_here, [[b"role"]])
+        self.assertEqual(self.received_bodies, [[b"role"]])
         self.assertFalse(role.locked_out or client.connected or stranger.connected or keyless.connected)
 
     async def test_a_role_with_keys_does_not_talk_to_one_without(self):
         self.transport.keys = None
         role = self.dealer(KEYS, self.router().endpoint, b"secret")
         await self.until(lambda: role.locked_out)
-        self.assertEqual(self.heard_here, [])
+        self.assertEqual(self.received_bodies, [])
 
-    async def test_a_role_without_keys_learns_that_it_needs_them(self):
-        """The peer is plain TCP: libzmq hangs up before its greeting is complete, or not, by chance."""
+    async def test_role_without_keys_detects_that_its_peer_requires_them(self):
+        """The peer is a raw TCP socket, because libzmq sometimes closes the connection before completing its greeting."""
         peer = self.context.socket(zmq.STREAM)
         self.peers.append(peer)
         port = peer.bind_to_random_port("tcp://127.0.0.1")
@@ -94,16 +96,16 @@ class BetweenRoles(WithKeys):
         await self.until(lambda: keyless.locked_out)
         self.assertFalse(keyless.connected)
 
-    async def test_publications(self):
+    async def test_publications_are_delivered_between_roles_with_keys(self):
         heard = []
         front = FrontXSub(self.transport, listen=[ANY], received=lambda *parts: heard.append(parts))
-        publisher = Publisher(self.elsewhere(KEYS), connect=[front.endpoint])
+        publisher = Publisher(self.other_transport(KEYS), connect=[front.endpoint])
         await self.until(lambda: publisher.publish(b"geral", b"oi") or heard)
         self.assertEqual(heard[0], (b"geral", b"oi"))
 
-    async def test_a_role_that_starts_again_is_found(self):
-        """Also where another one had its port for a while: libzmq itself would not come back after a protocol error."""
-        first = self.elsewhere(None)
+    async def test_role_reconnects_to_a_restarted_peer(self):
+        """This holds even after another program had the port: libzmq alone would not reconnect after a protocol error."""
+        first = self.other_transport(None)
         endpoint = Router(first, listen=[ANY], received=ignore).endpoint
         role = self.dealer(KEYS, endpoint, b"1")
         await self.until(lambda: role.locked_out)
@@ -118,8 +120,8 @@ class BetweenRoles(WithKeys):
         self.assertFalse(role.locked_out)
 
 
-class ForClients(WithKeys):
-    async def test_one_socket_serves_both_ports(self):
+class ClientPortTests(CurveTestCase):
+    async def test_one_router_serves_the_plain_and_the_encrypted_port(self):
         router = self.router()
         router.listen_encrypted([ANY])
         plain, secure = router.bound
@@ -128,20 +130,20 @@ class ForClients(WithKeys):
             self.dealer(PUBLIC, secure, b"encrypted"),
             self.dealer(KEYS, secure, b"role"),
         ]
-        wrong = self.dealer(OTHERS, secure, b"wrong")
+        wrong = self.dealer(OTHER_KEYS, secure, b"wrong")
         await self.until(lambda: all(client.answers for client in clients) and wrong.locked_out)
         self.assertEqual(
             [client.answers for client in clients], [[[b"plain"]], [[b"encrypted"]], [[b"role"]]]
         )
-        self.assertEqual(len(self.heard_here), 3)
+        self.assertEqual(len(self.received_bodies), 3)
 
-    async def test_publications(self):
+    async def test_publications_reach_plain_and_encrypted_subscribers(self):
         back = BackXPub(self.transport, listen=[ANY])
         back.listen_encrypted([ANY])
         heard = []
         for keys, endpoint in zip((None, PUBLIC), back.bound, strict=True):
             subscriber = Subscriber(
-                self.elsewhere(keys), connect=[endpoint], received=lambda *parts: heard.append(parts)
+                self.other_transport(keys), connect=[endpoint], received=lambda *parts: heard.append(parts)
             )
             subscriber.subscribe(b"g" * 64)
         await self.until(lambda: back.subscribers == 2)
@@ -149,8 +151,8 @@ class ForClients(WithKeys):
         await self.until(lambda: len(heard) == 2)
 
 
-class Ports(SynchronousTestCase):
-    def test_the_encrypted_one_beside_each(self):
+class EncryptedEndpointTests(SynchronousTestCase):
+    def test_encrypted_endpoint_is_derived_from_the_plain_one(self):
         for plain, other in (
             ("tcp://10.0.0.1:5555", "tcp://10.0.0.1:5655"),
             ("tcp://[::1]:5558", "tcp://[::1]:5658"),

@@ -1,4 +1,4 @@
-"""What is an endpoint, and the one sentence for what is none."""
+"""Tests the parsing and validation of endpoints."""
 
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.transport.endpoints import (
     ENDPOINTS_MAX,
     EndpointError,
-    has_name,
+    has_host_name,
     host_of,
     is_wildcard,
     parse_endpoint,
@@ -16,8 +16,8 @@ from bulletin.transport.endpoints import (
 )
 
 
-class Accepted(SynchronousTestCase):
-    def test_both_ways(self):
+class ValidEndpointTests(SynchronousTestCase):
+    def test_ordinary_endpoints_are_valid_for_listening_and_connecting(self):
         for text in (
             "tcp://127.0.0.1:5555",
             "tcp://localhost:1",
@@ -35,7 +35,7 @@ class Accepted(SynchronousTestCase):
                 with self.subTest(text=text, listen=listen):
                     self.assertEqual(parse_endpoints(text, listen=listen), (text,))
 
-    def test_only_to_listen_on(self):
+    def test_wildcard_hosts_and_ports_are_valid_only_for_listening(self):
         for text, parsed in (
             ("tcp://*:5555", "tcp://*:5555"),
             ("tcp://0.0.0.0:5555", "tcp://0.0.0.0:5555"),
@@ -47,19 +47,19 @@ class Accepted(SynchronousTestCase):
                 self.assertEqual(parse_endpoint(text, listen=True), parsed)
                 self.assertRaises(EndpointError, parse_endpoint, text, listen=False)
 
-    def test_several(self):
+    def test_list_is_split_at_commas_and_stripped(self):
         self.assertEqual(parse_endpoints(" tcp://a:1 ,tcp://b:1", listen=False), ("tcp://a:1", "tcp://b:1"))
 
-    def test_any_free_port_twice(self):
-        """They are two ports."""
+    def test_port_0_may_be_listed_twice(self):
+        """Each occurrence gets a different free port."""
         self.assertEqual(len(parse_endpoints("tcp://127.0.0.1:0,tcp://127.0.0.1:0", listen=True)), 2)
 
-    def test_leading_zeros_of_a_port(self):
+    def test_leading_zeros_are_removed_from_a_port(self):
         self.assertEqual(parse_endpoint("tcp://a:0080", listen=False), "tcp://a:80")
 
 
-class Refused(SynchronousTestCase):
-    def test_with_one_sentence(self):
+class InvalidEndpointTests(SynchronousTestCase):
+    def test_invalid_endpoint_gives_a_short_one_line_error(self):
         for text in (
             "",
             " ",
@@ -114,7 +114,7 @@ class Refused(SynchronousTestCase):
                     self.assertNotIn("\n", str(error))
                     self.assertLess(len(str(error)), 250)
 
-    def test_what_nothing_can_connect_to(self):
+    def test_error_for_connecting_to_a_wildcard_quotes_the_endpoint(self):
         for text in (
             "tcp://*:1",
             "tcp://0.0.0.0:1",
@@ -135,7 +135,7 @@ class Refused(SynchronousTestCase):
         ),
         st.booleans(),
     )
-    def test_nothing_else_is_ever_raised(self, text, listen):
+    def test_arbitrary_text_either_parses_or_raises_endpoint_error(self, text, listen):
         try:
             endpoints = parse_endpoints(text, listen=listen)
         except EndpointError as error:
@@ -144,16 +144,16 @@ class Refused(SynchronousTestCase):
             self.assertEqual(parse_endpoints(",".join(endpoints), listen=listen), endpoints)
 
 
-class Wildcards(SynchronousTestCase):
-    def test_which_are_none_to_connect_to(self):
+class WildcardTests(SynchronousTestCase):
+    def test_only_unspecified_tcp_hosts_are_wildcards(self):
         for text in ("tcp://*:5561", "tcp://0.0.0.0:5561", "tcp://[::]:5561", "tcp://[0:0::0]:5561"):
             self.assertTrue(is_wildcard(text), text)
         for text in ("tcp://127.0.0.1:5561", "tcp://[::1]:5561", "ipc://x", "ipc://*:1", "tcp://a:1"):
             self.assertFalse(is_wildcard(text), text)
 
 
-class Pages(SynchronousTestCase):
-    def test_host_and_port(self):
+class HostPortTests(SynchronousTestCase):
+    def test_host_port_pair_requires_both_parts_and_no_scheme(self):
         self.assertEqual(parse_host_port("127.0.0.1:8080", listen=True), ("127.0.0.1", 8080))
         self.assertEqual(parse_host_port("*:0", listen=True), ("*", 0))
         self.assertEqual(parse_host_port("[::1]:80", listen=True), ("[::1]", 80))
@@ -161,8 +161,8 @@ class Pages(SynchronousTestCase):
             self.assertRaises(EndpointError, parse_host_port, text, listen=True)
 
 
-class Ports(SynchronousTestCase):
-    def test_port_0_is_the_one_that_something_got(self):
+class EndpointPartTests(SynchronousTestCase):
+    def test_port_0_is_replaced_by_the_bound_port(self):
         for endpoint, expected in (
             ("tcp://10.0.0.1:0", "tcp://10.0.0.1:4321"),
             ("tcp://[::1]:0", "tcp://[::1]:4321"),
@@ -171,12 +171,12 @@ class Ports(SynchronousTestCase):
         ):
             self.assertEqual(with_port(endpoint, "tcp://0.0.0.0:4321"), expected)
 
-    def test_names_and_addresses(self):
+    def test_host_names_are_distinguished_from_ip_addresses(self):
         for endpoint in ("tcp://servidor:1", "tcp://localhost:1", "tcp://a.example.:1"):
-            self.assertTrue(has_name(endpoint), endpoint)
+            self.assertTrue(has_host_name(endpoint), endpoint)
         for endpoint in ("tcp://10.0.0.1:1", "tcp://[::1]:1", "tcp://*:1", "ipc://servidor:1"):
-            self.assertFalse(has_name(endpoint), endpoint)
+            self.assertFalse(has_host_name(endpoint), endpoint)
 
-    def test_hosts(self):
+    def test_host_is_extracted_only_from_tcp_endpoints(self):
         for endpoint, host in (("tcp://[::1]:5", "[::1]"), ("tcp://*:5", "*"), ("ipc://a:5", None)):
             self.assertEqual(host_of(endpoint), host)

@@ -1,4 +1,4 @@
-"""Every role, and the client, where there is IPv6 only."""
+"""Tests all roles and the client on an IPv6-only network."""
 
 from pathlib import Path
 
@@ -8,15 +8,17 @@ from tests.transport.namespaces import run_alone
 
 
 class OnlyIpv6Tests(SynchronousTestCase):
-    def follows(self, host):
+    def assert_post_is_delivered(self, host):
         hosts = Path(self.mktemp())
-        hosts.write_text("127.0.0.1 localhost\nfd00::1 mural\n")  # of ::1 the C library makes an IPv4 address
-        card = "ip link set lo up && ip address add fd00::1/128 dev lo nodad"
-        prepare = f"{card} && mount --bind {hosts.absolute()} /etc/hosts"
+        hosts.write_text(
+            "127.0.0.1 localhost\nfd00::1 mural\n"
+        )  # for ::1, the C library would also return an IPv4 address
+        configure_interface = "ip link set lo up && ip address add fd00::1/128 dev lo nodad"
+        prepare = f"{configure_interface} && mount --bind {hosts.absolute()} /etc/hosts"
         self.assertIn("ana: Bom dia!", run_alone("tests.transport.by_ipv6", host, prepare=prepare))
 
-    def test_a_name_that_has_no_other_address(self):
-        self.follows("mural")
+    def test_board_works_on_a_host_name_with_only_an_ipv6_address(self):
+        self.assert_post_is_delivered("mural")
 
-    def test_an_address(self):
-        self.follows("[::1]")
+    def test_board_works_on_a_literal_ipv6_address(self):
+        self.assert_post_is_delivered("[::1]")

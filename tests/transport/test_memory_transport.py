@@ -1,4 +1,4 @@
-"""The sockets in memory do what the real ones do: each test here runs on both."""
+"""Runs the same tests against the in-memory sockets and the real ones, to check that they behave alike."""
 
 import os
 
@@ -17,9 +17,9 @@ LATE = f"ipc://@bulletin-contract-{os.getpid()}"
 
 
 class Contract:
-    """What holds for both kinds; ``sockets``, ``transport`` and ``until`` are the kind's own."""
+    """Holds the shared tests. Each subclass provides ``sockets``, ``transport`` and ``until``."""
 
-    async def test_a_request_and_its_reply(self):
+    async def test_request_gets_its_reply_with_the_same_envelope(self):
         heard, turns = [], []
         router = self.sockets.Router(
             self.transport,
@@ -36,12 +36,12 @@ class Contract:
         self.assertEqual((router.counters.received, router.counters.sent), (2, 2))
         self.assertEqual((dealer.counters.received, dealer.counters.sent), (2, 2))
 
-    async def test_nobody_of_that_name(self):
+    async def test_message_to_an_unknown_peer_is_dropped_and_counted(self):
         router = self.sockets.Router(self.transport, listen=[ANY], received=self.fail)
         self.assertFalse(router.send_to((b"nobody",), b"x"))
         self.assertEqual(router.counters.dropped, 1)
 
-    async def test_a_dealer_waits_for_its_peer_and_is_told(self):
+    async def test_dealer_queues_until_its_peer_appears_and_reports_connection_changes(self):
         links, heard = [], []
         dealer = self.sockets.Dealer(
             self.transport,
@@ -65,7 +65,7 @@ class Contract:
         await self.until(lambda: len(links) == 2)
         self.assertEqual(links, [True, False])
 
-    async def test_a_dealer_shares_out(self):
+    async def test_dealer_distributes_messages_among_its_peers(self):
         heard = {0: [], 1: []}
         routers = [
             self.sockets.Router(
@@ -84,14 +84,14 @@ class Contract:
             sent += 1
             await self.until(lambda sent=sent: len(heard[0]) + len(heard[1]) == sent)
 
-    async def test_an_endpoint_that_is_taken(self):
+    async def test_binding_an_endpoint_in_use_fails(self):
         router = self.sockets.Router(self.transport, listen=[ANY], received=self.fail)
         error = self.assertRaises(
             EndpointError, self.sockets.Router, self.transport, listen=[router.endpoint], received=self.fail
         )
         self.assertIn("already in use", str(error))
 
-    async def test_publications_through_a_proxy(self):
+    async def test_proxy_forwards_publications_by_topic_prefix(self):
         heard = []
         back = self.sockets.BackXPub(self.transport, listen=[ANY])
         front = self.sockets.FrontXSub(self.transport, listen=[ANY], received=back.forward)
@@ -111,7 +111,7 @@ class Contract:
         self.assertEqual(set(heard), {(b"geral2", b"2")})
         self.assertEqual(back.slow_subscribers(), 0)
 
-    async def test_what_is_no_publication_stops_at_the_proxy(self):
+    async def test_proxy_drops_malformed_publications(self):
         heard = []
         front = self.sockets.FrontXSub(
             self.transport, listen=[ANY], received=lambda *message: heard.append(message)
@@ -128,7 +128,7 @@ class Contract:
         self.assertEqual(set(heard), {(b"t", b"")})
         self.assertGreater(front.counters.malformed, 0)
 
-    async def test_closing_twice_and_sending_after_it(self):
+    async def test_close_is_idempotent_and_later_sends_are_dropped(self):
         router = self.sockets.Router(self.transport, listen=[ANY], received=self.fail)
         dealer = self.sockets.Dealer(self.transport, received=self.fail)
         publisher = self.sockets.Publisher(self.transport)
@@ -141,11 +141,11 @@ class Contract:
         self.assertEqual(publisher.counters.dropped, 1)
 
 
-class OnZeroMQ(Contract, Loopback):
+class ZeroMQContractTests(Contract, Loopback):
     sockets = ZEROMQ
 
 
-class InMemory(Contract, TestCase):
+class InMemoryContractTests(Contract, TestCase):
     def setUp(self):
         self.network = Network()
         self.sockets = self.network.sockets
@@ -159,8 +159,8 @@ class InMemory(Contract, TestCase):
         raise AssertionError("the condition did not come true")
 
 
-class TheNetwork(SynchronousTestCase):
-    """What only the network in memory has."""
+class MemoryNetworkTests(SynchronousTestCase):
+    """These tests cover features that only the in-memory network has."""
 
     def setUp(self):
         self.clock = Clock()
@@ -178,25 +178,25 @@ class TheNetwork(SynchronousTestCase):
             self.transport, connect=[self.router.endpoint], received=self.heard.append, identity=b"d"
         )
 
-    def test_a_clock_delivers(self):
+    def test_advancing_the_clock_delivers_messages(self):
         self.dealer.send(b"x")
         self.assertEqual(self.heard, [])
         self.clock.advance(0)
         self.assertEqual(self.heard, [((b"d",), [b"x"]), "end"])
 
-    def test_turns_are_bounded(self):
+    def test_turn_delivers_at_most_64_messages(self):
         for _ in range(65):
             self.dealer.send(b"x")
         self.network.deliver()
         self.assertEqual([number for number, each in enumerate(self.heard) if each == "end"], [64, 66])
 
-    def test_a_queue_is_bounded(self):
+    def test_send_fails_while_the_queue_is_full(self):
         outcomes = [self.router.send_to((b"d",), b"x") for _ in range(3)]
         self.assertEqual(outcomes, [True, True, False])
         self.network.deliver()
         self.assertTrue(self.router.send_to((b"d",), b"x"))
 
-    def test_messages_are_lost_as_the_test_says(self):
+    def test_loss_hook_drops_the_selected_messages(self):
         self.network.loses = lambda sender, _receiver, parts: sender is self.dealer and parts == (b"1",)
         for body in (b"1", b"2"):
             self.dealer.send(body)

@@ -4,8 +4,8 @@ from tests.transport.namespaces import run_alone
 
 
 class OutageTests(SynchronousTestCase):
-    def test_readers_with_keepalive_come_back_after_the_proxy_gave_them_up(self):
-        """The plain one, which has nothing to send, never learns that its connection is gone."""
+    def test_subscribers_with_keepalive_reconnect_after_the_proxy_drops_them(self):
+        """A subscriber without keepalive sends nothing, so it never learns that its connection is gone."""
         heard = run_alone("tests.transport.outage").splitlines()
         self.assertEqual(
             [line for line in heard if line.endswith("after")], ["ours after", "with keepalive after"]

@@ -1,4 +1,4 @@
-"""A logger that hostile input cannot flood."""
+"""Tests the logger that limits how often each kind of line is written."""
 
 from twisted.logger import Logger, LogLevel, formatEvent
 from twisted.trial.unittest import SynchronousTestCase
@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.transport.rate_limit import RateLimitedLog
 
 
-class RateLimits(SynchronousTestCase):
+class RateLimitedLogTests(SynchronousTestCase):
     def setUp(self):
         self.now = 0.0
         self.events = []
@@ -17,7 +17,7 @@ class RateLimits(SynchronousTestCase):
         lines, self.events[:] = [formatEvent(event) for event in self.events], []
         return lines
 
-    def test_a_few_then_silence_then_how_many_there_were(self):
+    def test_lines_beyond_the_burst_are_suppressed_and_counted_in_the_next_period(self):
         written = [self.limited.warn("bad", "Bad {what!r}", what=number) for number in range(100)]
         self.assertEqual((sum(written), self.lines()), (2, ["Bad 0", "Bad 1"]))
         self.now = 9.9
@@ -29,7 +29,7 @@ class RateLimits(SynchronousTestCase):
         self.assertRegex(first, r"^Bad 100 .*\b99\b")
         self.assertEqual(second, "Bad 101")
 
-    def test_a_line_that_is_no_warning(self):
+    def test_info_lines_are_rate_limited_too(self):
         for number in range(5):
             self.limited.info("said", "{what}", what=f"{{{number}}}")
         self.now = 10
@@ -39,12 +39,12 @@ class RateLimits(SynchronousTestCase):
         self.assertEqual(before, ["{0}", "{1}"])
         self.assertRegex(last, r"^the end .*\b3\b")
 
-    def test_kinds_have_an_allowance_each(self):
+    def test_each_kind_of_line_has_its_own_limit(self):
         for kind in ("a", "b") * 5:
             self.limited.warn(kind, kind)
         self.assertEqual(sorted(self.lines()), ["a", "a", "b", "b"])
 
-    def test_a_clock_that_goes_back_does_not_silence_it(self):
+    def test_clock_going_backwards_does_not_silence_the_log(self):
         self.now = 1000.0
         for _ in range(5):
             self.limited.warn("bad", "Bad")

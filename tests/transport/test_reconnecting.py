@@ -1,25 +1,23 @@
-"""A socket that connects comes back from whatever it met at the other end."""
+"""Tests that connecting sockets reconnect after protocol errors, and try both address families."""
 
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.transport.connection import Transport
 from bulletin.transport.sockets import Dealer, Publisher, Router
-from tests.transport.loopback import Loopback, StillReactor
+from tests.transport.loopback import Loopback, ManualReactor
 
-HERE = "tcp://10.0.0.1:5555"
-NAMED = "tcp://broker.invalid:5555"
+IP_ENDPOINT = "tcp://10.0.0.1:5555"
+NAMED_ENDPOINT = "tcp://broker.invalid:5555"
 
 
 def ignore(*_arguments):
     pass
 
 
-class ComingBack(Loopback):
-    """With real sockets."""
-
-    async def from_a_wrong_peer(self, kind, make):
-        """A socket of this kind listens where a connecting one looks for its peer, and goes away again."""
+class ReconnectTests(Loopback):
+    async def connect_to_wrong_socket_type(self, kind, make):
+        """Let a new socket connect to a peer of the wrong type, close that peer, and return the socket and endpoint."""
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
         wrong = context.socket(kind)
@@ -27,13 +25,13 @@ class ComingBack(Loopback):
         monitor = wrong.get_monitor_socket(int(zmq.EVENT_DISCONNECTED))
         endpoint = f"tcp://127.0.0.1:{port}"
         socket = make(endpoint)
-        await self.heard(monitor)  # they have met
+        await self.heard(monitor)  # the handshake has failed
         wrong.disable_monitor()
-        context.destroy(0)  # it returns when the port is free again
+        context.destroy(0)  # returns once the port is free again
         return socket, endpoint
 
-    async def test_a_dealer_from_a_proxys_port(self):
-        dealer, endpoint = await self.from_a_wrong_peer(
+    async def test_dealer_reconnects_after_reaching_a_proxy_port_by_mistake(self):
+        dealer, endpoint = await self.connect_to_wrong_socket_type(
             zmq.XPUB, lambda endpoint: Dealer(self.transport, connect=[endpoint], received=ignore)
         )
         dealer.send(b"still here")
@@ -43,8 +41,8 @@ class ComingBack(Loopback):
         self.assertEqual(heard, [b"still here"])
         self.assertTrue(dealer.connected)
 
-    async def test_a_publisher_from_a_brokers_port(self):
-        publisher, endpoint = await self.from_a_wrong_peer(
+    async def test_publisher_reconnects_after_reaching_a_broker_port_by_mistake(self):
+        publisher, endpoint = await self.connect_to_wrong_socket_type(
             zmq.ROUTER, lambda endpoint: Publisher(self.transport, connect=[endpoint])
         )
         subscriber = self.context.socket(zmq.SUB)
@@ -54,41 +52,47 @@ class ComingBack(Loopback):
         await self.until(lambda: publisher.publish(b"geral", b"body") or subscriber.poll(0))
 
 
-class Names(SynchronousTestCase):
-    """Libzmq looks for one kind of address at a time."""
+class AddressFamilyTests(SynchronousTestCase):
+    """Libzmq resolves a host name in only one address family at a time."""
 
     def setUp(self):
-        self.reactor = StillReactor()
+        self.reactor = ManualReactor()
         transport = Transport(self.reactor)
         transport.lingerPeriod = 0
         self.addCleanup(transport.shutdown)
-        self.anew, self.links = [], []
-        self.dealer = Dealer(transport, connect=[NAMED, HERE], received=ignore, linked=self.links.append)
-        self.patch(
-            self.dealer, "_connect", lambda target: self.anew.append((target, target in self.dealer._by_ipv6))
+        self.attempts, self.links = [], []
+        self.dealer = Dealer(
+            transport, connect=[NAMED_ENDPOINT, IP_ENDPOINT], received=ignore, linked=self.links.append
         )
-        self.dealer._auxiliaries.pop().close()  # nothing else happens to it
+        self.patch(
+            self.dealer,
+            "_connect",
+            lambda target: self.attempts.append((target, target in self.dealer._ipv6_endpoints)),
+        )
+        self.dealer._auxiliaries.pop().close()  # close the monitor, so that only the test generates events
 
-    def happens(self, event, endpoint=NAMED):
+    def emit(self, event, endpoint=NAMED_ENDPOINT):
         self.dealer._link_changed(int(event), 0, endpoint.encode())
         self.reactor.advance(10)
 
-    def test_each_kind_of_address_has_its_turn_until_one_answers(self):
-        self.happens(zmq.EVENT_CONNECT_RETRIED)
-        self.happens(zmq.EVENT_CONNECT_RETRIED)
-        self.happens(zmq.EVENT_CONNECT_RETRIED)
-        self.assertEqual(self.anew, [(NAMED, True), (NAMED, False), (NAMED, True)])
-        self.happens(zmq.EVENT_HANDSHAKE_SUCCEEDED)
-        self.happens(zmq.EVENT_DISCONNECTED)
-        self.assertEqual(self.anew[3:], [(NAMED, True)], "the one that has answered")
+    def test_ipv4_and_ipv6_are_tried_alternately_until_one_connects(self):
+        self.emit(zmq.EVENT_CONNECT_RETRIED)
+        self.emit(zmq.EVENT_CONNECT_RETRIED)
+        self.emit(zmq.EVENT_CONNECT_RETRIED)
+        self.assertEqual(
+            self.attempts, [(NAMED_ENDPOINT, True), (NAMED_ENDPOINT, False), (NAMED_ENDPOINT, True)]
+        )
+        self.emit(zmq.EVENT_HANDSHAKE_SUCCEEDED)
+        self.emit(zmq.EVENT_DISCONNECTED)
+        self.assertEqual(self.attempts[3:], [(NAMED_ENDPOINT, True)], "the family that worked is tried first")
         self.assertEqual(self.links, [True, False])
 
-    def test_an_address_is_only_itself(self):
-        self.happens(zmq.EVENT_CONNECT_RETRIED, HERE)
-        self.assertEqual(self.anew, [(HERE, False)])
+    def test_ip_address_is_retried_without_switching_family(self):
+        self.emit(zmq.EVENT_CONNECT_RETRIED, IP_ENDPOINT)
+        self.assertEqual(self.attempts, [(IP_ENDPOINT, False)])
 
-    def test_no_turn_after_the_end(self):
-        self.dealer._link_changed(int(zmq.EVENT_CONNECT_RETRIED), 0, NAMED.encode())
+    def test_close_cancels_a_scheduled_retry(self):
+        self.dealer._link_changed(int(zmq.EVENT_CONNECT_RETRIED), 0, NAMED_ENDPOINT.encode())
         self.dealer.close()
         self.reactor.advance(10)
-        self.assertEqual(self.anew, [])
+        self.assertEqual(self.attempts, [])

@@ -6,20 +6,20 @@ from tests.transport.namespaces import run_alone
 
 
 class SlowNamesTests(SynchronousTestCase):
-    """In each of them the process also ends before the name server is asked again."""
+    """Each test also checks that the process exits before the DNS query is retried."""
 
-    def test_a_name_server_that_does_not_answer_stops_nobody_who_connects_by_address(self):
-        self.sends_through("tcp://127.0.0.1:PORT")
+    def test_stalled_dns_lookup_does_not_block_connections_to_ip_addresses(self):
+        self.assert_delivered_via("tcp://127.0.0.1:PORT")
 
-    def test_nor_whoever_connects_by_another_name(self):
-        self.sends_through("tcp://localhost:PORT")
+    def test_stalled_dns_lookup_does_not_block_connections_to_other_names(self):
+        self.assert_delivered_via("tcp://localhost:PORT")
 
-    def test_nor_one_socket_with_both(self):
-        self.sends_through("tcp://nobody.example:1,tcp://localhost:PORT")
-        self.sends_through("tcp://localhost:PORT,tcp://nobody.example:1")
+    def test_stalled_dns_lookup_does_not_block_other_endpoints_of_the_same_socket(self):
+        self.assert_delivered_via("tcp://nobody.example:1,tcp://localhost:PORT")
+        self.assert_delivered_via("tcp://localhost:PORT,tcp://nobody.example:1")
 
-    def sends_through(self, endpoints):
-        names = Path(self.mktemp())
-        names.write_text("nameserver 127.0.0.1\noptions timeout:30 attempts:2\n")
-        prepare = f"ip link set lo up && mount --bind {names.absolute()} /etc/resolv.conf"
+    def assert_delivered_via(self, endpoints):
+        resolv_conf = Path(self.mktemp())
+        resolv_conf.write_text("nameserver 127.0.0.1\noptions timeout:30 attempts:2\n")
+        prepare = f"ip link set lo up && mount --bind {resolv_conf.absolute()} /etc/resolv.conf"
         self.assertEqual(run_alone("tests.transport.slow_names", endpoints, prepare=prepare), "message\n")

@@ -1,4 +1,4 @@
-"""The roles' sockets over real ones: framing, outcomes, and what hostile peers can do."""
+"""Tests the roles' sockets against plain ZeroMQ peers: framing, failed sends and hostile input."""
 
 import contextlib
 import itertools
@@ -12,7 +12,7 @@ from bulletin.core.limits import REQUEST_BYTES_CUT
 from bulletin.transport.bounds import Bounds
 from bulletin.transport.connection import Transport
 from bulletin.transport.sockets import ENVELOPE_FRAMES_MAX, Dealer, Publisher, Router, Subscriber
-from tests.transport.loopback import Loopback, StillReactor
+from tests.transport.loopback import Loopback, ManualReactor
 
 
 def ignore(*_arguments):
@@ -20,7 +20,7 @@ def ignore(*_arguments):
 
 
 class Echo(Router):
-    """Sends every body back, and remembers what it got."""
+    """Echoes and records every message."""
 
     def __init__(self, transport, **arguments):
         self.heard = []
@@ -31,8 +31,8 @@ class Echo(Router):
         self.send_to(envelope, *body or [b"nothing"])
 
 
-class Framing(Loopback):
-    async def test_a_dealer_without_a_delimiter(self):
+class FramingTests(Loopback):
+    async def test_request_without_a_delimiter_is_answered_without_one(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
         peer.send(b"body")
@@ -40,30 +40,30 @@ class Framing(Loopback):
         ((envelope, body),) = echo.heard
         self.assertEqual((len(envelope), body), (1, [b"body"]))
 
-    async def test_a_dealer_with_a_delimiter(self):
+    async def test_request_with_a_delimiter_is_answered_with_one(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
         peer.send_multipart([b"", b"body"])
         self.assertEqual(await self.heard(peer), [[b"", b"body"]])
         self.assertEqual(echo.heard[0][0][1:], (b"",))
 
-    async def test_a_req(self):
+    async def test_req_socket_gets_its_replies(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.REQ, echo.endpoint)
         for number in range(3):
             peer.send(b"%d" % number)
             self.assertEqual(await self.heard(peer), [[b"%d" % number]])
 
-    async def test_a_req_behind_a_device(self):
-        """The envelope has a frame for each hop, and all go back."""
+    async def test_reply_keeps_the_envelope_of_a_request_through_intermediaries(self):
+        """The envelope has one frame per hop, and all of them are sent back."""
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
         for hops in ([b"one"], [b"one", b"two"]):
             peer.send_multipart([*hops, b"", b"body"])
             self.assertEqual(await self.heard(peer), [[*hops, b"", b"body"]])
 
-    async def test_several_body_frames_and_none_reach_the_role(self):
-        """It has to answer them, or a REQ would wait for ever."""
+    async def test_body_with_zero_or_several_frames_reaches_the_handler(self):
+        """The role must answer such requests, or a REQ socket would wait forever."""
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
         for sent, body in (
@@ -78,8 +78,8 @@ class Framing(Loopback):
             await self.heard(peer)
             self.assertEqual(echo.heard.pop()[1], body)
 
-    async def test_very_many_frames_reach_the_role_cut_short(self):
-        """It sees more than one body frame whatever the frames are, and can answer."""
+    async def test_message_with_too_many_frames_reaches_the_handler_truncated(self):
+        """The role always sees more than one body frame, so it can reject the request."""
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
         for delimiter in range(12):
@@ -92,7 +92,7 @@ class Framing(Loopback):
             self.assertLessEqual(len(envelope), ENVELOPE_FRAMES_MAX)
         self.assertEqual(echo.counters.malformed, 12)
 
-    async def test_a_hundred_thousand_empty_frames_stop_nobody(self):
+    async def test_message_of_100000_empty_frames_does_not_block_other_peers(self):
         echo = Echo(self.transport)
         hostile, peer = (self.peer(zmq.DEALER, echo.endpoint) for _ in range(2))
         send = super(zmq.Socket, hostile).send
@@ -104,7 +104,7 @@ class Framing(Loopback):
         await self.heard(hostile)
         self.assertEqual(echo.counters.malformed, 1)
 
-    async def test_routing_ids_of_odd_sizes(self):
+    async def test_unusual_routing_ids_are_preserved(self):
         echo = Echo(self.transport)
         for identity in (b"i", b"\xff" * 255, b"\x01\x00", b" "):
             peer = self.peer(zmq.DEALER, echo.endpoint, ROUTING_ID=identity)
@@ -112,8 +112,8 @@ class Framing(Loopback):
             await self.heard(peer)
             self.assertEqual(echo.heard.pop(), ((identity,), [b"body"]))
 
-    async def test_two_peers_with_one_routing_id(self):
-        """The second is not let in while the first is there: it cannot get the first one's replies."""
+    async def test_second_peer_with_the_same_routing_id_is_ignored(self):
+        """While the first peer is connected, the second must not be able to receive its replies."""
         echo = Echo(self.transport)
         first = self.peer(zmq.DEALER, echo.endpoint, ROUTING_ID=b"same")
         first.send(b"1")
@@ -125,8 +125,8 @@ class Framing(Loopback):
         self.assertEqual([body for _, body in echo.heard], [[b"1"], [b"3"]])
 
 
-class Outcomes(Loopback):
-    async def test_a_peer_that_is_gone(self):
+class FailedSendTests(Loopback):
+    async def test_message_to_a_disconnected_peer_is_dropped_and_counted(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
         peer.send(b"x")
@@ -137,8 +137,8 @@ class Outcomes(Loopback):
         await self.until(lambda: not echo.send_to(envelope, b"y"))
         self.assertEqual(echo.counters.dropped, 1)
 
-    async def test_a_peer_that_never_reads_its_replies(self):
-        """Its queue fills up to the mark; then its messages are dropped and counted, and others are served."""
+    async def test_peer_that_never_reads_does_not_block_other_peers(self):
+        """Once its queue reaches the high-water mark, its messages are dropped and counted."""
         echo = Echo(self.transport, bounds=Bounds(send_mark=10))
         deaf = self.peer(zmq.DEALER, echo.endpoint, RCVHWM=1, RCVBUF=4096)
         deaf.send(b"x")
@@ -149,7 +149,7 @@ class Outcomes(Loopback):
         peer.send(b"body")
         self.assertEqual(await self.heard(peer), [[b"body"]])
 
-    async def test_a_frame_above_the_cut_costs_the_connection_and_below_it_does_not(self):
+    async def test_only_a_frame_above_the_size_limit_closes_the_connection(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
         peer.send(bytes(REQUEST_BYTES_CUT))
@@ -162,8 +162,8 @@ class Outcomes(Loopback):
         self.assertEqual(len(echo.heard), 1)
 
 
-class Links(Loopback):
-    async def test_a_dealer_hears_when_its_peer_comes_and_goes(self):
+class ConnectionStateTests(Loopback):
+    async def test_dealer_reports_when_its_peer_connects_and_disconnects(self):
         links = []
         other = Transport()
         other.lingerPeriod = 0
@@ -181,7 +181,7 @@ class Links(Loopback):
         await self.until(lambda: dealer.connected)
         self.assertEqual(links, [True, False, True])
 
-    async def test_with_several_peers_the_last_one_counts(self):
+    async def test_dealer_is_connected_until_its_last_peer_is_lost(self):
         links = []
         others = []
         for _ in range(2):
@@ -195,16 +195,16 @@ class Links(Loopback):
             received=ignore,
             linked=links.append,
         )
-        await self.until(lambda: len(dealer._up) == 2)
+        await self.until(lambda: len(dealer._connected_endpoints) == 2)
         others[0][0].shutdown()
-        await self.until(lambda: len(dealer._up) == 1)
+        await self.until(lambda: len(dealer._connected_endpoints) == 1)
         self.assertEqual(links, [True])
         others[1][0].shutdown()
         await self.until(lambda: not dealer.connected)
         self.assertEqual(links, [True, False])
 
-    async def test_what_was_queued_goes_when_the_peer_comes(self):
-        """The backlog waits here, not in a queue of ZeroMQ's that nobody bounds or sees."""
+    async def test_backlog_is_sent_when_the_peer_appears(self):
+        """The messages wait in the dealer's own backlog, not in an unbounded and invisible ZeroMQ queue."""
         late = f"ipc://@bulletin-late-{os.getpid()}"
         dealer = Dealer(self.transport, connect=[late], received=ignore)
         for number in range(5):
@@ -221,15 +221,15 @@ class Links(Loopback):
         self.assertEqual((dealer.counters.backlog, dealer.counters.sent), (0, 5))
 
 
-class Publications(Loopback):
+class PublicationTests(Loopback):
     async def test_topic_and_body_are_two_frames(self):
-        """What txZMQ calls publishing makes one of them."""
+        """The ``publish`` method of txZMQ would join them into one frame."""
         publisher = Publisher(self.transport, listen=["tcp://127.0.0.1:0"])
         plain = self.peer(zmq.SUB, publisher.endpoint, SUBSCRIBE=b"geral")
         await self.until(lambda: publisher.publish(b"geral", b"body") or plain.poll(0))
         self.assertEqual(await self.heard(plain), [[b"geral", b"body"]])
 
-    async def test_a_subscriber_hears_its_topics_and_longer_ones(self):
+    async def test_subscriber_receives_topics_by_prefix(self):
         heard = []
         publisher = Publisher(self.transport, listen=["tcp://127.0.0.1:0"])
         subscriber = Subscriber(
@@ -244,8 +244,8 @@ class Publications(Loopback):
         await self.until(lambda: (b"geral", b"3") in heard)
         self.assertNotIn((b"outro", b"2"), heard)
 
-    async def test_a_subscription_is_undone_at_once_however_often_it_was_made(self):
-        """ZeroMQ counts them: subscribed twice, undone once, it would go on."""
+    async def test_one_unsubscribe_cancels_repeated_subscriptions(self):
+        """ZeroMQ counts subscriptions, so by itself it would need as many unsubscribes as subscribes."""
         heard = []
         publisher = Publisher(self.transport, listen=["tcp://127.0.0.1:0"])
         subscriber = Subscriber(
@@ -258,19 +258,19 @@ class Publications(Loopback):
         subscriber.unsubscribe(b"a")
         del heard[:]
 
-        def undone():
-            """One round without the topic that was given up."""
+        def publish_both_topics():
+            """Publish on both topics, and wait for the one that is still subscribed."""
             del heard[:]
             publisher.publish(b"a", b"")
             publisher.publish(b"b", b"")
             return self.until(lambda: (b"b", b"") in heard)
 
         while True:
-            await undone()
+            await publish_both_topics()
             if (b"a", b"") not in heard:
                 break
 
-    async def test_other_than_two_frames_are_dropped_and_counted(self):
+    async def test_publication_without_exactly_two_frames_is_dropped_and_counted(self):
         heard = []
         publisher = self.context.socket(zmq.XPUB)
         port = publisher.bind_to_random_port("tcp://127.0.0.1")
@@ -287,8 +287,8 @@ class Publications(Loopback):
         self.assertEqual(heard, [(b"t", b"x")])
         self.assertEqual(subscriber.counters.malformed, 3)
 
-    async def test_a_stalled_subscriber_does_not_make_the_publisher_grow(self):
-        """And costs the others nothing: what it misses is dropped for it alone."""
+    async def test_publisher_drops_messages_for_a_stalled_subscriber(self):
+        """The other subscribers still receive every message."""
         publisher = Publisher(self.transport, listen=["tcp://127.0.0.1:0"], bounds=Bounds(send_mark=10))
         stalled = self.peer(zmq.SUB, publisher.endpoint, RCVHWM=1, RCVBUF=4096, SUBSCRIBE=b"")
         quick = self.peer(zmq.SUB, publisher.endpoint, SUBSCRIBE=b"")
@@ -296,12 +296,12 @@ class Publications(Loopback):
         sent = itertools.count()
 
         async def publish_one():
-            """Until the quick one has it: while its own queue still holds greetings, one may be dropped for it, too."""
+            """Publish until the fast subscriber has the message, which may be dropped while its queue holds greetings."""
             body = b"%d\0" % next(sent) + bytes(100_000)
-            looks = itertools.count()
+            polls = itertools.count()
 
             def delivered():
-                if next(looks) % 500 == 0:
+                if next(polls) % 500 == 0:
                     publisher.publish(b"t", body)
                 with contextlib.suppress(zmq.Again):
                     while quick.recv_multipart(zmq.NOBLOCK)[1] != body:
@@ -316,7 +316,7 @@ class Publications(Loopback):
         seen = {-1}
         while max(seen) + 2 == len(seen):  # until a number is missing
             await publish_one()
-            # Without waiting: this publication may be dropped, too, and then nothing more would come.
+            # Do not block: this publication may have been dropped too, and then nothing more would arrive.
             while stalled.poll(0):
                 _topic, body = stalled.recv_multipart()
                 if body != b"hello":
@@ -324,13 +324,13 @@ class Publications(Loopback):
         self.assertEqual(publisher.counters.failed, 0)
 
 
-class Envelopes(SynchronousTestCase):
+class EnvelopeTests(SynchronousTestCase):
     @settings(deadline=None, derandomize=True, max_examples=100)
     @given(st.lists(st.sampled_from([b"", b"a", b"bb"]), max_size=Router.max_frames))
-    def test_envelope_and_body_are_the_message(self, frames):
-        """And the envelope ends with the first empty frame behind the routing id, or is the routing id alone."""
+    def test_splitting_into_envelope_and_body_loses_no_frame(self, frames):
+        """The envelope ends at the first empty frame after the routing id, or consists of the routing id alone."""
         heard = []
-        transport = Transport(StillReactor())
+        transport = Transport(ManualReactor())
         router = Router(transport, received=lambda *message: heard.append(message))
         router.messageReceived([b"id", *frames])
         transport.shutdown()

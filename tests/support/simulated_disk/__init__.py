@@ -1,29 +1,30 @@
-"""A disk in memory under the real SQLite, whose power can fail between any two of its operations.
+"""Simulates a disk in memory underneath the real SQLite. Its power can fail between any two operations.
 
 ::
 
-    SqliteStore ── files.Files ──▶ Mount ─────────┐             what the running system sees      content
-                                                  ├──▶ SimulatedDisk  what is on the platters         synced
-    SQLite ─────── DiskVFS ──────▶ opened files ──┘             what was done in between          pending
+    Store ─── Files ────▶ Mount ────────┐                  content: what the running system sees
+                                        ├─▶ SimulatedDisk  synced:  what is durable
+    SQLite ── DiskVFS ──▶ OpenedFile ───┘                  pending: the operations in between
 
-``disk.py`` is the disk: files with their bytes, names, what is not synced of both, faults.  ``mount.py`` is one process's
-view of it, which implements :class:`bulletin.storage.filesystem.Files`; ``vfs.py`` is the same for SQLite; ``keeping.py`` says
-what of the unsynced a power cut leaves.
+``disk.py`` holds the files, their directory entries and the injected faults. ``mount.py`` is one process's
+view of the disk, and implements :class:`bulletin.storage.filesystem.Files`; ``vfs.py`` does the same for
+SQLite. ``power_loss.py`` decides which unsynced operations survive a power loss.
 
-- *Power cuts.*  :meth:`~tests.support.simulated_disk.disk.SimulatedDisk.cut` throws away what is not synced, but for what
-  the cut keeps: nothing, everything, or any part, the last write of a file torn at a sector.  Names are like bytes: a file
-  that was made, renamed or removed is so for good when its directory was synced.  ``image`` gives the disk as such a cut
-  would leave it, and leaves this one as it is: so each moment of one run can be looked at.
-- *Any moment*: ``watch`` is called before each operation that changes something, ``stop_after`` ends the process (by a cut,
-  or by ``kill``) before one of them.  The process notices by every further operation failing; whatever it says from then on
-  is to be ignored, as nobody would have heard it.
-- *Syncs that fail* leave a random part of the bytes for ever unwritten, though the running system goes on seeing them: a
-  second sync that succeeds does not bring them back.  That is what Linux does.
-- *Damage*: bits are flipped by ``flip``; a full disk by ``capacity``; other errors by ``fault``, which is asked before each
+- *Power loss.* :meth:`~tests.support.simulated_disk.disk.SimulatedDisk.cut_power` keeps none, all or a random
+  subset of the unsynced operations, and may tear a file's last write at a sector boundary. Creating, renaming
+  or removing a file is durable only once its directory is synced. ``image`` returns the disk as a power loss
+  would leave it without changing the original, so a test can examine every moment of one run.
+- *Crash points.* ``watch`` is called before each modifying operation, and ``stop_after`` ends the process, by
+  power loss or ``kill``, before a chosen one. All later operations of that process fail, and tests must
+  ignore anything that it reports afterwards.
+- *Failed syncs* permanently drop a random subset of the pending writes, although the running system still
+  sees them. As on Linux, a later successful sync does not bring them back.
+- *Other faults.* ``flip`` flips a bit, ``capacity`` limits the disk's size, and ``fault`` can fail any
   operation.
-- *Determinism*: everything drawn comes from the disk's generator, in an order that follows from the operations.
-  SQLite's own generator (it salts the WAL) is seeded by :func:`~tests.support.simulated_disk.vfs.seed_sqlite`.
+- *Determinism.* All randomness comes from the disk's generator, in an order that the operations determine.
+  :func:`~tests.support.simulated_disk.vfs.seed_sqlite` seeds SQLite's own generator, which salts the WAL.
 
-Nothing here waits for a real disk.  The one thing that is real is an empty file for each database, in a temporary directory:
-SQLite's VFS ``unix-excl`` locks it, and keeps the index of the WAL in memory by it, which ``apsw`` cannot do in Python.
+Nothing here waits for a real disk. The only real files are empty placeholders, one per database, in a
+temporary directory: SQLite's ``unix-excl`` VFS locks them and keeps the WAL index in memory, which ``apsw``
+cannot do in Python.
 """

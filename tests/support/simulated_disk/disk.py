@@ -1,4 +1,4 @@
-"""The disk: its files, their names, and what of both is not synced."""
+"""Models a disk's files and directory entries, and tracks which changes are not synced yet."""
 
 import errno
 import os
@@ -12,55 +12,57 @@ from random import Random
 from typing import Final
 
 from tests.support.simulated_disk.file import File
-from tests.support.simulated_disk.keeping import Keep, Renamed, some
+from tests.support.simulated_disk.keeping import Renamed, SurvivalPolicy, some
 from tests.support.simulated_disk.mount import Mount
 
 Fault = Callable[[str, str], OSError | None]
-"""Given a path and what is to be done (``write``, ``truncate``, ``sync``, ``name``, ``read``): the error that it ends with,
-or None."""
+"""A fault hook takes a path and an operation, and returns the error to raise or None.
+
+The operations are ``write``, ``truncate``, ``sync``, ``name`` and ``read``.
+"""
 
 
 class SimulatedDisk:
-    """One machine's disk."""
+    """Simulates one machine's disk."""
 
     def __init__(self, random: Random) -> None:
-        """An empty disk that nobody uses.
+        """Create an empty, unmounted disk.
 
-        :param random: draws what is left to chance, and member ids and the like.
+        :param random: the source of all randomness, including member ids.
         """
         self.random: Final = random
         self.names: dict[str, File] = {"/": File(is_directory=True)}
-        """The files by their paths, as the running system sees them."""
+        """Maps each path to its file, as the running system sees it."""
         self._synced_names: dict[str, File] = dict(self.names)
         self._pending_names: list[Renamed] = []
         self.unnamed: Final[weakref.WeakSet[File]] = weakref.WeakSet()
-        """Files without a name: they take room until nobody has them open."""
+        """These anonymous files use space until they are no longer open."""
         self.locked: set[str] = set()
-        """Directories that are in use."""
+        """These directories are locked."""
         self.capacity: int | None = None
-        """Bytes that all files may have together; None: as many as they like."""
-        self.fault: Fault = lambda _path, _what: None
-        """Asked before each operation."""
-        self.lies: Callable[[str], bool] = lambda _path: False
-        """Whether a sync of a file's bytes is said to be done, and is not."""
-        self.watch: Callable[[str, str], object] = lambda _path, _what: None
-        """Called before each operation that changes something, with its path and what it is."""
+        """The total size of all files is limited to this many bytes, or unlimited if it is None."""
+        self.fault: Fault = lambda _path, _kind: None
+        """This hook is called before each operation, and may make it fail."""
+        self.ignores_sync: Callable[[str], bool] = lambda _path: False
+        """This hook returns whether a sync of the given file reports success without doing anything."""
+        self.watch: Callable[[str, str], object] = lambda _path, _kind: None
+        """This hook is called with the path and the kind of each modifying operation, before it runs."""
         self.operations = 0
-        """How many operations changed something."""
-        self._left: int | None = None
-        self._ending: Callable[[], object] = lambda: None
+        """This counts the modifying operations so far."""
+        self._operations_left: int | None = None
+        self._crash: Callable[[], object] = lambda: None
         self.mounted: Mount | None = None
-        """The running system's view."""
+        """This is the running process's view of the disk, if there is one."""
         self.mounts = 0
-        """How many processes have used it."""
-        self._bases: Path | None = None
+        """This counts the processes that have mounted the disk."""
+        self._placeholder_directory: Path | None = None
 
-    # Processes, and how they end
+    # Starting and crashing processes
 
     def mount(self) -> Mount:
-        """A process begins to use the disk; the one before has ended.
+        """Kill the previous process, if any, and return a new process's view of the disk.
 
-        It is told of by its own view: whatever it does after its end fails.
+        Each process has its own view, so that its operations fail once it is dead.
         """
         self.kill()
         self.mounts += 1
@@ -68,18 +70,18 @@ class SimulatedDisk:
         return self.mounted
 
     def kill(self) -> None:
-        """The process ends as by ``kill -9``: what it has done is there, synced or not, as long as the power is."""
+        """End the process as ``kill -9`` would. Its unsynced changes remain until the power fails."""
         if self.mounted is not None:
             self.mounted.dead = True
         self.mounted = None
         self.locked.clear()
         self.unnamed.clear()
-        self._left = None
+        self._operations_left = None
 
-    def cut(self, keep: Keep | None = None) -> None:
-        """The power fails.
+    def cut_power(self, keep: SurvivalPolicy | None = None) -> None:
+        """Simulate a power loss.
 
-        :param keep: what of the unsynced is left; None: any part.
+        :param keep: selects the unsynced operations that survive. By default, a random subset does.
         """
         self.kill()
         image = self.image(keep)
@@ -87,136 +89,138 @@ class SimulatedDisk:
         self._synced_names = image._synced_names
         self._pending_names.clear()
 
-    def image(self, keep: Keep | None = None, random: Random | None = None) -> "SimulatedDisk":
-        """The disk as a power cut would leave it, as another one.
+    def image(self, keep: SurvivalPolicy | None = None, random: Random | None = None) -> "SimulatedDisk":
+        """Return a new disk in the state that a power loss would leave this one in.
 
-        :param keep: what of the unsynced is left; None: any part.
-        :param random: the other one's generator; None: this one's.
+        :param keep: selects the unsynced operations that survive. By default, a random subset does.
+        :param random: the new disk's generator. By default, it shares this disk's.
         """
         keep = keep or some(self.random)
         names = dict(self._synced_names)
         for operation in keep(self._pending_names):
             assert isinstance(operation, Renamed)
             _rename(names, operation)
-        left: dict[int, File] = {}
-        found = {}
+        survivors: dict[int, File] = {}
+        surviving_names = {}
         for path, file in names.items():
-            if id(file) not in left:
-                left[id(file)] = file.after(keep)
-            found[path] = left[id(file)]
+            if id(file) not in survivors:
+                survivors[id(file)] = file.after_power_loss(keep)
+            surviving_names[path] = survivors[id(file)]
         image = SimulatedDisk(random or self.random)
-        image.names = {path: file for path, file in found.items() if _is_reachable(path, found)}
+        image.names = {
+            path: file for path, file in surviving_names.items() if _is_reachable(path, surviving_names)
+        }
         image._synced_names = dict(image.names)
         return image
 
-    def stop_after(self, operations: int | None, ending: Callable[[], object] = lambda: None) -> None:
-        """Have the process end before it has done so many operations more that change something; None: have it live.
+    def stop_after(self, operations: int | None, crash: Callable[[], object] = lambda: None) -> None:
+        """End the process after this many further modifying operations, or never if the number is None.
 
-        :param ending: :meth:`cut` or :meth:`kill`, or a function that calls one of them.
+        :param crash: :meth:`cut_power`, :meth:`kill`, or a function that calls one of them.
         """
-        self._left = operations
-        self._ending = ending
+        self._operations_left = operations
+        self._crash = crash
 
-    # What a mount does
+    # Called by mounts
 
-    def happen(self, mount: Mount, path: str, what: str) -> None:
-        """Something is about to be done.
+    def before_operation(self, mount: Mount, path: str, kind: str) -> None:
+        """Count an operation that is about to run, and apply the hooks and any scheduled crash.
 
-        :raises OSError: it is not to be.
+        :raises OSError: the operation must fail.
         """
-        self._check(mount)
-        if what != "read":
+        self._check_alive(mount)
+        if kind != "read":
             self.operations += 1
-            self.watch(path, what)
-            if self._left is not None:
-                self._left -= 1
-                if self._left < 0:
-                    self._ending()
-                    self._check(mount)
-        error = self.fault(path, what)
+            self.watch(path, kind)
+            if self._operations_left is not None:
+                self._operations_left -= 1
+                if self._operations_left < 0:
+                    self._crash()
+                    self._check_alive(mount)
+        error = self.fault(path, kind)
         if error is not None:
-            if what == "sync":
-                self._lose(path)
+            if kind == "sync":
+                self._drop_pending_writes(path)
             raise error
 
-    def _check(self, mount: Mount) -> None:
+    def _check_alive(self, mount: Mount) -> None:
         if mount.dead:
             raise OSError(errno.EIO, "the power is off, or the process has ended")
 
-    def _lose(self, path: str) -> None:
-        """A sync failed: the system may forget that it had something to write."""
+    def _drop_pending_writes(self, path: str) -> None:
+        """Drop a random subset of a file's pending writes, as the kernel may after a failed sync."""
         file = self.names.get(path)
         if file is not None:
             file.pending = [operation for operation in file.pending if self.random.random() < 0.5]
 
     @property
     def used(self) -> int:
-        """Bytes of all files together."""
+        """Return the total size of all files in bytes."""
         return sum(len(file.content) for file in (*self.names.values(), *self.unnamed))
 
     @property
     def free(self) -> int:
-        """Bytes that there is room for."""
+        """Return the number of free bytes."""
         return sys.maxsize if self.capacity is None else max(0, self.capacity - self.used)
 
-    def room_for(self, grows: int) -> None:
-        """Have room for so many bytes more.
+    def require_space(self, extra_bytes: int) -> None:
+        """Check that the disk has space for a file to grow by this many bytes.
 
-        :raises OSError: there is none.
+        :raises OSError: the disk is full.
         """
-        if grows > 0 and grows > self.free:
+        if extra_bytes > 0 and extra_bytes > self.free:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
     def rename(self, operation: Renamed) -> None:
-        """Change a name; not synced."""
+        """Create, rename or remove a directory entry without syncing it."""
         _rename(self.names, operation)
         self._pending_names.append(operation)
 
     def sync_names(self, directory: str) -> None:
-        """Have the names in a directory on the disk."""
-        left = []
+        """Make the entries of a directory durable."""
+        still_pending = []
         for operation in self._pending_names:
             name = operation.target if operation.target is not None else operation.source
             assert name is not None
             if os.path.dirname(name) == directory:  # noqa: PTH120 - a simulated path
                 _rename(self._synced_names, operation)
             else:
-                left.append(operation)
-        self._pending_names = left
+                still_pending.append(operation)
+        self._pending_names = still_pending
 
-    # Between two processes
+    # Inspecting and changing the disk between processes
 
     def flip(self, path: str, bit: int) -> None:
-        """Turn one bit of a file over."""
+        """Flip one bit of a file."""
         file = self.names[path]
         for content in (file.content, file.synced):
             if bit // 8 < len(content):
                 content[bit // 8] ^= 1 << bit % 8
 
     def files(self) -> dict[str, bytes]:
-        """The bytes of all files, as the running system sees them."""
+        """Return the content of every file by path, as the running system sees it."""
         return {path: bytes(file.content) for path, file in self.names.items() if not file.is_directory}
 
     def put(self, path: str, data: bytes) -> None:
-        """Have a file on the disk, synced; with its directories."""
+        """Create a synced file and its parent directories."""
         for directory in reversed(Path(path).parents):
             if str(directory) not in self.names:
                 self.names[str(directory)] = self._synced_names[str(directory)] = File(is_directory=True)
         self.names[path] = self._synced_names[path] = File(data)
 
     def forget(self, path: str) -> None:
-        """Have a file lost."""
+        """Make a file disappear permanently."""
         del self.names[path]
         self._synced_names.pop(path, None)
 
-    def base(self, mount: int, path: str) -> str:
-        """The real, empty file that SQLite locks in the place of a database."""
-        if self._bases is None:
-            self._bases = Path(tempfile.mkdtemp(prefix="bulletin-disk-"))
-            weakref.finalize(self, shutil.rmtree, self._bases, ignore_errors=True)
-        base = self._bases / f"{mount}{path.replace('/', '-')}"
-        base.touch()
-        return str(base)
+    def placeholder(self, mount: int, path: str) -> str:
+        """Return the path of the real, empty file that SQLite locks instead of a simulated database."""
+        if self._placeholder_directory is None:
+            self._placeholder_directory = Path(tempfile.mkdtemp(prefix="bulletin-disk-"))
+            weakref.finalize(self, shutil.rmtree, self._placeholder_directory, ignore_errors=True)
+        placeholder = self._placeholder_directory / f"{mount}{path.replace('/', '-')}"
+        placeholder.touch()
+        return str(placeholder)
 
 
 def _rename(names: dict[str, File], operation: Renamed) -> None:

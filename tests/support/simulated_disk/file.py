@@ -1,36 +1,35 @@
-"""A file's bytes: what a process sees, what is on the disk, and what lies between the two."""
+"""Models a file's visible content, its durable content and the unsynced operations between them."""
 
 from collections.abc import Sequence
 from typing import Final
 
-from tests.support.simulated_disk.keeping import Keep, Operation, Truncated, Wrote
+from tests.support.simulated_disk.keeping import Operation, SurvivalPolicy, Truncated, Wrote
 
 
 class File:
-    """A file, or a directory, which has no bytes."""
+    """Simulates a file, or a directory, which has no content."""
 
     def __init__(self, synced: bytes | bytearray = b"", *, is_directory: bool = False) -> None:
-        """It is new, or found after a power cut."""
         self.is_directory: Final = is_directory
         self.content = bytearray(synced)
-        """As the running system sees it."""
+        """The running system sees this content."""
         self.synced = bytearray(synced)
-        """As it is on the disk …"""
+        """This content is durable."""
         self.pending: list[Operation] = []
-        """… and what was done since."""
+        """These operations have run since the last sync."""
 
-    def do(self, operation: Operation) -> None:
-        """Change the bytes; not synced."""
+    def modify(self, operation: Operation) -> None:
+        """Change the content without syncing it."""
         apply(self.content, (operation,))
         self.pending.append(operation)
 
     def sync(self) -> None:
-        """Have all on the disk."""
+        """Make all pending operations durable."""
         apply(self.synced, self.pending)
         self.pending.clear()
 
-    def after(self, keep: Keep) -> "File":
-        """As a power cut leaves it."""
+    def after_power_loss(self, keep: SurvivalPolicy) -> "File":
+        """Return a copy of the file as a power loss would leave it."""
         content = bytearray(self.synced)
         if self.pending:
             apply(content, keep(self.pending))
@@ -38,7 +37,7 @@ class File:
 
 
 def apply(content: bytearray, operations: Sequence[Operation]) -> None:
-    """Carry operations out."""
+    """Apply writes and truncations to a buffer."""
     for operation in operations:
         match operation:
             case Wrote(offset, data):

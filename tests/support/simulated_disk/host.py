@@ -1,21 +1,21 @@
-"""A machine with a simulated disk, on which one thread does the work of a store step by step."""
+"""Runs a store's workers step by step, in one thread, on a simulated disk."""
 
 from collections.abc import Callable
 from typing import Final
 
-from bulletin.storage.machine import Machine, Stepping
+from bulletin.storage.machine import Machine, Steppable
 from tests.support.simulated_disk.disk import SimulatedDisk
 
 
 class Host:
-    """One life of a process on a disk; it ends with the process."""
+    """Represents one process on a simulated disk, from its start until it dies."""
 
     def __init__(self, disk: SimulatedDisk, monotonic: Callable[[], float]) -> None:
-        """The process begins; the one before has ended.
+        """Start a process, killing the previous one on this disk.
 
-        :param monotonic: the machine's seconds.
+        :param monotonic: the machine's clock, in seconds.
         """
-        self._works: Final[list[Stepping]] = []
+        self._workers: Final[list[Steppable]] = []
         self._disk: Final = disk
         self._mount: Final = disk.mount()
         self.machine: Final = Machine(
@@ -25,18 +25,18 @@ class Host:
             run=self._run,
             pause=lambda _seconds: None,
         )
-        """For one store."""
+        """Pass this to exactly one store."""
 
     @property
     def alive(self) -> bool:
-        """Whether the process lives, and the power is on."""
+        """Return whether the process is still running."""
         return not self._mount.dead
 
     def step(self) -> bool:
-        """One thing of what there is to do, whose is drawn; False: there is nothing."""
-        works = self._disk.random.sample(self._works, len(self._works))
-        return any(work.step(wait=False) for work in works)
+        """Run one step of a randomly chosen worker. Return False if all workers are idle."""
+        workers = self._disk.random.sample(self._workers, len(self._workers))
+        return any(worker.step(wait=False) for worker in workers)
 
-    def _run(self, _name: str, work: Stepping) -> Callable[[], None]:
-        self._works.append(work)
+    def _run(self, _name: str, worker: Steppable) -> Callable[[], None]:
+        self._workers.append(worker)
         return lambda: None

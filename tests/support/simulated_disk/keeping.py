@@ -1,17 +1,17 @@
-"""What a power cut leaves of what was not synced."""
+"""Defines disk operations, and the policies that decide which unsynced ones survive a power loss."""
 
 from collections.abc import Callable, Sequence
 from random import Random
 
 import attrs
 
-SECTOR = 512
-"""Bytes that a disk writes as one."""
+SECTOR_BYTES = 512
+"""A disk writes this many bytes atomically."""
 
 
 @attrs.frozen
 class Wrote:
-    """Bytes were put at a place."""
+    """Records a write at an offset."""
 
     offset: int
     data: bytes
@@ -19,18 +19,18 @@ class Wrote:
 
 @attrs.frozen
 class Truncated:
-    """A file was cut, or made longer."""
+    """Records that a file was truncated or extended."""
 
     size: int
 
 
 @attrs.frozen
 class Renamed:
-    """A name came to be, or went: a file was made or removed.
+    """Records that a file was created, renamed or removed.
 
-    :param source: the name that is gone; None: there was none.
-    :param target: the name that is there; None: the file is gone.
-    :param file: which file it names.
+    :param source: the old path, or None if the file was created.
+    :param target: the new path, or None if the file was removed.
+    :param file: the affected file.
     """
 
     source: str | None
@@ -40,37 +40,37 @@ class Renamed:
 
 Operation = Wrote | Truncated | Renamed
 
-Keep = Callable[[Sequence[Operation]], Sequence[Operation]]
-"""Given the unsynced operations of one file, or of all names, in order: those that came to be on the disk."""
+SurvivalPolicy = Callable[[Sequence[Operation]], Sequence[Operation]]
+"""A policy takes the unsynced operations on one file, or on all directory entries, and returns those that survive."""
 
 
 def nothing(_operations: Sequence[Operation]) -> Sequence[Operation]:
-    """All that was not synced is lost."""
+    """Lose all unsynced operations."""
     return ()
 
 
 def everything(operations: Sequence[Operation]) -> Sequence[Operation]:
-    """All that was done is there, synced or not."""
+    """Keep all unsynced operations."""
     return operations
 
 
-def some(random: Random) -> Keep:
-    """Any of the operations, in their order, the last of them torn at a sector."""
+def some(random: Random) -> SurvivalPolicy:
+    """Return a policy that keeps a random subset of the operations, and tears the last write at a sector boundary."""
 
     def keep(operations: Sequence[Operation]) -> Sequence[Operation]:
-        likely = random.choice((0.1, 0.6, 0.9))
-        kept = [operation for operation in operations if random.random() < likely]
+        probability = random.choice((0.1, 0.6, 0.9))
+        kept = [operation for operation in operations if random.random() < probability]
         if kept and isinstance(last := kept[-1], Wrote):
-            begun = last.offset % SECTOR
-            sectors = random.randrange((begun + len(last.data)) // SECTOR + 1)
-            kept[-1] = attrs.evolve(last, data=last.data[: max(0, sectors * SECTOR - begun)])
+            offset_in_sector = last.offset % SECTOR_BYTES
+            sectors = random.randrange((offset_in_sector + len(last.data)) // SECTOR_BYTES + 1)
+            kept[-1] = attrs.evolve(last, data=last.data[: max(0, sectors * SECTOR_BYTES - offset_in_sector)])
         return kept
 
     return keep
 
 
-def any_of(random: Random) -> Keep:
-    """For each file one of the three."""
+def any_of(random: Random) -> SurvivalPolicy:
+    """Return a policy that randomly keeps none, all or some of the operations, separately for each file."""
 
     def keep(operations: Sequence[Operation]) -> Sequence[Operation]:
         chosen = random.choice((nothing, everything, some(random)))
