@@ -1,20 +1,31 @@
-"""A server's data on its disk, and backups of it.
+"""Stores a server's data on disk, and makes backups of it.
 
 ::
 
-    store.py           the tables in use, with their threads; ``worker.py`` is one thread
-    tables.py          what is in the tables, and how rows are written and read; ``history.py`` reads pages
-    database.py        creates, checks and opens the database file; ``upgrade.py`` converts data of earlier versions
-    search.py          the full-text index
-    copies.py          copies the tables to other servers
-    log_files.py       the files of the log; ``load_legacy_log.py`` reads those of earlier versions
-    directory.py       locks a directory; ``server_directory.py`` knows a server's files, its free space and its damage
-    machine.py         time, threads and files (``files.py``), which tests replace
-    backup.py          backups, and new boards from a backup or from old disks; ``remains.py`` reads a server's directory
-    ranks.py, pool.py  the reference's data; the directories of a data pool
+    A running server
+      store.py              the store and its threads; ``worker.py`` runs one thread
+      tables.py             the schema, and reading and writing rows; ``history.py`` reads pages of posts
+      database.py           creates, checks and opens the SQLite file
+      migrations.py         converts the data of earlier versions; ``legacy_log.py`` reads their log
+      search.py             the full-text index
+      snapshots.py          sends and installs snapshots
+      log_files.py          the files of the Raft log
+      server_directory.py   the data directory: its files, free space and quarantine
+      data_pool.py          assigns directories to servers that share a command line
 
-- *The tables follow the log.*  Rows are written after their log entries, without a sync.  If a power cut loses them, the next start
-  restores them from the log.
-- *Fail-stop.*  After a failed write or sync, the server stops instead of trying again.  The next start checks what is on the disk.
-- *Checked when read*: each row has a checksum, which also covers its table and its key.
+    Offline commands
+      backup.py, restore.py, rescue.py   one command each; ``offline_copy.py`` copies the tables for them
+      offline_reader.py     opens a server's data read-only; ``log_reader.py`` reads its log
+      log_replay.py         applies log entries to the tables
+      offline_errors.py     the error messages of these commands
+
+    Shared
+      reference_state.py    the reference's data
+      directory_lock.py     creates, syncs and locks directories
+      environment.py        time, threads and files (``filesystem.py``), which tests replace
+
+- *The tables follow the log.* Rows are written after their log entries, without an fsync. If a power loss undoes them, the
+  next start replays them from the log.
+- *Fail-stop.* After a failed write or fsync, the server exits instead of retrying. The next start checks what is on the disk.
+- *Verified on read.* Each row has a checksum, which also covers its table and its key.
 """

@@ -13,92 +13,39 @@ from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from itertools import takewhile
 from pathlib import Path
-from typing import Final, cast
+from typing import Final
 
 import apsw
 import attrs
 
-from bulletin.core.board.outcome import Outcome, StreamKind
-from bulletin.core.board.state_machine import Board, CannotApply
-from bulletin.core.limits import MIB, OPERATIONS_REMEMBERED
-from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
+from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import FoundingDocument
-from bulletin.core.raft.journal import Journal, LogFiles
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.language import N_, Complaint
 from bulletin.storage import database
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.legacy_log import LegacyLog
-from bulletin.storage.log_files import log_paths
+from bulletin.storage.log_reader import decode_entry, entry_of, read_log
 from bulletin.storage.migrations import last_entry, load_legacy_log
-from bulletin.storage.server_directory import DAMAGED, DATABASE, ServerDirectory, is_disk_full
-from bulletin.storage.tables import goes_on, read_board, read_document, read_marks, write
+from bulletin.storage.offline_errors import (
+    DAMAGED_SERVER_MESSAGE,
+    nothing_in,
+    report_damage,
+    report_io_errors,
+)
+from bulletin.storage.server_directory import DAMAGED, DATABASE, ServerDirectory
+from bulletin.storage.tables import goes_on, read_document
 
 CATCH_UP_TIMEOUT_SECONDS: Final = 2.0
 """The wait for a running server's tables is limited, because without a leader they never catch up with the log."""
-
-FREE_BYTES_MIN: Final = 64 * MIB
-"""A backup or restore leaves this much disk space free, because a server may need it."""
-
-DAMAGED_SERVER_MESSAGE: Final = N_(
-    "The data in {place} is damaged ({why}). Use another server's data. To repair this server, start it with an empty directory, and "
-    "replace the old one."
-)
 
 RETIRED_SUFFIX: Final = ".old"
 """Directories that no longer belong to a board are renamed with this suffix."""
 
 _POLL_INTERVAL_SECONDS: Final = 0.05
+
 _BUSY_TIMEOUT_MILLISECONDS: Final = 5000
-
-
-# Errors, in words
-
-
-def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> Complaint:
-    """Return the error for a full disk.
-
-    :param place: a directory on the disk, or a new file in such a directory.
-    :param missing_bytes: the number of bytes that the user must free.
-    """
-    directory = place if place.is_dir() else place.parent
-    message = N_("The disk of {directory} is full. Free {number} MiB there, or use another disk.")
-    return Complaint(message, directory=directory, number=-(-missing_bytes // MIB))
-
-
-@contextmanager
-def report_damage(place: Path, message: str) -> Iterator[None]:
-    """Convert errors that indicate damaged data into an error for the user.
-
-    :param message: the error's text, with the placeholders ``place`` and ``why``.
-    :raises Complaint: the data is damaged.
-    """
-    try:
-        yield
-    except database.DAMAGE as error:
-        raise Complaint(message, place=place, why=error) from error
-
-
-@contextmanager
-def report_io_errors(place: Path) -> Iterator[None]:
-    """Convert I/O and store errors into an error for the user.
-
-    :raises Complaint: the path cannot be read or written.
-    """
-    try:
-        yield
-    except (StoreError, CannotApply, OSError, apsw.Error) as error:
-        if is_disk_full(error):
-            raise disk_full_error(place) from error
-        if isinstance(error, StoreError | CannotApply):
-            raise Complaint(str(error)) from error
-        why = (isinstance(error, OSError) and error.strerror) or str(error)
-        message = N_("{place} cannot be used: {why}. Check the path, its owner and the disk.")
-        raise Complaint(message, place=place, why=why) from error
-
-
-# Directories
 
 
 @attrs.frozen
@@ -149,12 +96,6 @@ def newest_server(directory: Path) -> Path:
     if not found:
         raise nothing_in(directory)
     return max(found)[1]
-
-
-def nothing_in(*directories: Path) -> Complaint:
-    """Return the error for directories in which no server's data was found, possibly for lack of permissions."""
-    message = N_("There is no server's data in {directories}. Choose another --data, or use sudo.")
-    return Complaint(message, directories=", ".join(map(str, directories)))
 
 
 @contextmanager
@@ -238,104 +179,9 @@ def _with_unapplied_entries(directory: Path, offline_data: OfflineData) -> Offli
     return attrs.evolve(offline_data, entries=entries, lacks=log.unreadable)
 
 
-def decode_entry(index: int, term: int, data: bytes) -> Entry:
-    return Entry(index, term, EntryKind(data[0]), data[1:])
-
-
-def entry_of(log: Journal, index: int) -> Entry:
-    """Read and decode the log entry at an index."""
-    return decode_entry(index, log.term_of(index), log.data(index))
-
-
-class _ReadOnlyFiles:
-    """Implements only the read methods of :class:`bulletin.core.raft.journal.LogFiles`."""
-
-    def __init__(self, directory: Path) -> None:
-        self._paths: Final = log_paths(directory)
-
-    def numbers(self) -> list[int]:
-        return sorted(self._paths)
-
-    def content(self, number: int) -> bytes:
-        return self.read(number, 0, -1)
-
-    def read(self, number: int, offset: int, size: int) -> bytes:
-        try:
-            with self._paths[number].open("rb") as file:
-                file.seek(offset)
-                return file.read(size)
-        except FileNotFoundError:  # a running server has trimmed its log
-            return b""
-
-
-def read_log(directory: Path) -> Journal:
-    """Open a server's log of format 8 or later read-only. The log ends at the first damage."""
-    return Journal(cast("LogFiles", _ReadOnlyFiles(directory)), read_only=True)
-
-
 def _wait_for_catch_up(directory: Path, connection: apsw.Connection) -> None:
     """Wait until the tables have applied all entries that are now in the log, or until the timeout."""
     deadline = time.monotonic() + CATCH_UP_TIMEOUT_SECONDS
     last = _log_end(directory, connection)[1]
     while time.monotonic() < deadline and last_entry(connection)[0] < last:
         time.sleep(_POLL_INTERVAL_SECONDS)
-
-
-# The board's state
-
-
-@attrs.frozen
-class Contents:
-    """Summarises a board's posts.
-
-    :param posts: the number of posts, including private messages.
-    :param last: when the last post was received, in seconds since the epoch, or 0 if there is none.
-    """
-
-    posts: int
-    last: float
-
-
-def summarise_posts(board: Board) -> Contents:
-    """Summarise a board's posts."""
-    heads = [head for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)]
-    return Contents(sum(head.seq for head in heads), max((head.received for head in heads), default=0.0))
-
-
-def load_state_machine(connection: apsw.Connection) -> Board:
-    """Rebuild the state machine from the tables, which must contain a bootstrap document.
-
-    :raises Damaged: a row is damaged or missing.
-    """
-    document = read_document(connection)
-    assert document is not None
-    return Board(read_board(connection, document, read_marks(connection), OPERATIONS_REMEMBERED))
-
-
-def apply(board: Board, entry: Entry) -> list[Outcome]:
-    """Apply a log entry to the state machine.
-
-    :raises CannotApply: an incompatible version wrote the entry.
-    """
-    outcomes = []
-    if entry.kind is EntryKind.OPERATIONS:
-        for offset, command in enumerate(decode_batch(entry.body), 1):
-            outcomes.append(board.apply(position_of(entry.index, offset), entry.term, command))
-    elif entry.kind is EntryKind.ROSTER:
-        board.keep(entry.body)
-    board.applied_entry(entry.index)
-    return outcomes
-
-
-def replay(connection: apsw.Connection, entries: Sequence[Entry]) -> Board:
-    """Apply log entries to the tables, and return the resulting state machine.
-
-    :param connection: a read-write connection to the tables.
-    :raises CannotApply: an incompatible version wrote an entry.
-    :raises Damaged: a row is damaged or missing.
-    """
-    board = load_state_machine(connection)
-    for entry in entries:
-        applied = board.applied(apply(board, entry))
-        write(connection, [applied], entry.term, OPERATIONS_REMEMBERED)
-    return board

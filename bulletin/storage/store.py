@@ -32,9 +32,9 @@ from bulletin.core.store.records import Damaged
 from bulletin.core.store.snapshots import Piece
 from bulletin.storage import database
 from bulletin.storage.history import read_page
+from bulletin.storage.log_reader import read_log
 from bulletin.storage.machine import CallFromThread, ClosingLogFiles, Machine
 from bulletin.storage.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
-from bulletin.storage.offline_reader import read_log
 from bulletin.storage.search import Searcher
 from bulletin.storage.server_directory import WAL, ServerDirectory, is_disk_full
 from bulletin.storage.snapshots import (

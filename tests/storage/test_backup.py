@@ -9,8 +9,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.store.interface import StoreError
 from bulletin.language import Complaint
 from bulletin.storage import database, offline_reader
-from bulletin.storage.backup import back_up, restore
+from bulletin.storage.backup import back_up
 from bulletin.storage.filesystem import SystemFiles
+from bulletin.storage.restore import restore
 from tests.storage.stores import SqliteHarness
 from tests.support.fake_server_core import CLUSTER, Scribe
 

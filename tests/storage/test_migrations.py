@@ -17,7 +17,8 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.store.errors import StoreError
 from bulletin.storage import migrations
-from bulletin.storage.offline_reader import apply, entry_of
+from bulletin.storage.log_reader import entry_of
+from bulletin.storage.log_replay import apply
 from bulletin.storage.tables import VERSION, check
 from tests.storage.stores import SqliteHarness
 

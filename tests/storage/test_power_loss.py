@@ -10,7 +10,8 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.store.interface import StoreError
-from bulletin.storage.offline_reader import apply, entry_of
+from bulletin.storage.log_reader import entry_of
+from bulletin.storage.log_replay import apply
 from tests.storage.stores import SimulatedHarness
 from tests.support.fake_server_core import Scribe
 from tests.support.simulated_disk.keeping import everything, nothing, some

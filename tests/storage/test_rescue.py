@@ -8,10 +8,10 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.reference.registration import Record
 from bulletin.language import Complaint
-from bulletin.storage.backup import InUse, best_of, look, rescue
 from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.offline_reader import servers_in
 from bulletin.storage.reference_state import RankStore
+from bulletin.storage.rescue import InUse, best_of, look, rescue
 from tests.storage.stores import SqliteHarness
 
 

@@ -1,0 +1,75 @@
+"""Turns the failures of backup, restore and rescue into errors that tell the user what to do."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final
+
+import apsw
+
+from bulletin.core.board.state_machine import CannotApply
+from bulletin.core.limits import MIB
+from bulletin.core.store.errors import StoreError
+from bulletin.language import N_, Complaint
+from bulletin.storage import database
+from bulletin.storage.server_directory import is_disk_full
+
+FREE_BYTES_MIN: Final = 64 * MIB
+"""A backup or restore leaves this much disk space free, because a server may need it."""
+
+DAMAGED_SERVER_MESSAGE: Final = N_(
+    "The data in {place} is damaged ({why}). Use another server's data. To repair this server, start it with an empty directory, and "
+    "replace the old one."
+)
+
+DAMAGED_BACKUP_MESSAGE: Final = N_(
+    "The backup {place} is damaged ({why}). Copy it here again, or use another one."
+)
+
+
+def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> Complaint:
+    """Return the error for a full disk.
+
+    :param place: a directory on the disk, or a new file in such a directory.
+    :param missing_bytes: the number of bytes that the user must free.
+    """
+    directory = place if place.is_dir() else place.parent
+    message = N_("The disk of {directory} is full. Free {number} MiB there, or use another disk.")
+    return Complaint(message, directory=directory, number=-(-missing_bytes // MIB))
+
+
+def nothing_in(*directories: Path) -> Complaint:
+    """Return the error for directories in which no server's data was found, possibly for lack of permissions."""
+    message = N_("There is no server's data in {directories}. Choose another --data, or use sudo.")
+    return Complaint(message, directories=", ".join(map(str, directories)))
+
+
+@contextmanager
+def report_damage(place: Path, message: str) -> Iterator[None]:
+    """Convert errors that indicate damaged data into an error for the user.
+
+    :param message: the error's text, with the placeholders ``place`` and ``why``.
+    :raises Complaint: the data is damaged.
+    """
+    try:
+        yield
+    except database.DAMAGE as error:
+        raise Complaint(message, place=place, why=error) from error
+
+
+@contextmanager
+def report_io_errors(place: Path) -> Iterator[None]:
+    """Convert I/O and store errors into an error for the user.
+
+    :raises Complaint: the path cannot be read or written.
+    """
+    try:
+        yield
+    except (StoreError, CannotApply, OSError, apsw.Error) as error:
+        if is_disk_full(error):
+            raise disk_full_error(place) from error
+        if isinstance(error, StoreError | CannotApply):
+            raise Complaint(str(error)) from error
+        why = (isinstance(error, OSError) and error.strerror) or str(error)
+        message = N_("{place} cannot be used: {why}. Check the path, its owner and the disk.")
+        raise Complaint(message, place=place, why=why) from error

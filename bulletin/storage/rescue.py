@@ -1,0 +1,156 @@
+"""Recovers a board that has lost its quorum, by making a new single-server board from the surviving data."""
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+import attrs
+
+from bulletin.core.log.membership import FoundingDocument, Roster
+from bulletin.core.store.errors import StoreBusy
+from bulletin.language import N_, Complaint
+from bulletin.storage.directory import (
+    DirectoryLock,
+    sync_parent,
+)
+from bulletin.storage.log_replay import Contents, apply, load_state_machine, summarise_posts
+from bulletin.storage.migrations import read_member_of_any_version
+from bulletin.storage.offline_copy import Progress
+from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline_reader import RETIRED_SUFFIX, open_offline_data, servers_in
+from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE
+from bulletin.storage.restore import bootstrap_from, change_owner
+
+REFERENCE_DIRECTORY: Final = "reference"
+"""The reference keeps its data in a directory of this name, next to the servers' directories."""
+
+
+@attrs.frozen
+class Disk:
+    """Describes the data that survives in a stopped server's directory.
+
+    :param name: the server's name.
+    :param document: the board's bootstrap document.
+    :param end: the term and index of the last entry in the server's log.
+    :param contents: a summary of the board's posts after the whole log is applied.
+    :param lacks: a lower bound on the number of unreadable entries at the end of the log.
+    :param member: the server's id.
+    :param roster: the cluster's membership as this server last knew it.
+    """
+
+    directory: Path
+    name: str
+    document: FoundingDocument
+    end: tuple[int, int]
+    contents: Contents
+    lacks: int
+    member: bytes
+    roster: Roster
+
+
+class InUse(Complaint):
+    """The directory is locked by a running server or reference."""
+
+
+def look(directory: Path) -> Disk:
+    """Inspect a stopped server's data without changing it.
+
+    :raises InUse: the server is running.
+    :raises Complaint: the data can't be read.
+    """
+    with (
+        open_offline_data(directory) as offline_data,
+        report_io_errors(directory),
+        report_damage(directory, DAMAGED_SERVER_MESSAGE),
+    ):
+        if offline_data.is_running:
+            raise _in_use_error(directory)
+        board = load_state_machine(offline_data.connection)
+        for entry in offline_data.entries:
+            apply(board, entry)
+        index, term = offline_data.last
+        if offline_data.entries:
+            index, term = offline_data.entries[-1].index, offline_data.entries[-1].term
+        name = offline_data.connection.execute("SELECT value FROM meta WHERE key = 'name'").get
+        return Disk(
+            directory,
+            str(name),
+            offline_data.document,
+            (term, index),
+            summarise_posts(board),
+            offline_data.lacks,
+            read_member_of_any_version(offline_data.connection),
+            Roster.at(offline_data.document, board.marks().roster),
+        )
+
+
+def best_of(disks: Sequence[Disk]) -> Disk:
+    """Return the most up-to-date data, which includes every acknowledged post that any of the servers has.
+
+    As in a Raft election, the latest term of the last entry wins, then the longest log.
+
+    :raises Complaint: the servers belong to different boards.
+    """
+    first = disks[0]
+    for disk in disks:
+        if disk.document.cluster != first.document.cluster:
+            raise Complaint(
+                N_("{one} and {other} belong to two boards. Name the directories of one board only."),
+                one=first.directory,
+                other=disk.directory,
+            )
+    return max(disks, key=lambda disk: disk.end)
+
+
+def rescue(best: Disk, place: Path, name: str, data: Path, progress: Progress) -> list[Path]:
+    """Create a new single-server board from surviving data.
+
+    The old directories stay untouched until the new one is complete.
+
+    :param best: the new board's initial data.
+    :param place: the new server's directory. An existing one is moved aside.
+    :param name: the new server's name.
+    :param data: this machine's data directory. The other servers' and the reference's directories in it are
+        moved aside too.
+    :returns: the new paths of the directories that were moved aside.
+    :raises Complaint: the rescue failed.
+    """
+    old = [*servers_in(data), *(path.parent for path in data.glob(f"{REFERENCE_DIRECTORY}/{REFERENCE_FILE}"))]
+    for path in old:
+        _require_stopped(path)
+    draft = place.with_name(place.name + ".new")
+    with report_io_errors(place), report_damage(best.directory, DAMAGED_SERVER_MESSAGE):
+        with open_offline_data(best.directory) as offline_data:
+            bootstrap_from(offline_data, draft, name, progress)
+        if place.exists():
+            change_owner((draft, *draft.iterdir()), place.stat())
+        aside = [_move_aside(path) for path in old]
+        if place.exists():
+            aside.append(_move_aside(place))
+        draft.rename(place)
+        sync_parent(place)
+    return aside
+
+
+def _require_stopped(directory: Path) -> None:
+    lock = DirectoryLock(directory)
+    try:
+        with report_io_errors(directory):
+            lock.acquire()
+    except Complaint as error:
+        if isinstance(error.__cause__, StoreBusy):
+            raise _in_use_error(directory) from error
+        raise
+    lock.release()
+
+
+def _in_use_error(directory: Path) -> InUse:
+    return InUse(N_("{directory} is in use. Stop the whole board first."), directory=directory)
+
+
+def _move_aside(path: Path) -> Path:
+    target = path.with_name(path.name + RETIRED_SUFFIX)
+    while target.exists():
+        target = target.with_name(target.name + RETIRED_SUFFIX)
+    path.rename(target)
+    return target

@@ -1,0 +1,175 @@
+"""Restores a backup as a new single-server board.
+
+The new board gets a new cluster id, so the old board's servers cannot join it, and clients notice the change.
+"""
+
+import os
+import struct
+from collections.abc import Iterable, Iterator
+from contextlib import closing, contextmanager, suppress
+from pathlib import Path
+from typing import Final
+from urllib.parse import quote
+
+import apsw
+import attrs
+
+from bulletin.core.log.membership import ID_BYTES, FoundingDocument, Seat
+from bulletin.core.store.records import Damaged, encode_founding, encode_marks
+from bulletin.language import N_, Complaint
+from bulletin.storage import database
+from bulletin.storage.directory import (
+    LOCK_NAME,
+    missing_directories,
+)
+from bulletin.storage.filesystem import SYSTEM_FILES, atomic_write
+from bulletin.storage.log_replay import Contents
+from bulletin.storage.migrations import last_entry
+from bulletin.storage.offline_copy import Progress, copy_and_verify
+from bulletin.storage.offline_errors import DAMAGED_BACKUP_MESSAGE, report_damage, report_io_errors
+from bulletin.storage.offline_reader import OfflineData
+from bulletin.storage.server_directory import DATABASE, ServerDirectory
+from bulletin.storage.tables import (
+    read_document,
+    read_marks,
+    set_anew,
+    transaction,
+)
+
+_HEADER: Final = struct.Struct(">16sH10xI36xI")
+"""The fields are SQLite's magic string, the page size in bytes (1 means 65,536), the page count and the application id."""
+
+
+def restore(file: Path, directory: Path, name: str, progress: Progress) -> Contents:
+    """Create a new single-server board from a backup.
+
+    :param directory: the new server's data directory, which must be empty or missing.
+    :param name: the new server's name.
+    :raises Complaint: the restore failed. The directory is unchanged.
+    """
+    with (
+        report_io_errors(directory),
+        report_damage(file, DAMAGED_BACKUP_MESSAGE),
+        _open_backup(file) as offline_data,
+    ):
+        return bootstrap_from(offline_data, directory, name, progress)
+
+
+@contextmanager
+def _open_backup(file: Path) -> Iterator[OfflineData]:
+    """Open a backup for reading.
+
+    :raises Complaint: the file is not a backup, or is truncated.
+    """
+    if file.is_dir():
+        raise Complaint(N_("{file} is a directory. Name the file of the backup."), file=file)
+    with report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
+        _check_header(file)
+        uri = f"file:{quote(str(file))}?immutable=1"  # immutable: SQLite creates no journal files
+        connection = apsw.Connection(uri, flags=apsw.SQLITE_OPEN_READONLY | apsw.SQLITE_OPEN_URI)
+        with database.close_on_failure(connection):
+            database.check_version(connection, file)
+            connection.execute("BEGIN")
+            document = read_document(connection)
+            if document is None:
+                raise Damaged("the founding document")
+            offline_data = OfflineData(connection, document, last_entry(connection))
+    with closing(connection):
+        yield offline_data
+
+
+def _check_header(file: Path) -> None:
+    with file.open("rb") as opened_file:
+        head = opened_file.read(_HEADER.size)
+    magic, page_size, page_count, application = _HEADER.unpack(head.ljust(_HEADER.size, b"\0"))
+    if magic != b"SQLite format 3\0" or application != database.BACKUP_APPLICATION_ID:
+        message = N_("{file} is not a backup of a board. If it is packed, unpack it first.")
+        raise Complaint(message, file=file)
+    size, expected_size = file.stat().st_size, page_count * (page_size if page_size > 1 else 1 << 16)
+    if size < expected_size:
+        message = N_("{file} is not complete: {size} of {whole} bytes are there. Copy it again.")
+        raise Complaint(message, file=file, size=size, whole=expected_size)
+
+
+def bootstrap_from(offline_data: OfflineData, directory: Path, name: str, progress: Progress) -> Contents:
+    """Bootstrap a new single-server board from existing data.
+
+    The database is renamed into place last, so a server never starts with an incomplete one.
+
+    :param offline_data: the new board's initial data.
+    :param directory: the server's data directory, created if necessary. It must be empty.
+    :param name: the server's name.
+    :raises Complaint: the directory is not empty, or the disk has too little free space.
+    """
+    created = missing_directories(directory)
+    owner = (created[0].parent if created else directory).stat()
+    server_directory = ServerDirectory(directory, SYSTEM_FILES)
+    server_directory.acquire()
+    try:
+        refuse_data(directory)
+        try:
+            with atomic_write(server_directory.database, SYSTEM_FILES) as draft:
+                SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would create it world-readable
+                connection, contents = copy_and_verify(offline_data, draft, progress)
+                with database.close_on_failure(connection):
+                    document = _new_document(offline_data.document, name)
+                    _write_identity(connection, document)
+                    connection.pragma("application_id", database.APPLICATION_ID)
+                    connection.pragma("journal_mode", "wal")
+                connection.close()
+                change_owner((*created, *directory.iterdir()), owner)
+        except BaseException:
+            _remove_all(directory)
+            raise
+    finally:
+        server_directory.release()
+    return contents
+
+
+def refuse_data(directory: Path) -> None:
+    """Check that a directory holds no files that a new server might overwrite.
+
+    :raises Complaint: the directory is not empty.
+    """
+    ignored_prefixes = (LOCK_NAME, DATABASE + ".new", "lost+found")
+    if any(not path.name.startswith(ignored_prefixes) for path in directory.iterdir()):
+        raise Complaint(
+            N_("{directory} is not empty. Choose a new directory, or move this one away."),
+            directory=directory,
+        )
+
+
+def _new_document(old: FoundingDocument, name: str) -> FoundingDocument:
+    member = Seat(os.urandom(ID_BYTES), name, "", 1)
+    return FoundingDocument(os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max)
+
+
+def _write_identity(connection: apsw.Connection, document: FoundingDocument) -> None:
+    """Write the new board's identity into the tables."""
+    (member,) = document.members
+    marks = attrs.evolve(read_marks(connection), roster=b"")
+    with transaction(connection):
+        database.set_identity(connection, member.member, member.name)
+        connection.executemany(
+            "UPDATE state SET body = ? WHERE key = ?",
+            (
+                (encode_founding(document), "founding"),
+                (encode_marks(marks), "board"),
+            ),
+        )
+        set_anew(connection, anew=True)  # the first start creates the log
+
+
+def change_owner(paths: Iterable[Path], owner: os.stat_result) -> None:
+    """Change the owner of these paths to the server's user, if this process is_running as root."""
+    if os.geteuid() == 0:
+        for path in paths:
+            os.chown(path, owner.st_uid, owner.st_gid)
+
+
+def _remove_all(directory: Path) -> None:
+    """Remove all files in a directory except its lock file."""
+    for path in directory.iterdir():
+        if path.name != LOCK_NAME:
+            with suppress(OSError):
+                path.unlink()
