@@ -27,6 +27,7 @@ from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.legacy_log import LegacyLog
 from bulletin.storage.log_reader import decode_entry, entry_of, read_log
+from bulletin.storage.log_replay import Contents  # noqa: F401 - MOVED
 from bulletin.storage.migrations import last_entry, load_legacy_log
 from bulletin.storage.offline_errors import (
     DAMAGED_SERVER_MESSAGE,

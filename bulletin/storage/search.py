@@ -39,8 +39,8 @@ from bulletin.core.board.outcome import AmendmentRow, Applied, GoneRow, Post, Po
 from bulletin.core.limits import CLOCK_MAX, MIB
 from bulletin.core.store.records import SEQ_BITS, post_key
 from bulletin.storage.database import close_on_failure
+from bulletin.storage.environment import CallFromThread, StoreEnvironment
 from bulletin.storage.filesystem import Files
-from bulletin.storage.machine import CallFromThread, Machine
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES, SEARCH, ServerDirectory
 from bulletin.storage.tables import read_posts, read_removed, read_searchable_text, read_stream, transaction
 from bulletin.storage.worker import Worker
@@ -220,7 +220,7 @@ class Searcher:
         self,
         tables: apsw.Connection,
         directory: ServerDirectory,
-        machine: Machine,
+        environment: StoreEnvironment,
         call_from_thread: CallFromThread,
         failed: Callable[[Exception], object],
         notify: Callable[[str], object],
@@ -228,7 +228,7 @@ class Searcher:
         self._tables: Final = tables
         self._directory: Final = directory
         self._path: Final = directory.path / SEARCH
-        self._monotonic: Final = machine.monotonic
+        self._monotonic: Final = environment.monotonic
         self._call_from_thread: Final = call_from_thread
         self._notify: Final = notify
         self._active_notice = ""
@@ -252,7 +252,7 @@ class Searcher:
         """These rows were written to the tables and have not been examined yet."""
         self._indexed = 0
         """This counts the posts indexed since the index was last up to date."""
-        self.worker: Final = Worker("bulletin-search", machine, call_from_thread, failed, self._idle)
+        self.worker: Final = Worker("bulletin-search", environment, call_from_thread, failed, self._idle)
 
     # Called in the reactor thread
 

@@ -17,8 +17,8 @@ from bulletin.core.limits import MIB
 from bulletin.core.store.records import Damaged
 from bulletin.core.store.snapshots import ID_BYTES, PIECE_BYTES, Incoming, Piece
 from bulletin.storage import database
+from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import Files, OpenFile
-from bulletin.storage.machine import Machine
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES, ServerDirectory
 from bulletin.storage.tables import check, read_marks, set_anew, transaction
 
@@ -71,10 +71,12 @@ class SnapshotSource:
     :param window: the size of the deduplication window, in operations.
     """
 
-    def __init__(self, directory: ServerDirectory, machine: Machine, spare_bytes: int, window: int) -> None:
+    def __init__(
+        self, directory: ServerDirectory, environment: StoreEnvironment, spare_bytes: int, window: int
+    ) -> None:
         self._directory: Final = directory
         self._path: Final = directory.path / OUTGOING_FILE
-        self._machine: Final = machine
+        self._environment: Final = environment
         self._spare_bytes: Final = spare_bytes
         self._window: Final = window
         self._used_at = 0.0
@@ -93,7 +95,7 @@ class SnapshotSource:
             if not self._create():
                 return None
         assert self._file is not None
-        self._used_at = self._machine.monotonic()
+        self._used_at = self._environment.monotonic()
         offset = offset if offset < self._metadata.size else 0
         self._was_sent = self._was_sent or offset + PIECE_BYTES >= self._metadata.size
         return attrs.evolve(self._metadata, offset=offset, data=self._file.read(PIECE_BYTES, offset))
@@ -117,7 +119,7 @@ class SnapshotSource:
 
     def _create(self) -> bool:
         """Create and verify a snapshot. Return False if the disk has too little free space."""
-        files = self._machine.files
+        files = self._environment.files
         source = database.open_reader(self._directory.database, files)
         with contextlib.closing(source), transaction(source):
             index = read_marks(source).applied
@@ -129,14 +131,16 @@ class SnapshotSource:
         with contextlib.closing(database.open_reader(self._path, files)) as snapshot:
             check(snapshot, self._window)
         self._file = files.open(self._path, os.O_RDONLY)
-        self._metadata = Piece(self._machine.random_bytes(ID_BYTES), index, *self._size_and_hash(), 0, b"")
+        self._metadata = Piece(
+            self._environment.random_bytes(ID_BYTES), index, *self._size_and_hash(), 0, b""
+        )
         return True
 
     def idle(self) -> float | None:
         """Remove the snapshot if it has expired. Return the seconds until it expires, or None if there is none."""
         if self._file is None:
             return None
-        seconds = self._used_at + IDLE_TIMEOUT_SECONDS - self._machine.monotonic()
+        seconds = self._used_at + IDLE_TIMEOUT_SECONDS - self._environment.monotonic()
         if seconds > 0:
             return seconds
         self.close()
@@ -147,7 +151,7 @@ class SnapshotSource:
         if self._file is not None:
             self._file.close()
             self._file = None
-        _remove(self._path, self._machine.files)
+        _remove(self._path, self._environment.files)
 
 
 def copy_tables(

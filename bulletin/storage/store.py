@@ -31,9 +31,9 @@ from bulletin.core.store.interface import Opened, StoreBusy, StoreDamaged, Store
 from bulletin.core.store.records import Damaged
 from bulletin.core.store.snapshots import Piece
 from bulletin.storage import database
+from bulletin.storage.environment import CallFromThread, ClosingLogFiles, StoreEnvironment
 from bulletin.storage.history import read_page
 from bulletin.storage.log_reader import read_log
-from bulletin.storage.machine import CallFromThread, ClosingLogFiles, Machine
 from bulletin.storage.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
 from bulletin.storage.search import Searcher
 from bulletin.storage.server_directory import WAL, ServerDirectory, is_disk_full
@@ -104,12 +104,12 @@ class Store:
         failed: Callable[[StoreError], object],
         tell: Callable[[str], object] = lambda _: None,
         tuning: Tuning | None = None,
-        machine: Machine | None = None,
+        environment: StoreEnvironment | None = None,
         has_journal: bool = True,
     ) -> None:
         self._tuning: Final = tuning or Tuning()
-        self._machine: Final = machine or Machine()
-        self._directory: Final = ServerDirectory(directory, self._machine.files, self._tuning.reserve)
+        self._environment: Final = environment or StoreEnvironment()
+        self._directory: Final = ServerDirectory(directory, self._environment.files, self._tuning.reserve)
         self._name: Final = name
         self._call_from_thread: Final = call_from_thread
         self._failed: Final = failed
@@ -176,19 +176,19 @@ class Store:
                     )
 
     def _open(self) -> Opened:
-        directory, files, machine = self._directory, self._directory.files, self._machine
+        directory, files, environment = self._directory, self._directory.files, self._environment
         if not files.exists(directory.database):
             # SQLite would apply a leftover write-ahead log to the new database.
             if files.exists(directory.path / (directory.database.name + WAL)):
                 raise Damaged("the database is missing")
-            database.create(directory.database, machine.random_bytes(ID_BYTES), self._name, files)
+            database.create(directory.database, environment.random_bytes(ID_BYTES), self._name, files)
         database.check_header(directory.database, files)
         with contextlib.ExitStack() as on_failure:
             connection = database.open_writer(directory.database, files)
             on_failure.callback(connection.close)
             connection.execute("BEGIN IMMEDIATE; COMMIT")  # fails if another program is writing
             if self._has_journal:
-                self._log_files = machine.log_files(directory, self._call_from_thread, self._failed)
+                self._log_files = environment.log_files(directory, self._call_from_thread, self._failed)
                 on_failure.callback(self._log_files.close)
                 self._journal = self._open_journal(connection, self._log_files)
             upgrade(connection)
@@ -213,7 +213,7 @@ class Store:
         self._reader = self._start_worker("bulletin-reader", self._check_directory)
         self._searcher = (
             Searcher(
-                search[0], directory, machine, self._call_from_thread, self._report_failure, self._notify
+                search[0], directory, environment, self._call_from_thread, self._report_failure, self._notify
             )
             if search
             else None
@@ -266,7 +266,7 @@ class Store:
         self._sync()
 
     def _start_worker(self, name: str, idle: Callable[[], float | None]) -> Worker:
-        return Worker(name, self._machine, self._call_from_thread, self._report_failure, idle)
+        return Worker(name, self._environment, self._call_from_thread, self._report_failure, idle)
 
     def _read(self, connection: apsw.Connection) -> Opened:
         """Load the server's id, the bootstrap document and the board's state from the tables."""
@@ -365,7 +365,7 @@ class Store:
         write(self._connection, [applied for applied, *_ in writes], writes[-1][1], self._tuning.window)
         before, self._erased = self._erased, writes[-1][0].marks.erased
         if self._erase_at is None and self._erased != before:
-            self._erase_at = self._machine.monotonic() + ERASE_DELAY_SECONDS
+            self._erase_at = self._environment.monotonic() + ERASE_DELAY_SECONDS
         return writes
 
     def _on_written(self, writes: list[_Write]) -> None:
@@ -379,14 +379,14 @@ class Store:
         """Purge deleted texts from the write-ahead log when due. Return the seconds until the next check, or None."""
         if self._erase_at is None:
             return None
-        seconds = self._erase_at - self._machine.monotonic()
+        seconds = self._erase_at - self._environment.monotonic()
         if seconds > 0:
             return seconds
         try:
             self._connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE)
             self._erase_at = None
         except apsw.BusyError:  # a reader blocks the checkpoint
-            self._erase_at = self._machine.monotonic() + CHECK_INTERVAL_SECONDS
+            self._erase_at = self._environment.monotonic() + CHECK_INTERVAL_SECONDS
         return CHECK_INTERVAL_SECONDS
 
     def sync(self, done: Callable[[int], object]) -> None:
@@ -419,7 +419,7 @@ class Store:
 
     def _check_directory(self) -> float:
         """Raise if the directory was removed or replaced. Return the seconds until the next check."""
-        now = self._machine.monotonic()
+        now = self._environment.monotonic()
         if now >= self._next_check_at:
             self._next_check_at = now + CHECK_INTERVAL_SECONDS
             error = self._directory.replacement_error()
@@ -432,7 +432,9 @@ class Store:
     def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
         if self._snapshot_source is None:
             spare = 4 * self._tuning.reserve  # with less free space, the server would refuse writes
-            self._snapshot_source = SnapshotSource(self._directory, self._machine, spare, self._tuning.window)
+            self._snapshot_source = SnapshotSource(
+                self._directory, self._environment, spare, self._tuning.window
+            )
             self._snapshot_worker = self._start_worker("bulletin-copier", self._snapshot_source.idle)
             self._threads.append((self._snapshot_worker, self._snapshot_source.close))
         self._snapshot_worker.submit(partial(self._snapshot_source.read_chunk, offset, min_index), done)

@@ -9,13 +9,13 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Any, Final, TypeVar
 
-from bulletin.storage.machine import CallFromThread, Machine
+from bulletin.storage.environment import CallFromThread, StoreEnvironment
 
 T = TypeVar("T")
 
 
 class Worker:
-    """Runs queued jobs one at a time; implements :class:`bulletin.storage.machine.Steppable`.
+    """Runs queued jobs one at a time; implements :class:`bulletin.storage.environment.Steppable`.
 
     :param failed: called once, in the worker thread, with the error of the job that failed.
     :param idle: called in the worker thread between jobs. It does any periodic work that is due, and returns
@@ -25,7 +25,7 @@ class Worker:
     def __init__(
         self,
         name: str,
-        machine: Machine,
+        environment: StoreEnvironment,
         call_from_thread: CallFromThread,
         failed: Callable[[Exception], object],
         idle: Callable[[], float | None] = lambda: None,
@@ -36,7 +36,7 @@ class Worker:
         self._jobs: Final[SimpleQueue[Callable[[], object]]] = SimpleQueue()
         self._has_failed = False
         self._has_stopped = False
-        self.join: Final = machine.run(name, self)
+        self.join: Final = environment.run(name, self)
         """Calling this waits for the thread to exit."""
 
     def submit(self, job: Callable[[], T], done: Callable[[T], object] = lambda _: None) -> None:

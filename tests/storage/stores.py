@@ -9,8 +9,8 @@ import attrs
 
 from bulletin.core.board.history import SearchQuery
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
+from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import SystemFiles
-from bulletin.storage.machine import Machine
 from bulletin.storage.store import Store, Tuning
 from tests.support.fake_server_core import Scribe, document
 from tests.support.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk
@@ -134,7 +134,7 @@ class SqliteHarness(Harness):
             call_from_thread=self.loop.call_from_thread,
             failed=self.failures.append,
             tuning=Tuning(**self.tuning),
-            machine=Machine(self.files),
+            environment=StoreEnvironment(self.files),
             has_journal=self.has_journal,
         )
 
@@ -230,15 +230,16 @@ class SimulatedHarness(Harness):
         if self.crash is not None:
             self.disk.stop_after(*self.crash)
             self.crash = None
-        machine = self.loop.host.machine
+        environment = self.loop.host.environment
         return Store(
             self.directory,
             "server-1",
             call_from_thread=self.loop.call_from_thread,
             failed=self.failures.append,
             tuning=Tuning(**self.tuning),
-            machine=attrs.evolve(
-                machine, log_files=lambda directory, *_: MountedLogFiles(machine.files, directory.path)
+            environment=attrs.evolve(
+                environment,
+                log_files=lambda directory, *_: MountedLogFiles(environment.files, directory.path),
             ),
         )
 

@@ -14,7 +14,7 @@ from bulletin.storage.log_reader import entry_of
 from bulletin.storage.log_replay import apply
 from tests.storage.stores import SimulatedHarness
 from tests.support.fake_server_core import Scribe
-from tests.support.simulated_disk.keeping import everything, nothing, some
+from tests.support.simulated_disk.power_loss import everything, nothing, some
 
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 

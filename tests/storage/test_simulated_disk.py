@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.store.interface import StoreBusy
 from bulletin.storage.filesystem import replace_durably
 from tests.support.simulated_disk.disk import SimulatedDisk
-from tests.support.simulated_disk.keeping import SECTOR_BYTES, everything, nothing, some
+from tests.support.simulated_disk.power_loss import SECTOR_BYTES, everything, nothing, some
 
 DIRECTORY = Path("/board")
 FILE = DIRECTORY / "file"

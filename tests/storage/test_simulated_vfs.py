@@ -7,7 +7,7 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.support.simulated_disk.disk import SimulatedDisk
-from tests.support.simulated_disk.keeping import any_of
+from tests.support.simulated_disk.power_loss import any_of
 from tests.support.simulated_disk.vfs import seed_sqlite
 
 DIRECTORY = Path("/db")

@@ -12,8 +12,8 @@ from random import Random
 from typing import Final
 
 from tests.support.simulated_disk.file import File
-from tests.support.simulated_disk.keeping import Renamed, SurvivalPolicy, some
 from tests.support.simulated_disk.mount import Mount
+from tests.support.simulated_disk.power_loss import Renamed, SurvivalPolicy, some
 
 Fault = Callable[[str, str], OSError | None]
 """A fault hook takes a path and an operation, and returns the error to raise or None.

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Final
 
-from tests.support.simulated_disk.keeping import Operation, SurvivalPolicy, Truncated, Wrote
+from tests.support.simulated_disk.power_loss import Operation, SurvivalPolicy, Truncated, Wrote
 
 
 class File:

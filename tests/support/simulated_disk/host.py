@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Final
 
-from bulletin.storage.machine import Machine, Steppable
+from bulletin.storage.environment import Steppable, StoreEnvironment
 from tests.support.simulated_disk.disk import SimulatedDisk
 
 
@@ -18,7 +18,7 @@ class Host:
         self._workers: Final[list[Steppable]] = []
         self._disk: Final = disk
         self._mount: Final = disk.mount()
-        self.machine: Final = Machine(
+        self.environment: Final = StoreEnvironment(
             self._mount,
             random_bytes=disk.random.randbytes,
             monotonic=monotonic,

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from bulletin.core.store.interface import StoreBusy, StoreError
 from tests.support.simulated_disk.file import File
-from tests.support.simulated_disk.keeping import Renamed, Truncated, Wrote
+from tests.support.simulated_disk.power_loss import Renamed, Truncated, Wrote
 from tests.support.simulated_disk.vfs import DiskVFS
 
 if TYPE_CHECKING:

@@ -1,6 +1,6 @@
 """Cuts the link between a proxy and its subscribers until the proxy drops them. It needs root and its own namespaces.
 
-    python -m tests.transport.outage
+    python -m tests.transport.outage_scenario
 
 It prints which subscribers received a message before and after the outage.
 """
@@ -76,7 +76,7 @@ def read(endpoint):
 
 def main():
     network = Network()
-    command = [sys.executable, "-m", "tests.transport.outage"]
+    command = [sys.executable, "-m", "tests.transport.outage_scenario"]
     proxy = Running([*network.prefix("proxy"), *command, "publish"])
     reader = Running([*network.prefix("reader"), *command, f"tcp://{network.address('proxy')}:{PORT}"])
     try:

@@ -13,7 +13,7 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.store.interface import StoreError, StoreFull
 from tests.storage.stores import SimulatedHarness
-from tests.support.simulated_disk.keeping import everything, nothing, some
+from tests.support.simulated_disk.power_loss import everything, nothing, some
 
 QUERY = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 

@@ -1,6 +1,6 @@
 """Runs a board and a client with every endpoint on one host. It needs root and its own network and mount namespaces.
 
-    python -m tests.transport.by_ipv6 HOST
+    python -m tests.transport.ipv6_scenario HOST
 
 It prints the post that one client receives after another client has published it.
 """

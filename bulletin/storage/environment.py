@@ -61,7 +61,7 @@ def run_in_thread(name: str, worker: Steppable) -> Callable[[], None]:
 
 
 @attrs.frozen
-class Machine:
+class StoreEnvironment:
     """Holds the system services that a store uses. The defaults are the real ones.
 
     :param files: the file system.

@@ -22,4 +22,6 @@ class SlowNamesTests(SynchronousTestCase):
         resolv_conf = Path(self.mktemp())
         resolv_conf.write_text("nameserver 127.0.0.1\noptions timeout:30 attempts:2\n")
         prepare = f"ip link set lo up && mount --bind {resolv_conf.absolute()} /etc/resolv.conf"
-        self.assertEqual(run_alone("tests.transport.slow_names", endpoints, prepare=prepare), "message\n")
+        self.assertEqual(
+            run_alone("tests.transport.slow_dns_scenario", endpoints, prepare=prepare), "message\n"
+        )

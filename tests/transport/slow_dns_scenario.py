@@ -1,6 +1,6 @@
 """Exchanges a message while a DNS server never answers other sockets. It needs root and its own network namespace.
 
-    python -m tests.transport.slow_names ENDPOINTS
+    python -m tests.transport.slow_dns_scenario ENDPOINTS
 
 The sender connects to the comma-separated ENDPOINTS, in which PORT stands for the receiver's port. The
 program prints ``message`` when the message arrives, and then shuts down like a role. It prints ``lookup`` if
