@@ -28,7 +28,7 @@ APPLICATION_ID: Final = 0x42756C42
 """This application id (``BulB``) distinguishes a server's database from other SQLite files."""
 
 BACKUP_APPLICATION_ID: Final = 0x42756C4B
-"""This application id (``BulK``) marks a backup.  It differs from a live database's, so no server opens a backup."""
+"""Backups have a different application id (``BulK``), so that no server opens one as its database."""
 
 OLDEST_VERSION: Final = 4
 """This is the schema version of the first release. Older databases are rejected."""

@@ -29,7 +29,7 @@ def sync(path: Path) -> None:
 
 
 _SYNC_UNSUPPORTED_ERRNOS: Final = (errno.EACCES, errno.EPERM, errno.EINVAL)
-"""These errors come from a directory that is writable but not readable, or a file system that cannot sync directories."""
+"""An fsync fails with these errors if the directory is unreadable, or the file system does not support it."""
 
 
 def sync_parent(path: Path, sync: Callable[[Path], None] = sync) -> None:

@@ -1,4 +1,4 @@
-"""Bundles the store's dependencies on the system (files, randomness, time, threads) so that tests can replace them.
+"""Bundles the store's files, randomness, clock and threads, so that tests can replace them.
 
 The store's workers do not depend on threads: each has a ``step`` method that does one unit of work. In
 production a thread calls ``step`` in a loop; a simulation calls it whenever it chooses.

@@ -140,7 +140,7 @@ class SystemFiles:
 
     def free(self, directory: Path) -> int:
         stats = os.statvfs(directory)
-        # Some file systems report no sizes, such as a tmpfs without a limit.  That does not mean that they are full.
+        # Some file systems report no sizes, such as a tmpfs without a limit. That does not mean that they are full.
         return stats.f_bavail * stats.f_frsize if stats.f_blocks else sys.maxsize
 
     def remove(self, path: Path) -> None:

@@ -60,7 +60,7 @@ class SystemLogFiles:
 
     def content(self, number: int) -> bytes:
         file = self._descriptors[number] = os.open(self._path(number), os.O_RDWR | os.O_CLOEXEC)
-        # After a failed sync, the page cache may have data that the disk lacks.  So drop it, and read from the disk.
+        # After a failed sync, the page cache may have data that the disk lacks. So drop it, and read from the disk.
         os.fsync(file)
         os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
         with os.fdopen(os.dup(file), "rb") as reader:

@@ -39,7 +39,7 @@ from bulletin.storage.server_directory import DAMAGED, DATABASE, ServerDirectory
 from bulletin.storage.tables import goes_on, read_document
 
 CATCH_UP_TIMEOUT_SECONDS: Final = 2.0
-"""The wait for a running server's tables is limited, because without a leader they never catch up with the log."""
+"""The wait for a running server's tables needs a timeout: without a leader, they never catch up."""
 
 RETIRED_SUFFIX: Final = ".old"
 """Directories that no longer belong to a board are renamed with this suffix."""

@@ -37,7 +37,7 @@ from bulletin.storage.tables import (
 )
 
 _HEADER: Final = struct.Struct(">16sH10xI36xI")
-"""The fields are SQLite's magic string, the page size in bytes (1 means 65,536), the page count and the application id."""
+"""The fields are SQLite's magic string, page size (1 means 65,536 bytes), page count and application id."""
 
 
 def restore(file: Path, directory: Path, name: str, progress: Progress) -> Contents:

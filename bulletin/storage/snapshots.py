@@ -25,7 +25,7 @@ from bulletin.storage.tables import check, read_marks, set_anew, transaction
 OUTGOING_FILE: Final = "copy.sqlite"
 INCOMING_FILE: Final = "incoming.sqlite"
 STAGED_FILE: Final = "snapshot.sqlite"
-"""A received snapshot gets this name once it is complete and synced. It replaces the database by the next start."""
+"""A complete, synced snapshot has this name until it replaces the database, at the latest on restart."""
 
 IDLE_TIMEOUT_SECONDS: Final = 60.0
 """An outgoing snapshot is removed after this long without a request."""

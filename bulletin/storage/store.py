@@ -68,7 +68,7 @@ ROW_OVERHEAD_BYTES: Final = 512
 
 
 _Write = tuple[Applied, int, int, Callable[[], object]]
-"""A queued write has the rows, the term of their last entry, their size, and a callback for when they are readable."""
+"""A queued write holds the rows, their last entry's term, their size and the completion callback."""
 
 
 @attrs.frozen

@@ -1,4 +1,4 @@
-"""Defines the limits of sockets (high-water marks, frame sizes, timeouts) and their counters, without importing ZeroMQ."""
+"""Defines the limits and counters of sockets, without importing ZeroMQ."""
 
 from typing import Final
 
@@ -45,7 +45,7 @@ class Bounds:
 
 
 BETWEEN_ROLES: Final = Bounds()
-"""These limits apply between the board's own processes, which are few and whose failure must be detected quickly."""
+"""These limits apply between the board's own few processes, where a failure must be detected quickly."""
 
 BROKER_TO_SERVERS: Final = Bounds(receive_mark=8)
 """These limits apply to the broker's port for servers.

@@ -41,7 +41,7 @@ ROUNDS_PER_TURN: Final = 8
 """A turn yields to the reactor's timers after at most this many rounds of reading."""
 
 TURN_SECONDS: Final = 0.1
-"""A turn also ends after this long, because a client can send an endless stream of requests that take 10 ms each."""
+"""A turn also ends after this long, because a client can keep sending requests that take 10 ms each."""
 
 CONNECT_TIMEOUT_MILLISECONDS: Final = 2000
 """A connection attempt is restarted after this long, because a host that dropped packets may be back."""
@@ -68,9 +68,9 @@ class Transport(ZmqFactory):
 
     ioThreads = 1 + RESOLVER_THREADS
     lingerPeriod = 250
-    """Closing waits at most this many milliseconds for unsent messages, as a last resort: roles drain their queues first."""
+    """Closing waits this many milliseconds for unsent messages. Roles normally drain their queues first."""
     lookup_timeout_seconds = 0.75
-    """If host names are in use, shutdown waits at most this long: enough to linger, but not for a stalled DNS lookup."""
+    """Shutdown waits at most this long if host names are in use: enough to linger, but not for stalled DNS."""
 
     seconds: Callable[[], float] = staticmethod(time.monotonic)
 
@@ -114,7 +114,7 @@ class Transport(ZmqFactory):
         return partial(self._pending_calls.pop, function, None)
 
     def turn(self, begin: Callable[[], object] | None = None) -> None:
-        """Call ``begin``, then read sockets and run scheduled functions, so that the resulting messages can be batched."""
+        """Call ``begin``, then read sockets and run scheduled calls, so that replies can be batched."""
         if self._is_in_turn:
             if begin is not None:
                 begin()
@@ -152,7 +152,10 @@ class Transport(ZmqFactory):
         self.turn()
 
     def call_guarded(self, function: Callable[..., object], *arguments: object) -> bool:
-        """Call a function and return whether it succeeded. Exceptions are logged, so that one bad message cannot stop the role."""
+        """Call a function and return whether it succeeded.
+
+        Exceptions are logged, so that one bad message cannot stop the role.
+        """
         try:
             function(*arguments)
         except Exception:  # noqa: BLE001 - logged

@@ -97,7 +97,7 @@ def with_port(endpoint: str, bound: str) -> str:
 
 
 def host_of(endpoint: str) -> str | None:
-    """Return the host of a validated TCP endpoint, or None for other transports. IPv6 addresses keep their brackets."""
+    """Return a validated endpoint's host, with the brackets of an IPv6 address, or None if it is not TCP."""
     return endpoint[len(TCP) :].rpartition(":")[0] if endpoint.startswith(TCP) else None
 
 

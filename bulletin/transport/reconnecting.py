@@ -216,7 +216,7 @@ _HANDSHAKE_FAILED: Final = int(zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL)
 _WRONG_KEY_ERRORS: Final = frozenset(
     map(int, (zmq.PROTOCOL_ERROR_ZMTP_CRYPTOGRAPHIC, zmq.PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH))
 )
-"""Libzmq reports these errors when a peer has a different key, lacks a key, or uses one where none is expected."""
+"""Libzmq reports these errors when the two sides have different keys, or only one has a key."""
 
 
 class ListeningConnection(Connection):

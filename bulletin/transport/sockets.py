@@ -134,7 +134,7 @@ class BackXPub(ListeningConnection):
         return sum(map(bool, self._topics_by_descriptor.values()))
 
     def slow_subscribers(self) -> int:
-        """Return the number of subscribers with a large unread backlog. ZeroMQ silently drops further messages for them."""
+        """Return the number of subscribers with much unread data. ZeroMQ silently drops their messages."""
         return sum(
             _unacknowledged_bytes(descriptor) > SLOW_SUBSCRIBER_BYTES
             for descriptor in self._topics_by_descriptor
@@ -178,7 +178,7 @@ class BackXPub(ListeningConnection):
             self._received(self.topics > 0)
 
     def _disconnect(self, descriptor: int) -> None:
-        """Close a connection.  To libzmq, it looks as if the peer had closed it."""
+        """Close a connection. To libzmq, it looks as if the peer had closed it."""
         if descriptor in self._closing:
             return
         self._closing.add(descriptor)
@@ -217,11 +217,14 @@ def _unacknowledged_bytes(descriptor: int) -> int:
 POLLOUT: Final = int(zmq.POLLOUT)
 
 ENVELOPE_FRAMES_MAX: Final = 8
-"""An envelope has at most this many frames: the peer's routing id, one per intermediary, and the empty delimiter."""
+"""An envelope has at most this many frames: the routing id, one per intermediary, and the delimiter."""
 
 
 LARGE_MESSAGE_BYTES: Final = 16 * KIB
-"""Messages above this size are tracked until they are sent. The high-water mark limits smaller ones to 16 MiB per peer."""
+"""Messages above this size are tracked until they are sent.
+
+The high-water mark limits smaller ones to 16 MiB per peer.
+"""
 
 UNREAD_BYTES_MAX: Final = 16 * MIB
 """At most this many bytes of large messages may be queued for one peer."""
@@ -380,7 +383,10 @@ class Publisher(ReconnectingConnection):
         super().__init__(transport, received=subscribed, **arguments)
 
     def messageReceived(self, parts: list[bytes]) -> None:
-        """Track which topics have subscribers. Libzmq reports only a topic's first subscription and last unsubscription."""
+        """Track which topics have subscribers.
+
+        Libzmq reports only a topic's first subscription and last unsubscription.
+        """
         kind, topic = parts[0][:1], parts[0][1:]
         if len(parts) > 1 or kind not in {SUBSCRIBE, UNSUBSCRIBE}:
             self.reject_malformed(parts)

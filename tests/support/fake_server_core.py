@@ -1,4 +1,4 @@
-"""Provides a minimal stand-in for a server's core, which commits commands at once and yields the rows to store."""
+"""Provides a minimal fake of a server's core, which commits commands at once and yields rows to store."""
 
 from random import Random
 

@@ -1,4 +1,4 @@
-"""Runs a board and a client with every endpoint on one host. It needs root and its own network and mount namespaces.
+"""Runs a board and a client on one IPv6 host. It must run as root in its own namespaces.
 
     python -m tests.transport.ipv6_scenario HOST
 

@@ -1,4 +1,4 @@
-"""Cuts the link between a proxy and its subscribers until the proxy drops them. It needs root and its own namespaces.
+"""Cuts a proxy's link until it drops its subscribers. It must run as root in its own namespaces.
 
     python -m tests.transport.outage_scenario
 

@@ -1,4 +1,4 @@
-"""Exchanges a message while a DNS server never answers other sockets. It needs root and its own network namespace.
+"""Sends a message while DNS lookups hang. It must run as root in its own namespaces.
 
     python -m tests.transport.slow_dns_scenario ENDPOINTS
 

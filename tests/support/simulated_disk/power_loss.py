@@ -41,7 +41,7 @@ class Renamed:
 Operation = Wrote | Truncated | Renamed
 
 SurvivalPolicy = Callable[[Sequence[Operation]], Sequence[Operation]]
-"""A policy takes the unsynced operations on one file, or on all directory entries, and returns those that survive."""
+"""A policy selects the survivors among the unsynced operations on one file, or on all directory entries."""
 
 
 def nothing(_operations: Sequence[Operation]) -> Sequence[Operation]:
