@@ -12,7 +12,7 @@ import attrs
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
 from bulletin.core.server.passwords import TRIES
-from bulletin.core.server.requests import Derive, Request
+from bulletin.core.server.steps import Derive, Request
 
 WAITING_MAX: Final = 100
 """Passwords in the queue at most."""

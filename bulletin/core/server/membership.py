@@ -18,7 +18,7 @@ from bulletin.core.clocks import SECONDS_MAX, Instant
 from bulletin.core.limits import CLOCK_MAX, ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX
 from bulletin.core.log.interface import Log
 from bulletin.core.log.membership import ID_BYTES, Roster, Seat
-from bulletin.core.server.cluster import Cluster
+from bulletin.core.server.peers import Peers
 from bulletin.core.value import value
 from bulletin.core.wire.fields import FLAG, Field, Integer, Octets, OneOf, Protocol, Real, rows
 from bulletin.core.wire.reference import SILENCE, ListedServer
@@ -127,7 +127,7 @@ QUESTIONS_MAX: Final = 64
 class Membership:
     """Changes the roster while this server leads, and answers administrators."""
 
-    def __init__(self, log: Log, member: bytes, cluster: Cluster, rng: "Random") -> None:
+    def __init__(self, log: Log, member: bytes, cluster: Peers, rng: "Random") -> None:
         self._log: Final = log
         self._member: Final = member
         self._cluster: Final = cluster

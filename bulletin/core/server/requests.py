@@ -10,9 +10,8 @@ A request that needs several steps is a coroutine::
 The server carries out each step, and gives its result to :meth:`Requests.go_on`.  Nothing here blocks, or uses sockets, disks or the log.
 """
 
-from collections.abc import Callable, Coroutine, Generator
-from hashlib import blake2b
-from typing import Any, Final, Generic, TypeVar
+from collections.abc import Callable
+from typing import Any, Final
 
 import attrs
 
@@ -23,7 +22,6 @@ from bulletin.core.board.commands import (
     Change,
     Command,
     Detail,
-    Entrance,
     Extras,
     Kind,
     Piece,
@@ -39,24 +37,20 @@ from bulletin.core.board.commands import (
 from bulletin.core.board.history import Page, PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.permissions import may_read, refusal
-from bulletin.core.board.settings import INVITE, PASSWORD, RULES, TITLE, Place
+from bulletin.core.board.settings import INVITE, RULES, TITLE, Place
 from bulletin.core.board.state_machine import Board
-from bulletin.core.board.validation import is_blank, look
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.outlets import Publisher
+from bulletin.core.server.login import PasswordLogins
 from bulletin.core.server.passwords import (
     SALT_BYTES,
-    Tries,
-    fits,
-    forms,
     prepared,
-    salt_in,
-    token_of,
-    verifier_of,
 )
+from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.similar_names import misspelt
+from bulletin.core.server.steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.wire import broker as wire
-from bulletin.core.wire.replies import LoggedIn, Noted, Result, refuse, write
+from bulletin.core.wire.replies import Noted, Result, refuse, write
 from bulletin.core.wire.requests import (
     Amend,
     CancelUpload,
@@ -64,7 +58,6 @@ from bulletin.core.wire.requests import (
     CreateWebhook,
     Enter,
     History,
-    Incoming,
     Login,
     Present,
     Publish,
@@ -80,78 +73,11 @@ from bulletin.core.wire.requests import (
     read,
 )
 
-
-def misspelt(board: Board, request: Write) -> Refusal | None:
-    """Refuse a write that would create a name which looks like an existing one, or blank.
-
-    A `careful` write is also refused if a new name differs from another in capitals only, or if its channel or receiver does not exist but
-    a similar one does.  Each change of a setting counts as careful.
-
-    The check knows only the names that this server has applied.  So two similar names can still be created at the same moment.
-    """
-    careful = getattr(request, "careful", isinstance(request, Set))
-    if (
-        not careful
-        and not isinstance(request, CreateChannel | CreateWebhook)
-        and board.has_user(request.user)
-    ):
-        return None  # nearly every request: it creates no name
-    for kind, name, field, makes in _names_in(request):
-        if board.has_channel(name) if kind is StreamKind.CHANNEL else board.has_user(name):
-            continue
-        if field == "qual" and board.settings.is_webhook_name(name):  # it is no user, but can be muted
-            continue
-        if makes and is_blank(name):
-            return Refusal(Code.INVALID_FIELD, field, Reason.EMPTY)
-        similar = board.similar(kind, name)
-        if similar is None or not (careful or (makes and look(similar) == look(name))):
-            continue
-        return (
-            Refusal(Code.SIMILAR_NAME, field, similar=similar) if makes else missing(board, kind, name, field)
-        )
-    return None
-
-
-def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
-    """Kind, name and field of each name in a write, and whether the write makes that name."""
-    match request:
-        case Login(user) | Enter(user):
-            return ((StreamKind.INBOX, user, "user", True),)
-        case CreateChannel(_, channel):
-            return ((StreamKind.CHANNEL, channel, "canal", True),)
-        case Publish(user, channel):
-            return (StreamKind.CHANNEL, channel, "canal", False), (StreamKind.INBOX, user, "user", True)
-        case Send(user, receiver):
-            return (StreamKind.INBOX, receiver, "receptor", False), (StreamKind.INBOX, user, "user", True)
-        case CreateWebhook(_, channel, name):
-            return (StreamKind.CHANNEL, channel, "canal", False), (StreamKind.INBOX, name, "nome", True)
-        case Set(_, what, channel, which):
-            place = ((StreamKind.CHANNEL, channel, "canal", False),) if channel else ()
-            return (*place, (StreamKind.INBOX, which, "qual", False)) if RULES[what].names else place
-    return ()
-
-
-def suggesting(board: Board, request: Write, refusal: Refusal) -> Refusal:
-    """The refusal of a write, with the name that was probably meant if the one in the request does not exist."""
-    for kind, name, field, makes in _names_in(request):
-        if field == refusal.field and not makes:
-            return attrs.evolve(refusal, similar=board.similar(kind, name))
-    return refusal
-
-
-def missing(board: Board, kind: StreamKind, name: str, field: str) -> Refusal:
-    """The refusal of a request for a channel or a user that does not exist."""
-    code = Code.NO_SUCH_CHANNEL if kind is StreamKind.CHANNEL else Code.NO_SUCH_USER
-    return Refusal(code, field, similar=board.similar(kind, name))
-
-
 REQUEST_SECONDS: Final = 3.0
 """How long a request may take at one server; less if the broker has less time left."""
 
 MARGIN_SECONDS: Final = 0.1
 """The broker answers by itself at its deadline, so a server answers this much earlier."""
-
-DAY: Final = 86_400.0
 
 OWNED_SECONDS: Final = 600.0
 """For how long a post can be changed with its secret instead of a password."""
@@ -163,86 +89,6 @@ _LATER: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
 """Refusals that the client may be spared if another server gets the request."""
 
 _BY_TOKEN: Final = (Proof.TOKEN, Proof.WEBHOOK)
-
-T = TypeVar("T")
-
-
-class Step(Generic[T]):
-    """Something that a request waits for.  If it fails, the coroutine gets the refusal as an exception."""
-
-    __slots__ = ()
-
-    def __await__(self) -> Generator["Step[T]", T, T]:
-        return (yield self)
-
-
-@attrs.frozen
-class Derive(Step[bytes]):
-    """The key of a password: see :mod:`bulletin.core.server.passwords`."""
-
-    password: str
-    salt: bytes
-
-
-@attrs.frozen
-class Read(Step[Result]):
-    """The result of a query.
-
-    :param trusted: the server itself reads, so no user's rights are checked.
-    """
-
-    query: Query
-    trusted: bool = False
-
-
-@attrs.frozen
-class Propose(Step[Result]):
-    """The result of a command, once it is applied."""
-
-    command: bytes
-
-
-CATCH_UP: Final = Read(Query(ReadLevel.LINEARIZABLE), trusted=True)
-"""Reads nothing.  When it ends, this server has applied everything that was acknowledged before."""
-
-
-@attrs.define(eq=False)
-class Request:
-    """A request that this server works on.
-
-    :param id: the id that the broker gave it.
-    :param attempt: 1, or more if the broker gave it to another server before.
-    :param deadline: when it has to be answered, in monotonic seconds.
-    :param asked: what is asked, or why the request is refused.
-    :param proof: how the user's name is proven.
-    :param broker: whether a broker waits for the reply; otherwise it is this server's own request, or an administrator's.
-    :param passed_by: the server that passed it on; empty: it came from the broker.
-    :param deliver: gets the reply for an administrator.
-    :param user: the user who asks, if the name is proven; else empty.
-    :param token: the id of the token that proves it; else empty.
-    :param steps: what is left to do, if that is more than one step.
-    """
-
-    id: bytes
-    attempt: int
-    deadline: float
-    incoming: Incoming
-    asked: Write | Query | Refusal
-    proof: Proof = Proof.OPEN
-    broker: bool = False
-    passed_by: bytes = b""
-    deliver: Callable[[bytes], object] | None = None
-    user: str = ""
-    token: str = ""
-    steps: Coroutine[Step[Any], Any, Result] | None = None
-
-    def refusal(self, code: Code, *, harmless: bool = True) -> Refusal:
-        """A refusal for want of a leader, of time, or of room.
-
-        :param harmless: this attempt has had no effect and will have none.  An earlier attempt may have reached the log through another
-            server, so the refusal of a write is definite on the first one only.
-        """
-        return Refusal(code, definite=isinstance(self.asked, Query) or (harmless and self.attempt == 1))
 
 
 @attrs.define
@@ -283,8 +129,7 @@ class Requests:
         self.board: Board | None = None
         """Set as soon as there is one."""
         self.counts = Counts()
-        self._tries = Tries()
-        self._salting = random_bytes(SALT_BYTES)
+        self._logins = PasswordLogins(time, now, random_bytes(SALT_BYTES), self.command)
         self._salts = b""
         self._salts_used = 0
 
@@ -454,7 +299,7 @@ class Requests:
         if refused is not None:
             raise refused
         if isinstance(asked, Enter):
-            return await self._enter(request, asked, board)
+            return await self._logins.log_in(request, asked, board)
         if isinstance(asked, Amend | React):
             return await self._amend(request, asked, board)
         return await self._plain(request, self.now())
@@ -512,67 +357,6 @@ class Requests:
         author = "" if post.proof == Proof.WEBHOOK and post.user == asked.user else post.user
         amendment = Amendment(asked.inbox, asked.seq, author, is_owned)
         return await self.command(request, now, Kind.AMEND, asked.stream, asked.message, amendment)
-
-    async def _enter(self, request: Request, asked: Enter, board: Board) -> Result:
-        try:
-            return await self._try_to_enter(request, asked, board)
-        except Refusal as refused:
-            if refused.code is not Code.NOT_AUTHORIZED or asked.password is None:
-                raise
-        return await self._try_to_enter(request, asked, board)  # the password was changed at the same moment
-
-    async def _try_to_enter(self, request: Request, asked: Enter, board: Board) -> Result:
-        settings, user = board.settings, asked.user
-        verifier, known = settings.get(PASSWORD, user), settings.known_password(user)
-        new, key = asked.new or asked.password, b""
-        if request.proof is not Proof.ADMINISTRATOR:
-            if self._tries.wait(user, self.now()):
-                raise Refusal(Code.TOO_MANY_TRIES)
-            if verifier is not None:
-                key, new = await self._unlock(request, asked, verifier)
-        changed = b""
-        if new is not None:
-            # If the same login is sent again, it gets the same salt, and so the key that was already derived.
-            salt = blake2b(user.encode() + known, key=self._salting, digest_size=SALT_BYTES).digest()
-            key = await Derive(prepared(new), salt)
-            changed = verifier_of(salt, key)
-        now = self.now()
-        time = self._time.read(now)
-        until = time + asked.days * DAY
-        id_ = request.incoming.heading.id or request.id.hex()
-        token = token_of(key, id_, asked.device, asked.days, time)
-        entrance = Entrance(
-            known, changed, token_id(token), asked.device, until, _invite(asked.invite, board)
-        )
-        # With the request's id, the board would refuse a repeated login as a different request, since its token expires later.
-        result = await self.command(request, now, Kind.LOGIN, detail=entrance, repeats=False)
-        assert isinstance(result, LoggedIn)
-        return attrs.evolve(result, token=token)
-
-    async def _unlock(self, request: Request, asked: Enter, verifier: bytes) -> tuple[bytes, str | None]:
-        """The key of the right password, and the new password to set."""
-        if asked.password is None:
-            raise Refusal(Code.NOT_AUTHORIZED)
-        guesses: list[tuple[str, str | None]] = [(form, asked.new) for form in forms(asked.password)]
-        if asked.new not in (None, asked.password):
-            # The new one may be in force already, if the answer to an earlier sending was lost.
-            guesses += [(form, None) for form in forms(asked.new)]
-        for guess, new in guesses:
-            key = await Derive(guess, salt_in(verifier))
-            if fits(verifier, key):
-                self._tries.right(asked.user)
-                return key, new
-        self._tries.wrong(asked.user, (request.incoming.heading.id, asked.password), self.now())
-        raise Refusal(Code.WRONG_PASSWORD)
-
-
-def _invite(code: str | None, board: Board) -> str:
-    """The hash of an invitation code, in the form in which the board has it."""
-    if code is None:
-        return invite_hash(None)
-    hashes = [invite_hash(form) for form in forms(code)]
-    stored = board.settings.get(INVITE)
-    return stored if stored in hashes else hashes[0]
 
 
 def _change_of(asked: Set) -> Change:

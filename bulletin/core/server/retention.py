@@ -12,7 +12,9 @@ from bulletin.core.board.settings import FILE, GONE, KEEP_DAYS, KEEP_POSTS
 from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
-from bulletin.core.server.requests import DAY, Read, Request, Requests
+from bulletin.core.server.login import DAY
+from bulletin.core.server.requests import Requests
+from bulletin.core.server.steps import Read, Request
 from bulletin.core.wire.envelope import Dialect, Encoding, Heading
 from bulletin.core.wire.replies import Noted, Result
 from bulletin.core.wire.requests import History, Incoming, ReadLevel, Set

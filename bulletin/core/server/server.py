@@ -48,21 +48,29 @@ from bulletin.core.log.interface import (
 from bulletin.core.log.membership import Roster, Seat
 from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import Diverged, Node
-from bulletin.core.server.cluster import COMPARED, Addresses, Cluster
+from bulletin.core.server.addresses import Addresses
+from bulletin.core.server.bootstrap import Formation
+from bulletin.core.server.brokers import PATIENCE, Brokers
+from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.digests import DIGEST_INTERVAL_ENTRIES
+from bulletin.core.server.interfaces import Outlets, Voice
 from bulletin.core.server.key_derivation import Keys
 from bulletin.core.server.membership import Answer, Membership, Outcome as Verdict, Question, VoteSet, changes
-from bulletin.core.server.outlets import PATIENCE, Brokers, Notices, Outlets, Publisher, Voice
+from bulletin.core.server.notices import Notices
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
+from bulletin.core.server.peers import Peers
+from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.reads import Reads
-from bulletin.core.server.reference import Formation, Timekeeping
-from bulletin.core.server.requests import Derive, Propose, Read, Request, Requests, suggesting
+from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import LOOK_SECONDS, Retention
+from bulletin.core.server.similar_names import suggesting
 from bulletin.core.server.snapshot_transfer import (
     INSTALLING,
     SnapshotReceiver,
     SnapshotSender,
     TransferContext,
 )
+from bulletin.core.server.steps import Derive, Propose, Read, Request
 from bulletin.core.store.interface import Opened, Store, StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import BrokerHeartbeat
@@ -283,7 +291,7 @@ class Server:
         self.log: Log
         self.board: Board
         self.reads: Reads
-        self.cluster: Cluster
+        self.cluster: Peers
         self.membership: Membership
         self.snapshot_sender: SnapshotSender
         self._snapshot_receiver: SnapshotReceiver
@@ -297,7 +305,7 @@ class Server:
         assert document is not None
         assert tables is not None
         self.document: Final = document  # type: ignore[misc] # the same each time
-        self.cluster = Cluster(document.cluster, self.member, self.addresses, self.notices)
+        self.cluster = Peers(document.cluster, self.member, self.addresses, self.notices)
         self.roster = self._told_roster = Roster.at(document, tables.marks.roster)
         self.applied = self.written = tables.marks.applied
         """The last entry that the board has applied, and the last one that is in the tables."""
@@ -526,7 +534,7 @@ class Server:
 
     def _compare(self) -> None:
         """Compare this server's data with that of the others."""
-        difference = self.cluster.difference()
+        difference = self.cluster.digests.find_mismatch(self.roster)
         if difference is None:
             return
         entry, is_wrong = difference
@@ -818,8 +826,8 @@ class Server:
             self.applied, self._term = entry.index, entry.term
             self.board.applied_entry(entry.index)
             self._unwritten_bytes += len(entry.body)
-            if entry.index % COMPARED == 0:
-                self.cluster.reached(entry.index, self.board.marks().digest)
+            if entry.index % DIGEST_INTERVAL_ENTRIES == 0:
+                self.cluster.announce_digest(entry.index, self.board.marks().digest)
                 self._compare()
             if left <= 0:
                 self._turn_soon()

@@ -1,8 +1,9 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.membership import FoundingDocument, Roster, Seat
-from bulletin.core.server.cluster import Addresses
-from bulletin.core.server.outlets import Notices, Reach
+from bulletin.core.server.addresses import Addresses
+from bulletin.core.server.interfaces import Reach
+from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import ListedServer
 
 ME, BETA, GAMMA = (letter * 16 for letter in (b"m", b"b", b"g"))

@@ -3,8 +3,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.membership import FoundingDocument, Seat
-from bulletin.core.server.outlets import Notices
-from bulletin.core.server.reference import (
+from bulletin.core.server.bootstrap import (
     CLAIM_EVERY,
     EAGER_INTERVAL,
     EXPLAIN_AFTER,
@@ -13,6 +12,7 @@ from bulletin.core.server.reference import (
     UNKNOWN_SECONDS,
     Formation,
 )
+from bulletin.core.server.notices import Notices
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
     INTERVAL,

@@ -2,7 +2,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import BATCH_BYTES_MAX
-from bulletin.core.server.outlets import Brokers
+from bulletin.core.server.brokers import Brokers
 from bulletin.core.wire.broker import BEAT, SILENCE, SUCCESS, Replies, Reply, ServerHeartbeat, ToBroker
 
 

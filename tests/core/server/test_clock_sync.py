@@ -3,8 +3,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import FREE_AFTER, CorrectedClock, Instant, State
 from bulletin.core.reference.rounds import GATHERING, ROUND_PATIENCE
-from bulletin.core.server.outlets import Notices
-from bulletin.core.server.reference import ALONE, ASK_EVERY, EXCHANGED_MAX, PATIENCE, Timekeeping
+from bulletin.core.server.clock_sync import ALONE, ASK_EVERY, EXCHANGED_MAX, PATIENCE, Timekeeping
+from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import INTERVAL, Adjustment, Probe, RoundRequest
 
 NEVER = float("-inf")

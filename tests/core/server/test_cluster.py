@@ -516,7 +516,7 @@ class FailureTests(SynchronousTestCase):
         self.assertEqual(seqs(page), [len(asked)])
 
     def test_a_state_that_differs_from_the_majoritys_stops_its_server(self) -> None:
-        self.patch(server_module, "COMPARED", 16)
+        self.patch(server_module, "DIGEST_INTERVAL_ENTRIES", 16)
         cluster = self.form(110)
         victim = next(server for server in cluster.servers if not server.leads)
         victim.replica.board._digest = b"\1" * 32

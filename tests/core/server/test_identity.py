@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.outcome import RestoredBoard
 from bulletin.core.log.membership import FoundingDocument, Roster, Seat
-from bulletin.core.server.reference import identity_refusal
+from bulletin.core.server.identity import identity_refusal
 from bulletin.core.store.interface import Opened
 
 OWN, OTHER = b"a" * 16, b"b" * 16

@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.settings import MUTED, TOPIC
 from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.requests import misspelt
+from bulletin.core.server.similar_names import misspelt
 from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send, Set
 from tests.core.board.scripts import Driver, create, login
 

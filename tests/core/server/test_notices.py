@@ -1,7 +1,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
-from bulletin.core.server.outlets import Event, Notices
+from bulletin.core.server.notices import Event, Notices
 
 
 class NoticesTests(SynchronousTestCase):

@@ -4,7 +4,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.outcome import Post, StreamKind
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.limits import HEADS_PER_FRAME_MAX
-from bulletin.core.server.outlets import BEACON, HEADS_MAX, RECENT, Publisher
+from bulletin.core.server.publisher import BEACON, HEADS_MAX, RECENT, Publisher
 from bulletin.core.wire.publications import Election, Head, Heads, Publication, Published, read
 
 POST = Post(

@@ -11,17 +11,14 @@ from bulletin.core.board.commands import Command, Kind, OperationId, Scope, deco
 from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.server.outlets import Publisher
 from bulletin.core.server.passwords import derive_at_once
+from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.requests import (
     REQUEST_SECONDS,
     SALTS_AT_ONCE,
-    Derive,
-    Propose,
-    Read,
-    Request,
     Requests,
 )
+from bulletin.core.server.steps import Derive, Propose, Read, Request
 from bulletin.core.wire import broker
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.requests import History, ListUsers

@@ -3,7 +3,7 @@
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.server.outlets import PATIENCE
+from bulletin.core.server.brokers import PATIENCE
 from bulletin.core.server.server import BACKLOG_BYTES
 from bulletin.core.wire.broker import (
     LATER,

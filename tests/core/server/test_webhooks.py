@@ -2,7 +2,7 @@
 
 from bulletin.core.board import changes
 from bulletin.core.board.commands import Proof, token_id
-from bulletin.core.server import reads
+from bulletin.core.server import queries
 from bulletin.core.store.records import post_key
 from bulletin.storage.tables import read_posts
 from tests.core.server.test_accounts import AccountsTestCase
@@ -138,7 +138,7 @@ class WebhookTests(WebhookTestCase):
 
     def test_limits(self):
         self.patch(changes, "WEBHOOKS_MAX", 2)
-        self.patch(reads, "WEBHOOKS_LISTED_MAX", 1)
+        self.patch(queries, "WEBHOOKS_LISTED_MAX", 1)
         first, _ = self.create(), self.create(key=OTHER_KEY)
         self.refused("cheio", "create_webhook", name="alertas", key=KEY + "3", **self.owner)
         listed = self.administer("webhooks")

@@ -1,99 +1,16 @@
-"""The other servers of the board: their addresses, the messages to them, which are silent, and whose data differs.
+"""Exchanges frames with the other servers, and tracks which of them are unresponsive or unfit to lead."""
 
-A machine may come back under another address.  Each server registers its present address with the reference, which answers heartbeats with
-the addresses of all servers.  The leader also writes them into the roster, so that they are known without the reference.
-
-Every server computes a digest of its data at each entry whose number is a multiple of :data:`COMPARED`, and sends it to the others.  If a
-majority has the same other digest, this server is wrong and stops.  If only one server has another digest, that server stops by itself.
-"""
-
-from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Iterator
+from collections import defaultdict
+from collections.abc import Callable, Iterator
 from typing import Any, Final
-
-import attrs
 
 from bulletin.core.clocks import Instant
 from bulletin.core.log.interface import Log
-from bulletin.core.log.membership import Roster, Seat
-from bulletin.core.server.outlets import Notices, Reach
+from bulletin.core.log.membership import Roster
+from bulletin.core.server.addresses import Addresses
+from bulletin.core.server.digests import Digests
+from bulletin.core.server.notices import Notices
 from bulletin.core.wire.peers import Frame, Message
-from bulletin.core.wire.reference import ListedServer
-
-
-class Addresses:
-    """The known endpoints of all servers.
-
-    :param notices: tell the operator which servers moved.
-    """
-
-    def __init__(self, member: bytes, notices: Notices) -> None:
-        self._member = member
-        self._notices = notices
-        self._seated: dict[bytes, Seat] = {}
-        self._listed: frozenset[bytes] = frozenset()
-        self._known: dict[bytes, Reach] = {}
-        self._due: dict[bytes, Reach] = {}
-
-    def seat(self, roster: Roster) -> None:
-        """Take over the servers and endpoints of a new roster."""
-        before, self._seated = self._seated, {one.member: one for one in roster.members}
-        for one in roster.members:
-            known, reach = self._known.get(one.member), Reach(one.member, one.name, one.endpoint)
-            if known is None:
-                self._put(reach)
-            elif before.get(one.member) != one and known.endpoint != one.endpoint:
-                self._move(known, reach)
-        self._forget()
-
-    def hear(self, listed: Iterable[ListedServer]) -> None:
-        """Take over the endpoints that the reference lists.  An empty list changes nothing."""
-        rows = [Reach(row.member, row.name, row.endpoint) for row in listed if row.member and row.endpoint]
-        if not rows:
-            return
-        self._listed = frozenset(row.member for row in rows)
-        for row in rows:
-            before = self._known.get(row.member)
-            if before is None:
-                self._put(row)
-            elif before.name == row.name and before.endpoint != row.endpoint:
-                self._move(before, row)
-        self._forget()
-
-    def _move(self, before: Reach, reach: Reach) -> None:
-        self._put(reach)
-        if reach.member != self._member and before.endpoint:  # empty after a backup was restored
-            self._notices.say(f"Server {reach.name} moved from {before.endpoint} to {reach.endpoint}.")
-
-    def _put(self, reach: Reach) -> None:
-        self._known[reach.member] = reach
-        if reach.member != self._member:
-            self._due[reach.member] = reach
-
-    def _forget(self) -> None:
-        """Forget servers that neither the roster nor the reference lists."""
-        wanted = {*self._seated, *self._listed, self._member}
-        for gone in [reach for member, reach in self._known.items() if member not in wanted]:
-            del self._known[gone.member]
-            self._due[gone.member] = attrs.evolve(gone, endpoint="")
-
-    def endpoint(self, member: bytes) -> str:
-        """Where the others look for a server, this one included: all of them learn from the reference that a server moved."""
-        known = self._known.get(member)
-        return "" if known is None else known.endpoint
-
-    def take(self) -> tuple[Reach, ...]:
-        """The endpoints that have changed since the last call.  The first call returns all of them."""
-        if not self._due:
-            return ()
-        due, self._due = self._due, {}
-        return tuple(due.values())
-
-
-COMPARED: Final = 1024
-"""Servers compare their data each time after this many entries."""
-
-DIGESTS_KEPT: Final = 64
 
 SILENT_SECONDS: Final = 3.0
 """A server counts as silent if nothing came from it for this long."""
@@ -105,7 +22,7 @@ UNFIT_SECONDS: Final = 1.0
 """How often a server says that it should not lead."""
 
 
-class Cluster:
+class Peers:
     """The other servers, as one server sees them."""
 
     def __init__(self, board: bytes, member: bytes, addresses: Addresses, notices: Notices) -> None:
@@ -118,8 +35,7 @@ class Cluster:
         self._heard: dict[bytes, float] = {}
         self.dropped = 0
         """Frames from another board, for another server, or from a copy of this one."""
-        self._digests: dict[int, dict[bytes, bytes]] = {}
-        """By entry and server."""
+        self.digests: Final = Digests(member)
         self._latest = (0, b"")
         self._told = 0
         self.is_unfit = True
@@ -173,7 +89,7 @@ class Cluster:
         else:
             self._heard[frame.sender] = now.monotonic
             if frame.entry:
-                self._compare(frame.entry, frame.sender, frame.digest)
+                self.digests.record(frame.entry, frame.sender, frame.digest)
             if frame.unfit:
                 self._unfit[frame.sender] = now.monotonic
             elif self._unfit:
@@ -215,30 +131,7 @@ class Cluster:
                     )
         self._silent = silent
 
-    # Digests
-
-    def reached(self, entry: int, digest: bytes) -> None:
+    def announce_digest(self, entry: int, digest: bytes) -> None:
+        """Record this server's digest at an entry, and send it to all peers at the end of the turn."""
         self._latest = entry, digest
-        self._compare(entry, self._member, digest)
-
-    def _compare(self, entry: int, member: bytes, digest: bytes) -> None:
-        self._digests.setdefault(entry, {})[member] = digest
-        while len(self._digests) > DIGESTS_KEPT:
-            del self._digests[min(self._digests)]
-
-    def difference(self) -> tuple[int, bool] | None:
-        """An entry at which another server has different data, and whether a majority has the same different data; None: no entry."""
-        counted = {seat.member for seat in self.roster.voters or self.roster.members}
-        found = None
-        for entry, digests in self._digests.items():
-            own = digests.get(self._member)
-            others = Counter(
-                digest
-                for member, digest in digests.items()
-                if own is not None and digest != own and member in counted
-            )
-            if others:
-                found = entry, max(others.values()) > len(counted) // 2
-                if found[1]:
-                    break
-        return found
+        self.digests.record(entry, self._member, digest)

@@ -1,0 +1,48 @@
+"""Detects diverged data by comparing digests between servers.
+
+Every server computes a digest of its data at each entry whose index is a multiple of :data:`DIGEST_INTERVAL_ENTRIES`, and sends it to its
+peers. A server stops if a majority agrees on a different digest. If only a minority differs, those servers stop by themselves.
+"""
+
+from collections import Counter
+from typing import Final
+
+from bulletin.core.log.membership import Roster
+
+DIGEST_INTERVAL_ENTRIES: Final = 1024
+
+DIGESTS_KEPT: Final = 64
+
+
+class Digests:
+    """The most recent digests of all servers.
+
+    :param member: the id of this server.
+    """
+
+    def __init__(self, member: bytes) -> None:
+        self._member: Final = member
+        self._digests: dict[int, dict[bytes, bytes]] = {}
+        """The digests by entry index and member id."""
+
+    def record(self, entry: int, member: bytes, digest: bytes) -> None:
+        self._digests.setdefault(entry, {})[member] = digest
+        while len(self._digests) > DIGESTS_KEPT:
+            del self._digests[min(self._digests)]
+
+    def find_mismatch(self, roster: Roster) -> tuple[int, bool] | None:
+        """An entry at which another server has different data, and whether a majority has the same different data; None: no entry."""
+        counted = {seat.member for seat in roster.voters or roster.members}
+        found = None
+        for entry, digests in self._digests.items():
+            own = digests.get(self._member)
+            others = Counter(
+                digest
+                for member, digest in digests.items()
+                if own is not None and digest != own and member in counted
+            )
+            if others:
+                found = entry, max(others.values()) > len(counted) // 2
+                if found[1]:
+                    break
+        return found

@@ -1,0 +1,23 @@
+"""Checks at startup that a data directory belongs to the server that opens it."""
+
+from bulletin.core.log.membership import Roster
+from bulletin.core.store.interface import Opened
+
+
+def identity_refusal(opened: Opened, name: str, *, etcd: bool = False) -> str | None:
+    """Why a server must not start with the data on its disk, or None if it may.
+
+    A directory belongs to one server, whose name never changes; its endpoint may.
+
+    :param opened: the data on its disk.
+    :param etcd: whether the server was told that the log is in etcd.
+    """
+    if opened.document is None or opened.board is None:
+        return None
+    roster = Roster.at(opened.document, opened.board.marks.roster)
+    if not roster.voters and not etcd:
+        return "The log of this board is in etcd. Start it with --log, as before."
+    own = roster.find(opened.member)
+    if own is not None and own.name != name:
+        return f"The data directory belongs to server {own.name!r}. Use that as --name, or choose another --data."
+    return None
