@@ -19,7 +19,9 @@ from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
-from bulletin.core.server.server import Server as Replica, ServerSettings
+from bulletin.core.server.replica import Replica
+from bulletin.core.server.server import Server as Core
+from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.interface import StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
@@ -40,7 +42,7 @@ class Server:
         self.life = 0
         self.running = False
         self.paused = False
-        self.replica: Replica
+        self.core: Core
         self.store: SimulatedStore
         self.waiting: list[tuple[Callable[..., None], tuple[Any, ...]]] = []
         self.events: list[str] = []
@@ -68,7 +70,7 @@ class Server:
             return
         self.events.extend(opened.notes)
         self.reached = {}
-        self.replica = Replica(
+        self.core = Core(
             ServerSettings(
                 self.name,
                 self.endpoint,
@@ -126,13 +128,18 @@ class Server:
             self._from_disk(self.life, function, *arguments)
 
     @property
+    def replica(self) -> Replica:
+        assert self.core.replica is not None, f"{self.name} has no data"
+        return self.core.replica
+
+    @property
     def installs(self) -> int:
         """How often it has taken over another server's tables."""
         return sum("copied all data" in text for text in self.events)
 
     @property
     def leads(self) -> bool:
-        return self.running and not self.replica.is_empty and self.replica.log.leads
+        return self.running and self.core.replica is not None and self.replica.log.leads
 
     def input(self, function: Callable[..., None], *arguments: Any) -> None:
         """Something comes in: now, or when the process goes on."""
@@ -147,7 +154,7 @@ class Server:
         if life != self.life:
             return
         if not self.paused:
-            self.input(self.replica.tick)
+            self.input(self.core.tick)
         self.cluster.after(TICK_SECONDS, self._tick, life)
 
     def _soon(self, life: int, turn: Callable[[], None]) -> Callable[[], object]:
@@ -328,7 +335,7 @@ class Cluster:
         return next((server for server in self.alive if server.leads), None)
 
     def unready(self) -> list[str]:
-        return [reason for server in self.alive if (reason := server.replica.unready()) is not None]
+        return [reason for server in self.alive if (reason := server.core.unready()) is not None]
 
     def form(self) -> None:
         """Start all, and wait until all are ready, and the broker knows that."""
@@ -357,7 +364,7 @@ class Cluster:
             ("peer", sender.name, target.name),
             0.0002,
             0.002,
-            lambda: target.input(lambda: target.replica.from_peer([frame])),
+            lambda: target.input(lambda: target.core.from_peer([frame])),
         )
 
     def to_broker(self, sender: Server, frame: bytes) -> None:
@@ -387,7 +394,7 @@ class Cluster:
         if frozenset((name, "broker")) not in self.cut:
 
             def arrive() -> None:
-                server.input(lambda: server.replica.from_broker(0, [frame]))
+                server.input(lambda: server.core.from_broker(0, [frame]))
 
             self.in_order(("server", name), 0.0002, 0.001, arrive)
         return True
@@ -402,9 +409,7 @@ class Cluster:
             server = self.names[route[0].decode()]
             self.after(
                 0.001,
-                lambda server=server, frame=frame: server.input(
-                    lambda: server.replica.from_reference([frame])
-                ),
+                lambda server=server, frame=frame: server.input(lambda: server.core.from_reference([frame])),
             )
 
     def _roles(self) -> None:

@@ -53,7 +53,7 @@ class AccountsTestCase(SynchronousTestCase):
         replies = []
         body = json.dumps({"service": service, "data": data}).encode()
         server = self.cluster.leader
-        server.input(server.replica.ask, body, replies.append)
+        server.input(server.core.ask, body, replies.append)
         self.cluster.until(lambda: replies)
         return json.loads(replies[0])["data"]
 
@@ -171,7 +171,7 @@ class PasswordTests(AccountsTestCase):
         lost, kept = self.token("ana"), self.token("ana")
         self.done("publish", user="ana", channel="geral", message="um", token=lost)
         self.cluster.settle()
-        requests = [server.replica.requests for server in self.cluster.servers]
+        requests = [server.core.requests for server in self.cluster.servers]
         tokens = requests[0].board.settings.all_of(TOKEN, "ana").items()
         before = [SettingRow(TOKEN, "ana", which, value) for which, value in tokens]
         self.done("set", user="ana", setting="ficha", which=token_id(lost), token=kept)
@@ -628,7 +628,7 @@ class RetentionTests(AccountsTestCase):
 
     def test_a_machine_whose_clock_is_a_year_ahead(self):
         self.patch(
-            self.cluster.leader.replica,
+            self.cluster.leader.core,
             "_now",
             lambda: attrs.evolve(self.cluster.now, wall=self.cluster.now.wall + 365 * retention.DAY),
         )

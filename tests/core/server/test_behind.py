@@ -1,6 +1,6 @@
 """Servers that were away for longer than the log reaches back: whole boards in memory, with logs of a few entries."""
 
-from bulletin.core.server import server as module
+from bulletin.core.server import replica
 from bulletin.core.server.membership import Answer, ListServers
 from bulletin.simulation import store
 from tests.core.server.case import BoardTestCase
@@ -12,7 +12,7 @@ class BehindTests(BoardTestCase):
 
     def setUp(self) -> None:
         self.patch(Cluster, "retain_seconds", 0.6)
-        self.patch(module, "TRIM_SECONDS", 0.5)
+        self.patch(replica, "TRIM_SECONDS", 0.5)
 
     def publish(self, cluster: Cluster, count: int, tag: str) -> None:
         super().publish(cluster, count, tag)
@@ -62,7 +62,7 @@ class BehindTests(BoardTestCase):
             cluster.ask("publish", user="ana", canal="geral", message="x", segredo="s", id=f"x{seq}")
             cluster.ask("delete", user="ana", canal="geral", seq=60 + seq, segredo="s")
             cluster.run(0.2)
-        self.assertIsNone(victim.replica.unready())
+        self.assertIsNone(victim.core.unready())
         self.assertEqual(victim.installs, 1)
 
     def test_administrators_are_answered_while_tables_are_taken_over(self) -> None:
@@ -73,7 +73,7 @@ class BehindTests(BoardTestCase):
         victim.start()
         answers: list[Answer] = []
         for _ in range(300):
-            victim.replica.administer(ListServers(), answers.append)
+            victim.core.administer(ListServers(), answers.append)
             cluster.run(0.005)
         self.assertEqual(victim.installs, 1)
         cluster.run(6.0)
@@ -150,7 +150,7 @@ class BehindTests(BoardTestCase):
 class SlightlyBehindTests(BoardTestCase):
     def test_a_leader_dies_after_texts_were_deleted(self) -> None:
         """The next one's log has what the last server lacks.  Otherwise there would be no majority until that has copied all tables."""
-        self.patch(module, "TRIM_SECONDS", 1.0)
+        self.patch(replica, "TRIM_SECONDS", 1.0)
         for seed in (3, 6, 7, 8):
             cluster = self.cluster(seed)
             end, seq = cluster.time + 2.0 + cluster.rng.random(), 0

@@ -1,7 +1,7 @@
 """What the log keeps for absent servers, and snapshot transfers that are slow or lack room."""
 
 from bulletin.core.limits import MIB, RETAIN_SECONDS
-from bulletin.core.server import server as servers, snapshot_transfer
+from bulletin.core.server import replica, snapshot_transfer
 from bulletin.simulation import store
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import Cluster
@@ -29,9 +29,9 @@ class RetentionTests(CatchUpCase):
         self.post_and_delete(cluster)
         cluster.run(300.0)
         leader = cluster.leader
-        leader.input(leader.replica.measured, 10 * MIB, 0)  # it hands over
+        leader.input(leader.core.measured, 10 * MIB, 0)  # it hands over
         cluster.until(lambda: cluster.leader not in {None, leader})
-        leader.input(leader.replica.measured, 2**40, 0)
+        leader.input(leader.core.measured, 2**40, 0)
         cluster.run(300.0)
         absent.start()
         cluster.settle()
@@ -60,7 +60,7 @@ class RetentionTests(CatchUpCase):
         self.assertEqual(absent.installs, 0)
 
     def test_the_log_stays_within_its_budget(self):
-        self.patch(servers, "LOG_BUDGET_BYTES", 5000)
+        self.patch(replica, "LOG_BUDGET_BYTES", 5000)
         cluster = self.cluster()
         absent = self.kill_follower(cluster)
         self.publish(cluster, 100, "away")
@@ -102,23 +102,23 @@ class TransferTests(CatchUpCase):
             board.run(2.0)
             receiver.free_disk()
             board.run(0.005)
-            reasons.append(receiver.replica.unready() or "")
+            reasons.append(receiver.core.unready() or "")
         self.assertGreater(board.time, begun + 90)
         board.settle()
         self.assertEqual(receiver.installs, 1)
-        self.assertEqual(receiver.replica.counters.events["snapshots_abandoned"], 0)
+        self.assertEqual(receiver.core.counters.events["snapshots_abandoned"], 0)
         self.assertTrue(any(reason.startswith(snapshot_transfer.RECEIVING) for reason in reasons))
 
     def test_a_receiver_without_room_says_so_and_holds_no_entries(self):
         board, receiver = self.board, self.receiver
         receiver.start()
-        receiver.replica.measured(16 * MIB, 0)
+        receiver.core.measured(16 * MIB, 0)
         board.run(2.0)
         self.post_and_delete(board, "a second mistake")
         board.run(45.0)
-        self.assertStartsWith(receiver.replica.unready(), snapshot_transfer.NO_ROOM)
+        self.assertStartsWith(receiver.core.unready(), snapshot_transfer.NO_ROOM)
         self.assertNotIn(b"a second mistake", self.log_of(board.leader))
-        receiver.replica.measured(2**40, 0)
+        receiver.core.measured(2**40, 0)
         board.settle()
         self.assertEqual(len(board.digests()), 1)
 

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.limits import FRAME_BYTES_MAX, MIB
-from bulletin.core.server import server as server_module
+from bulletin.core.server import replica
 from bulletin.core.wire.broker import (
     SUCCESS,
     TO_BROKER,
@@ -39,7 +39,7 @@ class FormationTests(SynchronousTestCase):
     def test_three_empty_servers_found_one_cluster_and_elect_a_leader(self) -> None:
         cluster = Cluster(1)
         cluster.form()
-        documents = {server.replica.formation.document for server in cluster.servers}
+        documents = {server.core.formation.document for server in cluster.servers}
         self.assertEqual(len(documents), 1)
         self.assertEqual(sum(server.leads for server in cluster.servers), 1)
 
@@ -47,7 +47,7 @@ class FormationTests(SynchronousTestCase):
         cluster = Cluster(2)
         cluster.start(*cluster.servers[:2])
         cluster.run(8.0)
-        self.assertTrue(all(server.replica.formation.document is None for server in cluster.alive))
+        self.assertTrue(all(server.core.formation.document is None for server in cluster.alive))
         self.assertTrue(any("3" in text for server in cluster.alive for text in server.events))
         self.assertEqual(len(cluster.unready()), 2)
         cluster.start(cluster.servers[2])
@@ -150,9 +150,9 @@ class RequestTests(SynchronousTestCase):
         prefix = b"another!"
         data = {"user": "ana", "channel": "geral", "message": "oi"}
         request = Request(prefix + bytes(8), 1, 4000, msgpack.packb({"service": "publish", "data": data}))
-        session = follower.replica.brokers.session
+        session = follower.core.brokers.session
         for message in (BrokerHeartbeat(prefix, 1, 1.0), Requests(session, (request,), 1, 1.0)):
-            follower.input(follower.replica.from_broker, 0, [TO_SERVER.encode(message)])
+            follower.input(follower.core.from_broker, 0, [TO_SERVER.encode(message)])
         self.cluster.run(0.5)
         self.assertEqual(replies, [(follower, request.id, SUCCESS)])
 
@@ -211,7 +211,7 @@ class RequestTests(SynchronousTestCase):
         answer = self.cluster.ask("history", canal="geral", leitura="local")
         self.assertEqual(answer["status"], "sucesso")
         self.assertEqual(self.cluster.ask("channels", leitura="local")["channels"], ["geral"])
-        self.assertIn("no leader", lonely.replica.unready())
+        self.assertIn("no leader", lonely.core.unready())
 
     def test_clocks_rise_and_stay_equal_everywhere(self) -> None:
         posts = [
@@ -338,14 +338,14 @@ class FailureTests(SynchronousTestCase):
             cluster = self.form(seed)
             victim = cluster.leader
             assert victim is not None
-            before = victim.replica.brokers.session
+            before = victim.core.brokers.session
             cluster.after(0.4, victim.pause)
             cluster.after(2.4, victim.resume)
             asked = self.load(cluster, 3.0)
             self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
             self.check_pause(asked, 2.0)
             self.check_history(cluster, asked)
-            self.assertGreater(victim.replica.brokers.session, before)
+            self.assertGreater(victim.core.brokers.session, before)
             cluster.settle()
             self.assertEqual(len(cluster.digests()), 1)
 
@@ -379,7 +379,7 @@ class FailureTests(SynchronousTestCase):
             self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
             self.check_pause(asked, 2.5)
             self.assertFalse(victim.leads)
-            self.assertIn("disk", victim.replica.unready())
+            self.assertIn("disk", victim.core.unready())
             reads = [cluster.send("history", canal="geral") for _ in range(6)]
             cluster.until(lambda reads=reads: all(read.answered_at is not None for read in reads), 1.0)
             self.assertTrue(all(read.ok for read in reads))
@@ -412,7 +412,7 @@ class FailureTests(SynchronousTestCase):
         cluster = self.form(60)
         victim = cluster.leader
         assert victim is not None
-        cluster.after(0.5, victim.input, victim.replica.measured, 0, 0)
+        cluster.after(0.5, victim.input, victim.core.measured, 0, 0)
         asked = self.load(cluster, 1.5)
         self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
         self.assertFalse(victim.leads)
@@ -473,8 +473,8 @@ class FailureTests(SynchronousTestCase):
         ids = [bytes(8) + number.to_bytes(8, "big") for number in range(12)]
         body = msgpack.packb({"service": "login", "data": {"user": "bia"}, "other": bytes(MIB - 100)})
         for id_ in ids:
-            message = Requests(follower.replica.brokers.session, (Request(id_, 1, 4000, body),), 1, 1.0)
-            follower.input(follower.replica.from_broker, 0, [TO_SERVER.encode(message)])
+            message = Requests(follower.core.brokers.session, (Request(id_, 1, 4000, body),), 1, 1.0)
+            follower.input(follower.core.from_broker, 0, [TO_SERVER.encode(message)])
         cluster.run(1.0)
         self.assertGreater(sum(sizes), 12 * (MIB - 100))
         self.assertLess(max(sizes), FRAME_BYTES_MAX)
@@ -494,13 +494,13 @@ class FailureTests(SynchronousTestCase):
             cluster = self.form(seed)
             leaving = cluster.leader
             assert leaving is not None
-            cluster.after(0.3, lambda leaving=leaving, cluster=cluster: leaving.replica.drain())
+            cluster.after(0.3, lambda leaving=leaving, cluster=cluster: leaving.core.drain())
             asked = self.load(cluster, 1.0)
             self.assertTrue(all(one.ok for one in asked))
             self.check_pause(asked, 0.5)
-            self.assertTrue(leaving.replica.is_drained(cluster.now))
+            self.assertTrue(leaving.core.is_drained(cluster.now))
             self.assertFalse(leaving.leads)
-            self.assertIn("stopping", leaving.replica.unready())
+            self.assertIn("stopping", leaving.core.unready())
             leaving.kill()
             self.check_history(cluster, asked)
 
@@ -510,13 +510,13 @@ class FailureTests(SynchronousTestCase):
         away.kill()
         asked = self.load(cluster, 4.0)
         away.start()
-        cluster.until(lambda: away.replica.unready() is None)
+        cluster.until(lambda: away.core.unready() is None)
         self.assertEqual(away.replica.applied, cluster.leader.replica.applied)
         page = cluster.through(away, "history", canal="geral", leitura="local", limite=1)
         self.assertEqual(seqs(page), [len(asked)])
 
     def test_a_state_that_differs_from_the_majoritys_stops_its_server(self) -> None:
-        self.patch(server_module, "DIGEST_INTERVAL_ENTRIES", 16)
+        self.patch(replica, "DIGEST_INTERVAL_ENTRIES", 16)
         cluster = self.form(110)
         victim = next(server for server in cluster.servers if not server.leads)
         victim.replica.board._digest = b"\1" * 32
@@ -545,5 +545,5 @@ class FailureTests(SynchronousTestCase):
             cluster.leader.kill()
             self.load(cluster, 0.1, answered=False)
             cluster.run(2.0)
-            digests.append((cluster.digests(), [server.replica.lamport.value for server in cluster.alive]))
+            digests.append((cluster.digests(), [server.core.lamport.value for server in cluster.alive]))
         self.assertEqual(digests[0], digests[1])

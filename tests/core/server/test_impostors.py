@@ -43,14 +43,14 @@ class Impostors(SynchronousTestCase):
         self.patch(Server, "malformed", lambda server, whose: None)
         cluster = Cluster(seed)
         cluster.form()
-        document = cluster.servers[0].replica.document
+        document = cluster.servers[0].core.formation.document
         ids = {seat.name: seat.member for seat in document.members}
         for number, messages, waits in steps:
             server, other = cluster.servers[number], cluster.servers[(number + 1) % 3]
             frame = peers.Frame(
                 document.cluster, ids[other.name], ids[server.name], 5, False, 0, b"", messages
             )
-            server.input(server.replica.from_peer, [peers.encode(frame)])
+            server.input(server.core.from_peer, [peers.encode(frame)])
             cluster.run(0.05 if waits else 0.005)
         cluster.run(1.0)
         for server in cluster.servers:

@@ -13,7 +13,7 @@ class InputTests(SynchronousTestCase):
         self.cluster = Cluster(3, size=1)
         self.cluster.form()
         (self.server,) = self.cluster.servers
-        self.replica = self.server.replica
+        self.core = self.server.core
         self.complaints: list[str] = []
         self.patch(self.server, "malformed", self.complaints.append)
 
@@ -26,17 +26,17 @@ class InputTests(SynchronousTestCase):
             [b"a", b"b"],
             [TO_BROKER.encode(Replies((), 1, 1.0))],
         ):
-            self.replica.from_broker(0, parts)
+            self.core.from_broker(0, parts)
         for parts in ([], [b""], [b"{}"], [b"a", b"b"]):
-            self.replica.from_peer(parts)
-            self.replica.from_reference(parts)
-        self.replica.unexpected([b"hello"])
-        self.assertEqual(self.replica.counters.malformed, {"brokers": 5, "peers": 5, "reference": 4})
+            self.core.from_peer(parts)
+            self.core.from_reference(parts)
+        self.core.unexpected([b"hello"])
+        self.assertEqual(self.core.counters.malformed, {"brokers": 5, "peers": 5, "reference": 4})
         self.assertEqual(len(self.complaints), 14)
         self.cluster.run(0.5)
         self.assertEqual(self.server.replica.applied, before)
 
-    def break_it(self, name: str) -> None:
+    def break_it(self, owner: object, name: str) -> None:
         """An invariant does not hold; the server stops, and says and stores nothing more."""
 
         def broken(*_arguments: object) -> None:
@@ -44,23 +44,23 @@ class InputTests(SynchronousTestCase):
 
         reasons: list[str] = []
         self.patch(self.server, "broken", lambda: reasons.append("broken"))
-        self.patch(self.replica, name, broken)
+        self.patch(owner, name, broken)
         asked = self.cluster.send("login", user="ana")
         self.cluster.run(1.0)
         self.assertEqual((reasons, self.server.fatal), (["broken"], BROKEN))
         self.assertIsNone(asked.answered_at)
-        self.assertTrue(self.replica.is_stopped)
+        self.assertTrue(self.core.is_stopped)
 
     def test_an_exception_in_an_input_stops_the_server(self) -> None:
-        self.break_it("_take")
+        self.break_it(self.core.router, "accept")
 
     def test_so_does_one_in_a_turn(self) -> None:
-        self.break_it("_turn")
+        self.break_it(self.core, "_turn")
 
     def test_a_failure_of_the_disk_stops_it_before_its_next_turn(self) -> None:
         asked = self.cluster.send("login", user="ana")
-        self.replica.disk_failed(StoreError("The disk is gone."))
-        self.replica.disk_failed(StoreError("Again."))
+        self.core.disk_failed(StoreError("The disk is gone."))
+        self.core.disk_failed(StoreError("Again."))
         self.cluster.run(1.0)
         self.assertEqual(self.server.fatal, "The disk is gone.")
         self.assertIsNone(asked.answered_at)

@@ -12,7 +12,7 @@ class Joining(BoardTestCase):
     def ask(self, server: Server, question):
         """Ask as an administrator of a server, and wait for the answer."""
         answers = []
-        server.input(server.replica.administer, question, answers.append)
+        server.input(server.core.administer, question, answers.append)
         self.board.until(lambda: bool(answers))
         return answers[0]
 

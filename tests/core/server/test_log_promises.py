@@ -61,7 +61,7 @@ class LogPromiseTests(BoardTestCase):
         for voter in cluster.servers[:3]:
             voter.kill()
         cluster.run(3.0)
-        self.assertIsNone(non_voter.replica.leader)
+        self.assertIsNone(non_voter.core.leader)
         self.assertEqual(cluster.ask("publish", canal="geral", user="ana", message="x")["erro"], "sem_lider")
 
     def test_an_old_copy_does_not_vote_after_a_restart(self):
@@ -84,7 +84,7 @@ class LogPromiseTests(BoardTestCase):
 
 class FailoverTests(BoardTestCase):
     def close_link(self, cluster, server, peer):
-        cluster.after(0.002 * cluster.rng.random(), server.replica.link_changed, peer.disk.member, False)
+        cluster.after(0.002 * cluster.rng.random(), server.core.link_changed, peer.disk.member, False)
 
     def test_closed_connections_elect_a_leader_without_a_timeout(self):
         for size in (3, 4, 5):
@@ -112,7 +112,7 @@ class FailoverTests(BoardTestCase):
             self.close_link(cluster, follower, leader)
             self.publish(cluster, 1, f"{number}-")
             cluster.run(0.3 * cluster.rng.random())
-            follower.replica.link_changed(leader.disk.member, True)
+            follower.core.link_changed(leader.disk.member, True)
             cluster.run(0.3 * cluster.rng.random())
         self.assertEqual((cluster.leader, leader.replica.log.term), (leader, term))
 
@@ -122,8 +122,8 @@ class FailoverTests(BoardTestCase):
         term = leader.replica.log.term
         for _ in range(20):
             for follower in followers_of(cluster):
-                follower.replica.link_changed(leader.disk.member, False)
+                follower.core.link_changed(leader.disk.member, False)
                 cluster.run(0.02)
-                follower.replica.link_changed(leader.disk.member, True)
+                follower.core.link_changed(leader.disk.member, True)
                 cluster.run(0.1 * cluster.rng.random())
         self.assertEqual((cluster.leader, leader.replica.log.term), (leader, term))

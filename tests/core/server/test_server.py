@@ -4,7 +4,7 @@ import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.brokers import PATIENCE
-from bulletin.core.server.server import BACKLOG_BYTES
+from bulletin.core.server.replica import BACKLOG_BYTES_MAX
 from bulletin.core.wire.broker import (
     LATER,
     REFUSAL,
@@ -26,7 +26,7 @@ class ServerTests(SynchronousTestCase):
         self.cluster = Cluster(7, size=1)
         self.cluster.form()
         (self.server,) = self.cluster.servers
-        self.replica = self.server.replica
+        self.core = self.server.core
         self.told: list[ToBroker] = []
         self.patch(self.cluster, "to_broker", lambda server, frame: self.told.append(TO_BROKER.decode(frame)))
         self.number = 0
@@ -37,8 +37,8 @@ class ServerTests(SynchronousTestCase):
         return Request(self.cluster.prefix + self.number.to_bytes(8, "big"), attempt, left, body)
 
     def deliver(self, *requests: Request, session: int | None = None) -> None:
-        message = Requests(session or self.replica.brokers.session, requests, 1, 1.0)
-        self.server.input(self.replica.from_broker, 0, [TO_SERVER.encode(message)])
+        message = Requests(session or self.core.brokers.session, requests, 1, 1.0)
+        self.server.input(self.core.from_broker, 0, [TO_SERVER.encode(message)])
 
     def congest(self, waiting: int) -> None:
         """So many bytes wait for the disk."""
@@ -57,7 +57,7 @@ class ServerTests(SynchronousTestCase):
 
     def test_a_full_disk_says_nothing_of_an_earlier_attempt(self) -> None:
         """That one may have reached the log through another server."""
-        self.replica.measured(0, 0)
+        self.core.measured(0, 0)
         self.deliver(self.request(attempt=1), self.request(attempt=2))
         self.cluster.run(0.1)
         self.assertEqual([*map(self.code, self.replies())], [("disco_cheio", True), ("disco_cheio", False)])
@@ -91,20 +91,20 @@ class ServerTests(SynchronousTestCase):
         self.assertIn("replicado", self.server.events[-1])
 
     def test_requests_of_an_earlier_session_are_dropped(self) -> None:
-        self.replica.brokers.renew()
-        self.deliver(self.request(), session=self.replica.brokers.session - 1)
+        self.core.brokers.renew()
+        self.deliver(self.request(), session=self.core.brokers.session - 1)
         self.cluster.run(0.5)
-        self.assertEqual((self.replies(), self.replica.counters.dropped["requests"]), ([], 1))
+        self.assertEqual((self.replies(), self.core.counters.dropped["requests"]), ([], 1))
 
     def test_standing_still_begins_a_new_session_before_anything_that_waited_is_looked_at(self) -> None:
-        session = self.replica.brokers.session
+        session = self.core.brokers.session
         self.server.pause()
         self.cluster.run(PATIENCE + 0.1)
         self.deliver(self.request())
         self.server.resume()
         self.cluster.run(0.5)
         self.assertEqual(self.replies(), [])
-        self.assertEqual(self.replica.brokers.session, session + 1)
+        self.assertEqual(self.core.brokers.session, session + 1)
         first = self.told[0]
         assert isinstance(first, ServerHeartbeat)
         self.assertEqual((first.session, first.accepts), (session + 1, True))
@@ -114,25 +114,25 @@ class ServerTests(SynchronousTestCase):
 
     def test_standing_still_while_it_takes_nothing_begins_a_new_session_too(self) -> None:
         """What was on its way when the server turned away is somebody else's by the time that it takes requests again."""
-        session = self.replica.brokers.session
-        self.congest(BACKLOG_BYTES + 1)
+        session = self.core.brokers.session
+        self.congest(BACKLOG_BYTES_MAX + 1)
         self.cluster.run(0.2)
         self.server.pause()
         self.cluster.run(PATIENCE + 0.1)
         self.congest(0)
-        self.server.input(self.replica.tick)
+        self.server.input(self.core.tick)
         self.deliver(self.request(), session=session)
         self.server.resume()
-        self.assertTrue(self.replica.brokers.accepting)
+        self.assertTrue(self.core.brokers.accepting)
         self.cluster.run(0.5)
-        self.assertEqual((self.replies(), self.replica.counters.dropped["requests"]), ([], 1))
+        self.assertEqual((self.replies(), self.core.counters.dropped["requests"]), ([], 1))
 
     def test_an_administrator_is_answered_after_a_pause_too(self) -> None:
         """No other server has these requests."""
         replies: list[bytes] = []
         for service, data in (("users", {}), ("set", {"setting": "politica", "value": "aberto"})):
             body = msgpack.packb({"service": service, "data": data})
-            self.server.input(self.replica.ask, body, replies.append)
+            self.server.input(self.core.ask, body, replies.append)
         self.server.pause()
         self.cluster.run(PATIENCE + 0.1)
         self.server.resume()
@@ -140,15 +140,15 @@ class ServerTests(SynchronousTestCase):
         self.assertEqual(len(replies), 2)
 
     def test_a_shorter_pause_does_not(self) -> None:
-        session = self.replica.brokers.session
+        session = self.core.brokers.session
         self.server.pause()
         self.cluster.run(PATIENCE - 0.1)
         self.server.resume()
         self.cluster.run(0.2)
-        self.assertEqual(self.replica.brokers.session, session)
+        self.assertEqual(self.core.brokers.session, session)
 
     def test_a_congested_disk_turns_requests_away_until_it_is_better(self) -> None:
-        self.congest(BACKLOG_BYTES + 1)
+        self.congest(BACKLOG_BYTES_MAX + 1)
         self.cluster.run(0.3)
         self.assertIn(False, self.accepts())
         self.deliver(self.request(), self.request(attempt=2))
@@ -156,7 +156,7 @@ class ServerTests(SynchronousTestCase):
         first, second = self.replies()
         self.assertEqual((first.result, self.code(first)), (LATER, ("sem_servidores", True)))
         self.assertEqual((second.result, self.code(second)), (LATER, ("sem_servidores", False)))
-        self.assertIn("disk", self.replica.unready() or "")
+        self.assertIn("disk", self.core.unready() or "")
         self.congest(0)
         self.told.clear()
         self.cluster.run(0.3)
@@ -164,13 +164,13 @@ class ServerTests(SynchronousTestCase):
 
     def test_draining(self) -> None:
         self.deliver(self.request())
-        self.server.input(self.replica.drain)
-        self.assertFalse(self.replica.is_drained(self.cluster.now))
+        self.server.input(self.core.drain)
+        self.assertFalse(self.core.is_drained(self.cluster.now))
         self.deliver(self.request())
         self.cluster.run(0.5)
         self.assertEqual([reply.result for reply in self.replies()], [LATER, SUCCESS])
         self.assertFalse(self.accepts()[0])
-        self.assertTrue(self.replica.is_drained(self.cluster.now))
+        self.assertTrue(self.core.is_drained(self.cluster.now))
 
     def test_what_has_no_time_left_is_handed_back(self) -> None:
         self.deliver(self.request(left=50), self.request("users", left=50, leitura="local"))

@@ -1,0 +1,47 @@
+"""Tracks free disk space, and decides when the disk is too full for writes."""
+
+from math import inf
+from typing import Final
+
+from bulletin.core.limits import (
+    MIB,
+)
+from bulletin.core.server.notices import Notices
+
+
+class DiskSpace:
+    """The latest measurement of the server's disk.
+
+    :param free_min: the free bytes below which the disk counts as full. It stays full until twice as much is free.
+    """
+
+    def __init__(self, free_min: int, notices: Notices) -> None:
+        self._free_min: Final = free_min
+        self._notices: Final = notices
+        self.free: int | None = None
+        """The free bytes on the disk, or None before the first measurement."""
+        self.used: int | None = None
+        """The size of the data directory in bytes, or None before the first measurement."""
+        self.is_full = False
+
+    def update(self, free: int, used: int) -> None:
+        """Record a measurement, and tell the operator if the disk has become full or has room again."""
+        self.free, self.used = free, used
+        is_full = free < (2 * self._free_min if self.is_full else self._free_min)
+        if is_full is not self.is_full:
+            self.is_full = is_full
+            if is_full:
+                self._notices.say(self.full_message, urgent=True)
+            else:
+                self._notices.say("The disk has room again.")
+
+    def room_for_snapshot(self) -> float:
+        """Return how many bytes a received snapshot may take, leaving enough space for a restart."""
+        return inf if self.free is None else self.free - self._free_min // 4
+
+    @property
+    def full_message(self) -> str:
+        needed = 2 * self._free_min // MIB
+        return (
+            f"The disk is nearly full, so this server takes no writes. Free space until it has {needed} MiB."
+        )

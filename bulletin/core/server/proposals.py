@@ -1,0 +1,85 @@
+"""Batches commands into log entries, and completes their requests once the entries are applied."""
+
+from collections.abc import Hashable, Sequence
+from typing import Any, Final
+
+from bulletin.core.board.outcome import Amended, Outcome, StreamKind
+from bulletin.core.board.permissions import is_secret
+from bulletin.core.board.state_machine import Board
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import Refusal
+from bulletin.core.limits import (
+    KIB,
+)
+from bulletin.core.log.interface import (
+    EntryKind,
+    Log,
+    encode_batch,
+    split_batch,
+)
+from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.similar_names import suggesting
+from bulletin.core.server.steps import Request
+from bulletin.core.wire.requests import (
+    Amend,
+    React,
+    Set,
+    Write,
+    result_of,
+)
+
+ENTRY_BYTES_MAX: Final = 128 * KIB
+"""The maximum total size of the commands that are batched into one entry."""
+
+
+class Proposals:
+    """The writes that this server has accepted and that are not yet applied.
+
+    :param finished: receives each request with its result.
+    """
+
+    def __init__(self, publisher: Publisher, finished: list[tuple[Request, Any]]) -> None:
+        self._publisher: Final = publisher
+        self._finished: Final = finished
+        self.queued: list[tuple[Request, bytes]] = []
+        """The commands for the next log entry, each with its request."""
+        self.in_flight: dict[Hashable, Sequence[Request]] = {}
+        """The requests of each proposed entry, one per command, by the entry's ticket."""
+
+    def propose(self, log: Log) -> None:
+        """Append the queued commands to the log, as far as it accepts them."""
+        queued, self.queued = self.queued, []
+        start = 0
+        for batch in split_batch([command for _, command in queued], ENTRY_BYTES_MAX) if queued else ():
+            ticket = log.propose(EntryKind.OPERATIONS, encode_batch(batch))
+            if ticket is None:
+                break
+            self.in_flight[ticket] = [request for request, _ in queued[start : start + len(batch)]]
+            start += len(batch)
+        self.queued = queued[start:]
+
+    def complete(self, request: Request, outcome: Outcome, board: Board, now: Instant) -> None:
+        """Queue the publication and the result of a command that this server proposed and has now applied."""
+        post, settings, operation = outcome.post, board.settings, request.asked
+        if post is not None:
+            is_hidden = settings.restricts and is_secret(settings, post.kind, post.stream)
+            self._publisher.publish(post, now, secret=is_hidden)
+        elif isinstance(operation, Amend | React) and not outcome.answer.code:
+            # Publish even if an earlier attempt made the change: its server may have died before it notified the readers.
+            kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
+            self._publisher.amended(Amended(kind, operation.stream, operation.seq), now)
+        elif isinstance(operation, Set) and operation.channel and not outcome.answer.code:
+            self._publisher.settled(operation.channel, now)
+        assert isinstance(operation, Write)
+        result = result_of(operation, outcome.answer)
+        if isinstance(result, Refusal):
+            result = suggesting(board, operation, result)
+        self._finished.append((request, result))
+
+    def drain(self) -> list[Request]:
+        """Forget all queued and proposed commands, and return their requests."""
+        requests = [request for request, _ in self.queued]
+        for batch in self.in_flight.values():
+            requests += batch
+        self.queued, self.in_flight = [], {}
+        return requests

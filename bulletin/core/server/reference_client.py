@@ -1,0 +1,88 @@
+"""A server's connection to the reference: it carries registration, heartbeats and clock synchronization."""
+
+from typing import Final
+
+from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.server.bootstrap import Formation
+from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.interfaces import Outlets
+from bulletin.core.server.replica import Replica
+from bulletin.core.wire.envelope import Dialect
+from bulletin.core.wire.reference import (
+    Addressed,
+    Adjustment,
+    Condition,
+    LogState,
+    Probe,
+    ReferenceRequest,
+)
+
+
+class ReferenceClient:
+    """Hands the reference's messages to the bootstrap and the clock synchronization, and queues their requests.
+
+    :param uses_etcd: whether the log is in etcd, which then bootstraps the board and lists its servers.
+    """
+
+    def __init__(
+        self,
+        context: ServerContext,
+        bootstrap: Formation,
+        clock_sync: Timekeeping,
+        time: CorrectedClock,
+        *,
+        uses_etcd: bool,
+    ) -> None:
+        self._context: Final = context
+        self._bootstrap: Final = bootstrap
+        self._clock_sync: Final = clock_sync
+        self._time: Final = time
+        self._uses_etcd: Final = uses_etcd
+        self.outbox: list[Addressed] = []
+        """The requests to send at the end of the turn."""
+
+    def receive(
+        self, message: Addressed, replica: Replica | None, transport: Outlets | None, now: Instant
+    ) -> None:
+        """Handle a message from the reference."""
+        self._context.lamport.receive(message.clock)
+        match message.body:
+            case Probe() as probe:
+                # Answer now rather than at the end of the turn, because the reference measures the round trip.
+                answer = self._wrap(self._clock_sync.probed(probe, now), self._context.clock())
+                if transport is not None:
+                    transport.to_reference([answer])
+            case Adjustment() as adjustment:
+                self._clock_sync.adjusted(adjustment, now)
+            case _:
+                self._bootstrap.receive(message, now)
+        listed = () if self._uses_etcd else self._bootstrap.take_listed()
+        if listed and replica is not None:
+            self._context.addresses.hear(listed)
+            replica.membership_manager.hear(listed, now)
+
+    def tick(self, replica: Replica | None, leader: str | None, unready: str | None, now: Instant) -> None:
+        """Queue a registration, a heartbeat or a request for a clock round, if one is due.
+
+        :param leader: the name of the leader, if one is known.
+        :param unready: why the server is not ready, or None.
+        """
+        context, bootstrap = self._context, self._bootstrap
+        condition = Condition(context.settings.version, unready, context.disk.free, context.disk.used)
+        if replica is not None:
+            log, status = replica.log, replica.log.status()
+            state = LogState(log.term, status.last, status.commit, leader)
+            request = bootstrap.tick(now, state, condition, replica.roster if log.leads else None)
+        elif self._uses_etcd:
+            request = None  # The reference must not bootstrap a board.
+        else:
+            request = bootstrap.tick(now, None, condition)
+        if request is not None:
+            self.outbox.append(bootstrap.address(request, context.lamport.tick(), self._time.read(now)))
+        round_request = self._clock_sync.tick(now, heard_at=bootstrap.heard_at, beats=bootstrap.beats)
+        if round_request is not None:
+            self.outbox.append(self._wrap(round_request, now))
+
+    def _wrap(self, request: ReferenceRequest, now: Instant) -> Addressed:
+        return Addressed(request, Dialect.SERVICE, self._context.lamport.tick(), self._time.read(now))

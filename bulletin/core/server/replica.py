@@ -1,0 +1,359 @@
+"""A server's copy of the board: it applies committed entries, writes them to the tables and trims the log.
+
+A server has no replica before the board is bootstrapped or while it installs a snapshot. It creates a new one after each installation.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from bulletin.core.board.history import SearchQuery
+from bulletin.core.board.outcome import Applied, Outcome
+from bulletin.core.board.state_machine import Board
+from bulletin.core.clocks import Instant
+from bulletin.core.limits import (
+    KIB,
+    LOG_BUDGET_BYTES,
+    MIB,
+)
+from bulletin.core.log.interface import (
+    Entry,
+    EntryKind,
+    Log,
+    decode_batch,
+    position_of,
+)
+from bulletin.core.log.membership import Roster
+from bulletin.core.raft.node import Node
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.digests import DIGEST_INTERVAL_ENTRIES
+from bulletin.core.server.interfaces import Outlets
+from bulletin.core.server.membership import Membership, changes
+from bulletin.core.server.peers import Peers
+from bulletin.core.server.reads import Reads
+from bulletin.core.server.snapshot_transfer import (
+    SnapshotReceiver,
+    SnapshotSender,
+    TransferContext,
+)
+from bulletin.core.store.interface import Opened
+
+if TYPE_CHECKING:
+    from bulletin.core.etcd.backend import Etcd
+
+LOCAL_READS_AFTER_SECONDS: Final = 2.0
+"""A server that finds no leader after startup accepts requests after this long, so that it can serve local reads."""
+
+LEADERSHIP_TRANSFER_RETRY_SECONDS: Final = 1.0
+
+COMMANDS_PER_TURN: Final = 1000
+"""The number of commands applied in one turn. A returning server receives thousands at once, and must send heartbeats in between."""
+
+WRITE_DELAY_SECONDS: Final = 0.1
+"""How long new rows are buffered so that they are written in batches. They need no fsync, because the log has their commands."""
+
+WRITE_BATCH_BYTES: Final = 256 * KIB
+
+BACKLOG_BYTES_MAX: Final = 64 * MIB
+"""The server stops applying entries while more than this is waiting to be written to the tables."""
+
+TRIM_SECONDS: Final = 10.0
+"""The interval between two compactions of the log."""
+
+RETAINED_BYTES: Final = 64 * MIB
+"""A log that is larger than this keeps only the entries that a peer is known to need."""
+
+
+class Replica:
+    """The log, the state machine, and everything else that exists only while a server has data.
+
+    :param opened: the data on disk, at startup, after the bootstrap or after a snapshot was installed.
+    :param etcd: the etcd backend that holds the log, or None if the servers replicate it with Raft.
+    :param install_snapshot: called when a complete snapshot has arrived and must replace this replica.
+    """
+
+    def __init__(
+        self,
+        context: ServerContext,
+        opened: Opened,
+        etcd: "Etcd | None",
+        install_snapshot: Callable[[], object],
+        now: Instant,
+    ) -> None:
+        document, tables = opened.document, opened.board
+        assert document is not None
+        assert tables is not None
+        self._context: Final = context
+        self.peers: Final = Peers(document.cluster, context.member, context.addresses, context.notices)
+        self.roster = self._reported_roster = Roster.at(document, tables.marks.roster)
+        self.applied = tables.marks.applied
+        """The index of the last entry applied to the state machine."""
+        self.written = self.applied
+        """The index of the last entry written to the tables."""
+        self.log: Final = self._open_log(opened, etcd)
+        self.board: Final = Board(tables, context.settings.window)
+        self.reads: Final = Reads(self.log, self.board, context.finished)
+        self.membership_manager: Final = Membership(self.log, context.member, self.peers, context.rng)
+        transfer = TransferContext(
+            self.log, context.store, self.peers.tell, context.dispatch, context.counters.events
+        )
+        self.snapshot_sender: Final = SnapshotSender(transfer, self._report_no_room_for_snapshot)
+        self.snapshot_receiver: Final = SnapshotReceiver(
+            transfer, context.disk.room_for_snapshot, install_snapshot
+        )
+        self.is_caught_up = False
+        """Whether this server has applied all entries that were committed before it started."""
+        self._catch_up_index: int | None = None
+        self._is_closed = False
+
+        self._applied_term = opened.term
+        self._unwritten: list[Outcome] = []
+        self._unwritten_bytes = 0
+        self._unwritten_since: float | None = None
+        self._trimmed_at = -inf
+        self._synced_index = 0
+        """The last entry that was durable in the tables at the previous compaction."""
+
+        self._reported_leader: bytes | None = None
+        self._leader_seen_at = now.monotonic
+        self._announced_term = 0
+        self._transfer_tried_at = -inf
+        self._is_transferring_leadership = False
+        """Whether the last attempt to transfer leadership found a successor."""
+
+        context.lamport.restore(tables.marks.clock)
+        self.log.barrier(self._set_catch_up_index)
+        self.peers.roster = self.roster
+        context.addresses.seat(self.roster)
+
+    def _open_log(self, opened: Opened, etcd: "Etcd | None") -> Log:
+        context, send = self._context, self.peers.tell
+        member, retain = context.member, context.settings.retain_seconds
+        if etcd is not None:
+            assert opened.document is not None
+            return etcd.node(member, opened.document, self.roster, self.applied, opened.term, send, retain)
+        assert opened.journal is not None
+        opened.journal.come = context.dispatch
+        return Node(
+            member,
+            opened.journal,
+            self.roster,
+            self.applied,
+            context.rng,
+            lambda: context.clock().monotonic,
+            send,
+            retain,
+            context.counters.events,
+        )
+
+    def _set_catch_up_index(self, index: int) -> None:
+        self._catch_up_index = index
+
+    def close(self) -> None:
+        """Refuse all pending reads and administrative questions, because a snapshot replaces this replica."""
+        self._is_closed = True
+        self.reads.abandon()
+        self.membership_manager.give_up()
+
+    def turn(self, transport: Outlets, now: Instant) -> None:
+        """Send this turn's frames to the peers, apply committed entries, advance reads and write new rows."""
+        context, log = self._context, self.log
+        if log.leader is not None:
+            self.reads.ask()
+        log.turn_ended()
+        self._track_log_changes(now)
+        changed_addresses = context.addresses.take()
+        if changed_addresses:
+            transport.reach(changed_addresses)
+        frames = list(self.peers.take(context.lamport.tick, now))
+        if frames:
+            transport.to_peers(frames)
+        self._apply(now)
+        if self._catch_up_index is not None and self.applied >= self._catch_up_index:
+            self.is_caught_up = True
+        self._read()
+        self._write(now)
+
+    def tick(self, now: Instant) -> None:
+        """Run the timers of the log, the membership and the snapshot transfer."""
+        self.log.tick()
+        self.membership_manager.tick(now)
+        self.peers.report_silence(self.log, now)
+        self.snapshot_receiver.tick(now)
+        if (
+            not self.is_caught_up
+            and self.is_leaderless(LOCAL_READS_AFTER_SECONDS, now)
+            and self.roster.find(self._context.member) is not None
+        ):
+            self.is_caught_up = True
+
+    # Applying entries
+
+    def _apply(self, now: Instant) -> None:
+        """Apply committed entries, and complete the requests that wait for them."""
+        context = self._context
+        if self.applied >= self.log.commit or context.store.backlog > BACKLOG_BYTES_MAX:
+            return
+        budget = COMMANDS_PER_TURN
+        for entry in self.log.take():
+            if entry.kind is EntryKind.OPERATIONS:
+                budget -= self._apply_commands(entry, now)
+            elif entry.kind is EntryKind.ROSTER:
+                self.board.keep(entry.body)
+            self.applied, self._applied_term = entry.index, entry.term
+            self.board.applied_entry(entry.index)
+            self._unwritten_bytes += len(entry.body)
+            if entry.index % DIGEST_INTERVAL_ENTRIES == 0:
+                self.peers.announce_digest(entry.index, self.board.marks().digest)
+                self.check_digests(now)
+            if budget <= 0:
+                context.schedule_turn()
+                break
+        if self._unwritten_since is None:
+            self._unwritten_since = now.monotonic
+        context.lamport.restore(self.board.marks().clock)
+
+    def _apply_commands(self, entry: Entry, now: Instant) -> int:
+        """Apply the commands of one entry, and return their number."""
+        proposals, publisher = self._context.proposals, self._context.publisher
+        commands = decode_batch(entry.body)
+        requests = proposals.in_flight.pop(entry.ticket, ()) if proposals.in_flight else ()
+        position = position_of(entry.index, 0)
+        for offset, command in enumerate(commands):
+            position += 1
+            outcome = self.board.apply(position, entry.term, command)
+            self._unwritten.append(outcome)
+            if outcome.post is not None:
+                publisher.changed(outcome.post, now)
+            if requests:
+                proposals.complete(requests[offset], outcome, self.board, now)
+        return len(commands)
+
+    def check_digests(self, now: Instant) -> None:
+        """Stop the server if its data differs from the majority's, and warn about any other mismatch."""
+        mismatch = self.peers.digests.find_mismatch(self.roster)
+        if mismatch is None:
+            return
+        context = self._context
+        entry, is_outvoted = mismatch
+        if is_outvoted:
+            wrong = f"it differs from that of most servers, at entry {entry}"
+            context.store.distrust(wrong)
+            context.fail(f"The data of this server is wrong: {wrong}. Start it again: it then begins anew.")
+        else:
+            context.notices.remind(
+                "differs",
+                f"This server and another one have different data at entry {entry}. The one that is wrong will stop by itself.",
+                now,
+                urgent=True,
+            )
+
+    # The tables
+
+    def _read(self) -> None:
+        context = self._context
+        for reading, query in self.reads.advance(self.applied, self.written):
+            done = partial(context.dispatch, self.reads.page_read, reading)
+            if isinstance(query, SearchQuery):
+                context.store.search(query, done)
+            else:
+                context.store.page(query, done)
+        if self.reads.more:
+            context.schedule_turn()
+
+    def _write(self, now: Instant) -> None:
+        """Write new rows to the tables: immediately if a read waits for them, otherwise in batches."""
+        since = self._unwritten_since
+        if since is None or not (
+            self.reads.waits_for_tables
+            or now.monotonic - since >= WRITE_DELAY_SECONDS
+            or self._unwritten_bytes >= WRITE_BATCH_BYTES
+        ):
+            return
+        applied = self.board.applied(self._unwritten)
+        self._unwritten, self._unwritten_bytes, self._unwritten_since = [], 0, None
+        done = partial(self._context.dispatch, self._on_written, applied)
+        self._context.store.write(applied, self._applied_term, done)
+
+    def _on_written(self, applied: Applied) -> None:
+        self._context.counters.rows += len(applied.rows)
+        self.written = applied.marks.applied
+
+    # Compaction and snapshots
+
+    def trim_if_due(self, now: Instant) -> None:
+        """Sync the tables and then trim the log, once every :data:`TRIM_SECONDS`."""
+        if now.monotonic - self._trimmed_at >= TRIM_SECONDS:
+            self._trimmed_at = now.monotonic
+            self._context.store.sync(partial(self._context.dispatch, self._trim))
+
+    def _trim(self, synced_index: int) -> None:
+        """Trim entries that are durable in the tables. Keep some for absent servers, unless they contain deleted texts.
+
+        The most recent entries stay until the next compaction: this server may become the leader while its peers still lack them.
+        """
+        if self._is_closed:
+            return
+        index, self._synced_index = self._synced_index, synced_index
+        status, erased = self.log.status(), self.board.marks().erased
+        free = self._context.disk.free
+        budget = LOG_BUDGET_BYTES if free is None else min(LOG_BUDGET_BYTES, (free + status.size) // 4)
+        retains_none = status.first <= erased or status.size > min(RETAINED_BYTES, budget)
+        if not retains_none:
+            index = min(index, status.last - self._context.settings.retained)
+        self.log.trim(index, erased, budget)
+
+    def send_snapshot(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
+        """Answer a peer's request for a snapshot chunk, if the tables contain the entry ``min_index``."""
+        if min_index <= self.written:  # With etcd, this server may be behind too.
+            self.snapshot_sender.requested(peer, offset, min_index, now)
+
+    def _report_no_room_for_snapshot(self) -> None:
+        message = "Another server needs a snapshot, but this disk has no room to make one. Free as much space as the database takes, and 80 MiB more."
+        self._context.notices.remind("no room for a snapshot", message, self._context.clock(), urgent=True)
+
+    # Leadership and membership
+
+    def _track_log_changes(self, now: Instant) -> None:
+        """Adopt and report changes of the membership and the leader."""
+        context, log = self._context, self.log
+        if log.roster is not self.roster:
+            self.roster = self.peers.roster = log.roster
+            context.addresses.seat(self.roster)
+        if not self.is_caught_up:
+            # Don't report old changes while catching up, except that this server joined as a learner.
+            is_voter = self.roster.votes(context.member)
+            self._reported_roster = self.roster if is_voter else self.roster.without(context.member)
+        elif self.roster is not self._reported_roster:
+            for message in changes(self._reported_roster, self.roster):
+                context.notices.say(message)
+            self._reported_roster = self.roster
+        if log.leader is not None:
+            self._leader_seen_at = now.monotonic
+        if log.leader != self._reported_leader:
+            name = self.peers.name(log.leader)
+            if name is not None or log.leader is None:  # A joining server does not know the names yet.
+                self._reported_leader = log.leader
+            if name is not None:
+                context.notices.say(f"Server {name} is the leader now (term {log.term}).")
+        if log.leads and log.proven and log.term != self._announced_term:
+            self._announced_term = log.term
+            context.counters.events["elected"] += 1
+            # Brokers resend their open requests when they learn of the new term, so don't wait for the next tick.
+            context.brokers.accept(context.brokers.accepting, log.term)
+            context.publisher.elected(context.settings.name, now)
+
+    def is_leaderless(self, seconds: float, now: Instant) -> bool:
+        """Return whether no leader has been known for at least ``seconds``."""
+        return self.log.leader is None and now.monotonic - self._leader_seen_at >= seconds
+
+    def try_leadership_transfer(self, now: Instant) -> bool:
+        """Start a leadership transfer if this server leads, and return whether a successor is taking over.
+
+        The brokers resend all open requests to the successor.
+        """
+        if self.log.leads and now.monotonic - self._transfer_tried_at >= LEADERSHIP_TRANSFER_RETRY_SECONDS:
+            self._transfer_tried_at = now.monotonic
+            self._is_transferring_leadership = self.log.hand_over(self.peers.unfit(now))
+        return self.log.leads and self._is_transferring_leadership

@@ -1,0 +1,242 @@
+"""Routes requests: forwards writes to the leader, runs the steps of all other requests, and sends the replies."""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Any, Final
+
+from bulletin.core.board.commands import Proof
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import (
+    FILES_ROOM,
+)
+from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.key_derivation import Keys
+from bulletin.core.server.passwords import DeriveKey
+from bulletin.core.server.replica import Replica
+from bulletin.core.server.requests import Requests
+from bulletin.core.server.steps import Derive, Propose, Read, Request
+from bulletin.core.wire import broker as broker_wire
+from bulletin.core.wire.replies import Result
+from bulletin.core.wire.requests import (
+    Query,
+    ReadLevel,
+    Upload,
+    Write,
+)
+
+NO_LEADER_TIMEOUT_SECONDS: Final = 1.5
+"""Requests that need a leader are refused after this long without one. An election takes less."""
+
+ADMIN_REQUEST_TIMEOUT_MILLISECONDS: Final = 5000
+
+QUEUED_COMMANDS_MAX: Final = 8192
+"""The maximum number of commands that wait for the log. Further writes are refused."""
+
+
+class RequestRouter:
+    """The requests that are in progress at this server or wait for a leader.
+
+    :param requests: decides the steps of each request.
+    :param derive: derives a key from a password, asynchronously.
+    """
+
+    def __init__(
+        self, context: ServerContext, requests: Requests, clock_sync: Timekeeping, derive: DeriveKey
+    ) -> None:
+        self._context: Final = context
+        self._requests: Final = requests
+        self._clock_sync: Final = clock_sync
+        self._derive: Final = derive
+        self._brokers: Final = context.brokers
+        self._proposals: Final = context.proposals
+        self._finished: Final = context.finished
+        self.derivations: Final = Keys(context.finished)
+        self.replica: Replica | None = None
+        """The server's current replica, which the server keeps up to date."""
+        self.held: list[tuple[float, broker_wire.Request]] = []
+        """The undecoded requests that must be forwarded to the leader, each with its deadline."""
+        self.in_progress: Final[dict[bytes, Request]] = {}
+        """The brokers' requests that this server is handling, by id."""
+
+    # Accepting requests
+
+    def accept(self, raw: broker_wire.Request, now: Instant, forwarded_by: bytes = b"") -> None:
+        """Decode a broker's request and start it, or hold it if only the leader can handle it."""
+        known = self.in_progress.get(raw.id)
+        if known is not None:
+            if raw.attempt > known.attempt:  # The broker timed out and resent the request.
+                known.attempt, known.passed_by = raw.attempt, forwarded_by
+            return
+        request, replica = self._requests.open(raw, now), self.replica
+        if isinstance(request.asked, Write) and replica is not None and not replica.log.leads:
+            self.hold(raw, replica, now)
+            return
+        request.broker, request.passed_by = True, forwarded_by
+        self.in_progress[raw.id] = request
+        self._start(request, now)
+
+    def accept_forwarded(self, peer: bytes, requests: list[Any], now: Instant) -> None:
+        """Start the requests that a peer has forwarded. A server that no longer leads drops them, and the broker resends them."""
+        if self.replica is not None and self.replica.log.leads:
+            for fields in requests:
+                self.accept(broker_wire.Request._make(fields), now, peer)
+
+    def accept_from_admin(self, body: bytes, done: Callable[[bytes], object], now: Instant) -> None:
+        """Start a request with an administrator's permissions, or forward it if only the leader can handle it."""
+        id_ = self._context.rng.randbytes(broker_wire.ID_BYTES)
+        raw = broker_wire.Request(id_, 1, ADMIN_REQUEST_TIMEOUT_MILLISECONDS, body)
+        request, replica = self._requests.open(raw, now), self.replica
+        request.proof, request.deliver = Proof.ADMINISTRATOR, done
+        if isinstance(request.asked, Write) and replica is not None and not replica.log.leads:
+
+            def on_reply(reply: bytes | None) -> None:
+                if reply is None:
+                    self._answer(
+                        request, request.refusal(Code.NO_LEADER, harmless=False), self._context.clock()
+                    )
+                else:
+                    done(reply)
+
+            replica.membership_manager.pass_on("ordered", body, on_reply, now)
+        else:
+            self._start(request, now)
+
+    def _start(self, request: Request, now: Instant) -> None:
+        operation, replica, disk = request.asked, self.replica, self._context.disk
+        if isinstance(operation, Refusal):
+            if operation.code is Code.REPLICATED_FORBIDDEN:
+                self._context.notices.remind(
+                    "replicado",
+                    "Refused a request with the field 'replicado': clients must not send it.",
+                    now,
+                )
+        elif replica is None or (request.broker and not self._brokers.accepting):
+            operation = request.refusal(Code.NO_SERVERS)
+        elif request.deadline <= now.monotonic and not replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
+            operation = request.refusal(Code.TIMED_OUT)
+        elif (isinstance(operation, Write) and disk.is_full and not replica.try_leadership_transfer(now)) or (
+            isinstance(operation, Upload) and (disk.free or FILES_ROOM) < FILES_ROOM
+        ):
+            operation = request.refusal(Code.DISK_FULL)
+        if isinstance(operation, Refusal):
+            self._finished.append((request, operation))
+        else:
+            self.run_step(request, self._requests.begin(request, now), now)
+
+    # Running steps
+
+    def run_step(self, request: Request, step: object, now: Instant) -> None:
+        """Start the next step of a request, or reply if ``step`` is its final result."""
+        match step:
+            case Propose(command):
+                if len(self._proposals.queued) < QUEUED_COMMANDS_MAX:
+                    self._proposals.queued.append((request, command))
+                    self._context.schedule_turn()
+                else:
+                    self._finished.append((request, request.refusal(Code.OVERLOADED)))
+            case Read():
+                self._start_read(request, step, now)
+            case Derive(password, salt):
+                if self.derivations.need(request, step):
+                    self._derive(
+                        password.encode(), salt, partial(self._context.dispatch, self._on_derived, step)
+                    )
+            case _:
+                assert isinstance(step, Result | Refusal)
+                self._answer(request, step, now)
+
+    def _start_read(self, request: Request, read: Read, now: Instant) -> None:
+        replica = self.replica
+        if replica is None:  # The installation of a snapshot began during an earlier step.
+            self._finished.append((request, request.refusal(Code.NO_SERVERS)))
+        elif read.query.level is ReadLevel.LOCAL or not replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
+            replica.reads.begin(request, read)
+            self._context.schedule_turn()
+        else:
+            self._finished.append((request, request.refusal(Code.NO_LEADER)))
+
+    def _on_derived(self, step: Derive, key: bytes | None) -> None:
+        self.derivations.derived(step, key, self._context.clock())
+
+    # Replying
+
+    def _answer(self, request: Request, result: Result | Refusal, now: Instant) -> None:
+        """Send the reply to a request.
+
+        If its broker is not connected here, the reply goes through the peer that forwarded the request. Replies to queries never take that
+        detour, because they may be too large. Queries are rarely forwarded anyway.
+        """
+        if not request.broker:
+            if request.deliver is not None:
+                request.deliver(self._requests.reply(request, result, now).body)
+            return
+        self._clock_sync.exchanged(1)
+        if self.in_progress.pop(request.id, None) is not request:
+            return
+        reply = self._requests.reply(request, result, now)
+        if (
+            request.passed_by
+            and not isinstance(request.asked, Query)
+            and not self._brokers.hears(reply.id, now)
+            and self.replica is not None
+        ):
+            self.replica.peers.tell(request.passed_by, "replies", [reply])
+            self._context.schedule_turn()
+        else:
+            self._brokers.reply(reply)
+
+    # Forwarding to the leader
+
+    def hold(self, raw: broker_wire.Request, replica: Replica, now: Instant) -> None:
+        """Hold a request for the leader, or refuse it if there has been no leader for too long."""
+        if replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
+            request = self._requests.open(raw, now)
+            self._brokers.reply(self._requests.reply(request, request.refusal(Code.NO_LEADER), now))
+        else:
+            self.held.append((now.monotonic + raw.milliseconds_left / 1000, raw))
+
+    def forward_held(self, leader: bytes, replica: Replica, now: Instant) -> None:
+        """Forward the held requests to the leader, or start them if this server has become the leader."""
+        held, self.held = self.held, []
+        if leader == self._context.member:
+            for _, raw in held:
+                self.accept(raw, now)
+            self._proposals.propose(replica.log)
+            return
+        seconds = now.monotonic
+        unexpired = [(deadline, raw) for deadline, raw in held if deadline > seconds]
+        requests = [
+            raw._replace(milliseconds_left=int(1000 * (deadline - seconds))) for deadline, raw in unexpired
+        ]
+        batch = next(broker_wire.batches(requests), ())
+        if batch:
+            replica.peers.tell(leader, "requests", list(batch))
+        if len(batch) < len(unexpired):  # The rest does not fit into this frame.
+            self.held = unexpired[len(batch) :]
+            self._context.schedule_turn()
+
+    # Requests that can't complete
+
+    def abandon_writes(self) -> None:
+        """Drop all pending writes after a loss of leadership.
+
+        The brokers resend their requests to the new leader, so only this server's own requests are refused.
+        """
+        for request in self._proposals.drain():
+            if request.broker:
+                self.in_progress.pop(request.id, None)
+                if request.steps is not None:
+                    request.steps.close()
+            else:
+                self._finished.append((request, request.refusal(Code.NO_LEADER, harmless=False)))
+
+    def expire(self, replica: Replica, now: Instant) -> None:
+        """Refuse overdue reads, and requests that have waited too long for a leader. The brokers time out all others."""
+        leaderless = replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now)
+        replica.reads.expire(now, leaderless=leaderless, stuck=replica.log.status().stalled)
+        if leaderless:
+            held, self.held = self.held, []
+            for _, raw in held:
+                self.hold(raw, replica, now)

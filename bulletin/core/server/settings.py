@@ -1,0 +1,44 @@
+"""The configuration of a server."""
+
+import attrs
+
+from bulletin.core.limits import (
+    ENTRIES_RETAINED,
+    MIB,
+    OPERATIONS_REMEMBERED,
+    RETAIN_SECONDS,
+)
+from bulletin.core.server.retention import LOOK_SECONDS
+
+
+@attrs.frozen
+class ServerSettings:
+    """The settings with which a server is started.
+
+    :param endpoint: the address that its peers connect to.
+    :param expect: the number of servers that bootstrap a new board.
+    :param brokers: the number of brokers, which are numbered from 0.
+    :param flat_publications: whether to publish posts in the flat format only.
+    :param clock_offset: an artificial clock error in seconds, for testing clock synchronization.
+    :param clock_drift_ppm: the rate at which that error grows.
+    :param retained: the number of entries that the log keeps for absent servers.
+    :param retain_seconds: how long the log keeps the entries that an absent server lacks.
+    :param low_room: the free disk space in bytes below which the server refuses writes.
+    :param version: the program's version, which is reported to the reference.
+    :param window: the size of the deduplication window, in operations. It must be the same on all servers; simulations use small ones.
+    :param look_seconds: the interval between two scans for expired posts.
+    """
+
+    name: str
+    endpoint: str
+    expect: int = 3
+    brokers: int = 1
+    flat_publications: bool = False
+    clock_offset: float = 0.0
+    clock_drift_ppm: float = 0.0
+    retained: int = ENTRIES_RETAINED
+    retain_seconds: float = RETAIN_SECONDS
+    low_room: int = 64 * MIB
+    version: str = ""
+    window: int = OPERATIONS_REMEMBERED
+    look_seconds: float = LOOK_SECONDS

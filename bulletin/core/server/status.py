@@ -1,0 +1,109 @@
+"""Explains to the operator why a server is not ready, for ``/readyz`` and the log."""
+
+from typing import Final
+
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import N_
+from bulletin.core.server.bootstrap import Formation
+from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.context import ServerContext
+from bulletin.core.server.replica import BACKLOG_BYTES_MAX, Replica
+from bulletin.core.server.snapshot_transfer import (
+    INSTALLING,
+)
+from bulletin.core.wire import reference as reference_wire
+
+CATCHING_UP: Final = N_("The server is catching up with the others.")
+
+DISK_BEHIND: Final = N_("The disk is too slow for what is written. Check it.")
+
+OLD_COPY: Final = N_(
+    "The data directory is an old copy: this server had acknowledged more. It takes no part. Stop it, and put the newer one "
+    "back. If that one is lost, start the server with an empty directory, and replace the old server."
+)
+
+
+class ServerStatus:
+    """Decides whether a server accepts requests and is ready, and gives the reason if not."""
+
+    def __init__(self, context: ServerContext, bootstrap: Formation, clock_sync: Timekeeping) -> None:
+        self._context: Final = context
+        self._bootstrap: Final = bootstrap
+        self._clock_sync: Final = clock_sync
+        self.etcd_problem: str | None = None
+        """A message that says why the log in etcd is unusable and what to do, or None."""
+        self.is_installing_snapshot = False
+        self.draining_since: float | None = None
+        """When the graceful shutdown began, in monotonic seconds."""
+
+    def unavailable_reason(self, replica: Replica | None) -> str | None:
+        """Return why the server accepts no requests, or None if it does."""
+        if self.is_installing_snapshot:
+            return INSTALLING
+        if replica is None:
+            return self.etcd_problem or N_("The server is empty and waits until the board is created.")
+        log = replica.log
+        for applies, reason in (
+            (self.draining_since is not None, N_("The server is stopping.")),
+            (log.has_lost, OLD_COPY),
+            (log.source is not None, self.etcd_problem or replica.snapshot_receiver.progress()),
+            (not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
+            (
+                not self._clock_sync.settled,
+                N_("The server waits until the reference has checked its clock."),
+            ),
+            (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_BEHIND),
+            (log.status().stalled, N_("The disk does not answer. Check it.")),
+        ):
+            if applies:
+                return reason
+        return None
+
+    def not_ready_reason(self, replica: Replica | None, now: Instant) -> str | None:
+        """Return why the server is not fully operational, or None if it is."""
+        reason = self.unavailable_reason(replica)
+        if replica is None:
+            return reason
+        log = replica.log
+        if reason is CATCHING_UP and log.leader is None:
+            return self.no_leader_reason(replica, now)
+        if reason is not None:
+            return reason
+        if self._context.disk.is_full:
+            return self._context.disk.full_message
+        if log.leader is None:
+            return self.no_leader_reason(replica, now)
+        if not log.proven:
+            return N_("The servers have just elected a new leader.")
+        if replica.applied < log.commit:
+            return f"The server is catching up: {replica.applied} of {log.commit} entries are done."
+        if not self._context.brokers.connected(now):
+            return reference_wire.NO_BROKER
+        return None
+
+    def no_leader_reason(self, replica: Replica, now: Instant) -> str:
+        """Return the most likely reason why there is no leader, with advice for the operator."""
+        bootstrap, member = self._bootstrap, self._context.member
+        if self.etcd_problem is not None:
+            return self.etcd_problem
+        silent = replica.peers.silent(now)
+        if not silent:
+            return N_("There is no leader yet: the servers are electing one.")
+        if bootstrap.refusal is not None:
+            return bootstrap.refusal
+        previous, current = self._context.addresses.endpoint(member), bootstrap.endpoint
+        if replica.roster.find(member) is None:
+            return (
+                "This server waits until the leader adds it to the board. If that takes more than a few seconds, check that the other"
+                f" servers have a leader, and that their machines can connect to {current}."
+            )
+        is_isolated = len(silent) == len(replica.roster.voters) - 1
+        if previous != current and not bootstrap.reference_heard(now) and is_isolated:
+            return (
+                f"There is no leader: this server moved from {previous} to {current}, and the other servers do not know the new address"
+                " yet. Start the reference, which tells them."
+            )
+        return (
+            f"There is no leader: no answer from {', '.join(silent)}. Check that they are running, and that their machines can"
+            f" connect to {current}."
+        )
