@@ -1,7 +1,7 @@
-"""A whole board in memory, driven by one seed: servers, a broker and a reference, on a network, disks and a clock of its own.
+"""A deterministic in-memory board: servers, a broker and a reference on a simulated network, disks and clock.
 
-Everything between the parts is bytes, as on the wire.  Nothing here decides anything that the shells of the roles
-would not: it carries messages, delays them, loses them, kills and stops processes.
+The components exchange encoded bytes, as on the wire. This module makes no decisions for them: it only
+delivers, delays and drops messages, and kills and pauses processes.
 """
 
 import heapq
@@ -27,12 +27,12 @@ from bulletin.core.wire import broker as broker_wire, peers as peer_wire, refere
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 
 TICK = 0.05
-"""Seconds between two ticks of the broker and the reference."""
+"""The interval between ticks of the broker and the reference, in seconds."""
 WALL = 1_700_000_000.0
 
 
 class Server:
-    """One server's process and disk."""
+    """A simulated server process with its disk. It is also the transport and the operator log of its core."""
 
     def __init__(self, cluster: "Cluster", number: int) -> None:
         self.cluster = cluster
@@ -47,11 +47,11 @@ class Server:
         self.waiting: list[tuple[Callable[..., None], tuple[Any, ...]]] = []
         self.events: list[str] = []
         self.published: list[tuple[bytes, bytes]] = []
-        self.reached: dict[bytes, str] = {}
-        """Where this server connects to each fellow, by member id."""
+        self.peer_endpoints: dict[bytes, str] = {}
+        """The endpoint at which this server connects to each peer, by member id."""
         self.fatal: str | None = None
         self.refused: list[str] = []
-        """Why it did not start, or ended, because of its disk."""
+        """The disk errors that prevented it from starting."""
 
     def start(self, expect: int = 3) -> None:
         assert not self.running
@@ -66,10 +66,10 @@ class Server:
         try:
             opened = self.store.open()
         except StoreError as error:
-            self._refused(error)
+            self._on_start_failed(error)
             return
         self.events.extend(opened.notes)
-        self.reached = {}
+        self.peer_endpoints = {}
         self.core = Core(
             ServerSettings(
                 self.name,
@@ -94,17 +94,16 @@ class Server:
         self.cluster.derive(password, salt, done)
 
     def etcd(self) -> Any:
-        """Where its log is, if the servers do not have it themselves."""
+        """Return the etcd backend that holds the log, or None if the servers use Raft."""
         return None
 
     def kill(self) -> None:
-        """As ``kill -9`` and a power cut at once."""
+        """Kill the process and cut the power, so that unsynced data may be lost."""
         self.life += 1
         self.running = False
         self.disk.lose_power(self.cluster.rng)
 
-    def _refused(self, error: StoreError) -> None:
-        """The start came to nothing."""
+    def _on_start_failed(self, error: StoreError) -> None:
         self.running = False
         self.refused.append(str(error))
 
@@ -118,11 +117,11 @@ class Server:
             self.input(function, *arguments)
 
     def hang_disk(self) -> None:
-        """From now on the disk does not answer; nothing of what it is asked counts as synced."""
+        """Make the disk unresponsive: no operation completes until :meth:`free_disk` is called."""
         self.hung = []
 
     def free_disk(self) -> None:
-        """The disk does what it was asked, in order."""
+        """Let the disk complete its pending operations, in order."""
         hung, self.hung = self.hung or [], None
         for function, arguments in hung:
             self._from_disk(self.life, function, *arguments)
@@ -134,7 +133,7 @@ class Server:
 
     @property
     def installs(self) -> int:
-        """How often it has taken over another server's tables."""
+        """The number of snapshots that this server has installed."""
         return sum("copied all data" in text for text in self.events)
 
     @property
@@ -142,7 +141,7 @@ class Server:
         return self.running and self.core.replica is not None and self.replica.log.leads
 
     def input(self, function: Callable[..., None], *arguments: Any) -> None:
-        """Something comes in: now, or when the process goes on."""
+        """Deliver an input now, or when the process resumes if it is paused."""
         if not self.running:
             return
         if self.paused:
@@ -158,7 +157,7 @@ class Server:
         self.cluster.after(TICK_SECONDS, self._tick, life)
 
     def _soon(self, life: int, turn: Callable[[], None]) -> Callable[[], object]:
-        """The turn comes after all that arrives at this moment."""
+        """Schedule a turn after all inputs that arrive at this instant."""
 
         def due() -> None:
             if life == self.life:
@@ -167,30 +166,30 @@ class Server:
         self.cluster.after(0.0, due)
         return lambda: None
 
-    # What its operator hears
+    # The operator log
 
     def say(self, text: str, *, urgent: bool) -> None:
         self.events.append(text)
 
-    def malformed(self, whose: str) -> None:
-        raise AssertionError(f"a message of {whose} could not be read")
+    def malformed(self, sender: str) -> None:
+        raise AssertionError(f"a message of {sender} could not be read")
 
     def broken(self) -> None:
         raise  # noqa: PLE0704 - called while the exception is being handled
 
-    def stop(self, sentence: str) -> None:
-        self.fatal = sentence
+    def stop(self, message: str) -> None:
+        self.fatal = message
         self.kill()
 
-    # What it sends
+    # The transport
 
-    def reach(self, fellows: Iterable[Any]) -> None:
-        for fellow in fellows:
-            self.reached[fellow.member] = fellow.endpoint
+    def reach(self, peers: Iterable[Any]) -> None:
+        for peer in peers:
+            self.peer_endpoints[peer.member] = peer.endpoint
 
     def to_peers(self, frames: Iterable[Any]) -> None:
         for frame in frames:
-            self.cluster.to_peer(self, self.reached.get(frame.receiver, ""), peer_wire.encode(frame))
+            self.cluster.to_peer(self, self.peer_endpoints.get(frame.receiver, ""), peer_wire.encode(frame))
 
     def to_brokers(self, messages: Iterable[Any]) -> None:
         for _, message in messages:
@@ -204,7 +203,7 @@ class Server:
         self.published.extend(publications)
 
     def _from_disk(self, life: int, function: Callable[..., object], *arguments: object) -> None:
-        """What the disk has done comes back after a while, in order."""
+        """Deliver the result of a disk operation after a random delay, preserving order."""
 
         def arrive() -> None:
             if life != self.life:
@@ -218,7 +217,7 @@ class Server:
 
 
 class Asked:
-    """One request of a client's."""
+    """A client's request, and its reply once that has arrived."""
 
     def __init__(self, at: float) -> None:
         self.at = at
@@ -236,11 +235,11 @@ class Asked:
 
 
 class Cluster:
-    """The board.
+    """A whole board in memory.
 
-    :param seed: everything that happens follows from it.
-    :param size: how many servers.
-    :param loss: how likely a frame between servers is lost.
+    :param seed: determines everything that happens.
+    :param size: the number of servers.
+    :param loss: the probability that a frame between servers is lost.
     """
 
     make_server: type[Server] = Server
@@ -258,25 +257,25 @@ class Cluster:
         self.retained = retained
         self.time = 1000.0
         self.ahead = 0.0
-        """By how many seconds the machine's wall clock is wrong: all run on one."""
+        """The error of the wall clock in seconds. All processes share one clock."""
         self.size = size
         self.derive: DeriveKey = derive_at_once
-        """Makes the keys of passwords, for all servers."""
+        """The key derivation function that all servers use."""
         self._queue: list[tuple[float, int, Callable[..., None], tuple[Any, ...]]] = []
-        self._numbered = 0
+        self._sequence = 0
         self._last: dict[Any, float] = {}
         self.cut: set[frozenset[str]] = set()
         self.blocked: set[str] = set()
-        """Servers whose port no other server reaches, though they reach the others."""
+        """The servers that peers can't connect to, although they can connect to their peers."""
         self.reference = Coordinator(Record((), None, None), LamportClock(), Random(seed), self.now)
         self.reference_up = True
         self.prefix = self.rng.randbytes(8)
-        """Of the ids that the broker gives requests."""
+        """The prefix of the request ids that the broker assigns."""
         self.dispatcher = Dispatcher(self.prefix, self.now, self._from_broker, self._answered)
         self.servers = [self.make_server(self, number) for number in range(1, size + 1)]
         self.names = {server.name: server for server in self.servers}
         self._clients: dict[bytes, Asked] = {}
-        self._roles()
+        self._tick_broker_and_reference()
 
     # Time
 
@@ -285,12 +284,12 @@ class Cluster:
         return Instant(self.time, WALL + self.time + self.ahead)
 
     def after(self, seconds: float, function: Callable[..., None], *arguments: Any) -> None:
-        self._numbered += 1
-        heapq.heappush(self._queue, (self.time + seconds, self._numbered, function, arguments))
+        self._sequence += 1
+        heapq.heappush(self._queue, (self.time + seconds, self._sequence, function, arguments))
 
-    def in_order(self, line: Any, least: float, most: float, function: Callable[[], None]) -> None:
-        """After a random delay, but never before what went down the same line earlier."""
-        at = max(self._last.get(line, 0.0), self.time + self.rng.uniform(least, most))
+    def in_order(self, line: Any, delay_min: float, delay_max: float, function: Callable[[], None]) -> None:
+        """Call a function after a random delay, but not before those scheduled earlier on the same line."""
+        at = max(self._last.get(line, 0.0), self.time + self.rng.uniform(delay_min, delay_max))
         self._last[line] = at
         self.after(at - self.time, function)
 
@@ -314,9 +313,9 @@ class Cluster:
             server.start(self.size)
 
     def add(self, name: str = "") -> Server:
-        """One more machine, with an empty disk; it is started.
+        """Start an additional server with an empty disk.
 
-        :param name: another's, which it replaces.
+        :param name: the name of an existing server that it replaces, if any.
         """
         server = self.make_server(self, len(self.servers) + 1)
         self.servers.append(server)
@@ -338,13 +337,13 @@ class Cluster:
         return [reason for server in self.alive if (reason := server.core.unready()) is not None]
 
     def form(self) -> None:
-        """Start all, and wait until all are ready, and the broker knows that."""
+        """Start all servers, and wait until they are ready and the broker knows it."""
         self.start()
         self.until(lambda: not self.unready())
         self.until(lambda: all(server.accepts for server in self.dispatcher.servers.values()))
 
     def settle(self) -> None:
-        """Wait until all that run have applied the same."""
+        """Wait until all running servers are ready and have applied the same entries."""
         self.until(lambda: not self.unready() and len({server.replica.applied for server in self.alive}) == 1)
 
     def digests(self) -> set[str]:
@@ -400,9 +399,9 @@ class Cluster:
         return True
 
     def _answered(self, envelope: Envelope, body: bytes) -> None:
-        asked = self._clients.pop(envelope[0])
-        asked.reply = msgpack.unpackb(body)
-        asked.answered_at = self.time
+        call = self._clients.pop(envelope[0])
+        call.reply = msgpack.unpackb(body)
+        call.answered_at = self.time
 
     def _reference_turn(self) -> None:
         for route, frame in self.reference.ready(self.now).replies:
@@ -412,34 +411,34 @@ class Cluster:
                 lambda server=server, frame=frame: server.input(lambda: server.core.from_reference([frame])),
             )
 
-    def _roles(self) -> None:
-        """The broker's and the reference's timers."""
+    def _tick_broker_and_reference(self) -> None:
+        """Tick the broker and the reference, and schedule the next tick."""
         self.dispatcher.tick(self.now)
         self.dispatcher.turn_ended()
         self.reference.tick(self.now)
         self._reference_turn()
-        self.after(TICK, self._roles)
+        self.after(TICK, self._tick_broker_and_reference)
 
     # Clients
 
     def send(self, service: str, **data: Any) -> Asked:
-        """Ask something; the answer comes as the time goes on."""
-        asked = Asked(self.time)
-        self._numbered += 1
-        route = self._numbered.to_bytes(8, "big")
-        self._clients[route] = asked
+        """Send a request without waiting for the reply."""
+        call = Asked(self.time)
+        self._sequence += 1
+        route = self._sequence.to_bytes(8, "big")
+        self._clients[route] = call
         self.dispatcher.client((route,), [msgpack.packb({"service": service, "data": data})], self.now)
         self.dispatcher.turn_ended()
-        return asked
+        return call
 
     def ask(self, service: str, **data: Any) -> dict[str, Any]:
-        """Ask something and wait for the answer's inner map."""
-        asked = self.send(service, **data)
-        self.until(lambda: asked.answered_at is not None, 6.0)
-        return asked.data
+        """Send a request, wait for the reply, and return its ``data``."""
+        call = self.send(service, **data)
+        self.until(lambda: call.answered_at is not None, 6.0)
+        return call.data
 
     def through(self, server: Server, service: str, **data: Any) -> dict[str, Any]:
-        """Ask one server: the others are cut off from the broker meanwhile."""
+        """Send a request through one particular server, by disconnecting the others from the broker meanwhile."""
         others = {frozenset((other.name, "broker")) for other in self.servers if other is not server}
         self.cut |= others
         self.run(0.8)

@@ -1,11 +1,11 @@
-"""The server without sockets and disk: where requests, the log and the board meet.  Begin with :mod:`bulletin.core.server.server`.
+"""The server's logic, without sockets or disk I/O. Start reading at :mod:`bulletin.core.server.server`.
 
-Traps:
+Pitfalls:
 
-- **Definite or not.**  A refusal for want of a leader, of time or of room is definite only on a request's first
-  attempt, and only if its command never left this server.
-- **The answer does not wait for the tables.**  A committed entry is on a majority's disks; only a page of history,
-  which is read from the tables, waits until they have that entry.
-- **Standing still.**  Every input looks at the clock first: requests that waited in the sockets while this process
-  was stopped belong to a session that the brokers have given up.
+- **Definite refusals.** A refusal for lack of a leader, time or disk space is definite only on a request's
+  first attempt, and only if its command never left this server.
+- **Replies don't wait for the tables.** A committed entry is on the disks of a quorum. Only a page of
+  history, which is read from the tables, waits until they contain that entry.
+- **Process pauses.** Every input checks the clock first. Requests that queued up in the sockets while the
+  process was paused belong to a session that the brokers have abandoned.
 """

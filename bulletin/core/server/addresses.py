@@ -1,7 +1,8 @@
 """Tracks the network address of every server.
 
-A machine may come back under another address.  Each server registers its present address with the reference, which answers heartbeats with
-the addresses of all servers.  The leader also writes them into the roster, so that they are known without the reference.
+A machine may come back with a different address. Each server registers its current address with the
+reference, which answers heartbeats with the addresses of all servers. The leader also records them in the
+membership, so that they are known without the reference.
 """
 
 from collections.abc import Iterable
@@ -17,30 +18,34 @@ from bulletin.core.wire.reference import ListedServer
 class Addresses:
     """The known endpoints of all servers.
 
-    :param notices: tell the operator which servers moved.
+    :param member: the id of this server.
+    :param notices: receives a notice when a server moves.
     """
 
     def __init__(self, member: bytes, notices: Notices) -> None:
         self._member = member
         self._notices = notices
-        self._seated: dict[bytes, Seat] = {}
+        self._members: dict[bytes, Seat] = {}
         self._listed: frozenset[bytes] = frozenset()
         self._known: dict[bytes, Reach] = {}
-        self._due: dict[bytes, Reach] = {}
+        self._changed: dict[bytes, Reach] = {}
 
-    def seat(self, roster: Roster) -> None:
-        """Take over the servers and endpoints of a new roster."""
-        before, self._seated = self._seated, {one.member: one for one in roster.members}
-        for one in roster.members:
-            known, reach = self._known.get(one.member), Reach(one.member, one.name, one.endpoint)
+    def update_from_membership(self, roster: Roster) -> None:
+        """Adopt the members and endpoints of a new membership."""
+        before, self._members = self._members, {member.member: member for member in roster.members}
+        for member in roster.members:
+            known, address = (
+                self._known.get(member.member),
+                Reach(member.member, member.name, member.endpoint),
+            )
             if known is None:
-                self._put(reach)
-            elif before.get(one.member) != one and known.endpoint != one.endpoint:
-                self._move(known, reach)
-        self._forget()
+                self._put(address)
+            elif before.get(member.member) != member and known.endpoint != member.endpoint:
+                self._move(known, address)
+        self._forget_unlisted()
 
-    def hear(self, listed: Iterable[ListedServer]) -> None:
-        """Take over the endpoints that the reference lists.  An empty list changes nothing."""
+    def update_from_reference(self, listed: Iterable[ListedServer]) -> None:
+        """Adopt the endpoints that the reference lists. An empty list changes nothing."""
         rows = [Reach(row.member, row.name, row.endpoint) for row in listed if row.member and row.endpoint]
         if not rows:
             return
@@ -51,33 +56,33 @@ class Addresses:
                 self._put(row)
             elif before.name == row.name and before.endpoint != row.endpoint:
                 self._move(before, row)
-        self._forget()
+        self._forget_unlisted()
 
-    def _move(self, before: Reach, reach: Reach) -> None:
-        self._put(reach)
-        if reach.member != self._member and before.endpoint:  # empty after a backup was restored
-            self._notices.say(f"Server {reach.name} moved from {before.endpoint} to {reach.endpoint}.")
+    def _move(self, before: Reach, address: Reach) -> None:
+        self._put(address)
+        if address.member != self._member and before.endpoint:  # It is empty after a backup was restored.
+            self._notices.add(f"Server {address.name} moved from {before.endpoint} to {address.endpoint}.")
 
-    def _put(self, reach: Reach) -> None:
-        self._known[reach.member] = reach
-        if reach.member != self._member:
-            self._due[reach.member] = reach
+    def _put(self, address: Reach) -> None:
+        self._known[address.member] = address
+        if address.member != self._member:
+            self._changed[address.member] = address
 
-    def _forget(self) -> None:
-        """Forget servers that neither the roster nor the reference lists."""
-        wanted = {*self._seated, *self._listed, self._member}
-        for gone in [reach for member, reach in self._known.items() if member not in wanted]:
+    def _forget_unlisted(self) -> None:
+        """Forget servers that are neither members nor listed by the reference."""
+        current = {*self._members, *self._listed, self._member}
+        for gone in [address for member, address in self._known.items() if member not in current]:
             del self._known[gone.member]
-            self._due[gone.member] = attrs.evolve(gone, endpoint="")
+            self._changed[gone.member] = attrs.evolve(gone, endpoint="")
 
     def endpoint(self, member: bytes) -> str:
-        """Where the others look for a server, this one included: all of them learn from the reference that a server moved."""
+        """Return the endpoint at which the peers expect a server, which may be this one, or "" if it is unknown."""
         known = self._known.get(member)
         return "" if known is None else known.endpoint
 
-    def take(self) -> tuple[Reach, ...]:
-        """The endpoints that have changed since the last call.  The first call returns all of them."""
-        if not self._due:
+    def drain_changes(self) -> tuple[Reach, ...]:
+        """Return the addresses that have changed since the last call. The first call returns all of them."""
+        if not self._changed:
             return ()
-        due, self._due = self._due, {}
-        return tuple(due.values())
+        changed, self._changed = self._changed, {}
+        return tuple(changed.values())

@@ -1,11 +1,13 @@
 """Registers a server with the reference, and obtains the bootstrap document that makes it part of a board.
 
-Only the reference founds a board, once, and durably (its part is :mod:`bulletin.core.reference`).  A server only asks, and does nothing
-until it has the founding document.  From there on the log is the authority, not the reference: a server with data never takes another
-document, starts without the reference, and tells a reference that lost its disk what it knows.
+Only the reference bootstraps a board, once and durably (see :mod:`bulletin.core.reference`). A server does
+nothing until it has the bootstrap document. From then on the log is the authority: a server with data never
+accepts another document, can start without the reference, and sends its own document to a reference that has
+lost its disk.
 
-A server also takes a document that doesn't name its id.  It has no vote then, so it can do no harm.  The leader hears of the
-server from the reference, and adds it to the roster (:mod:`bulletin.core.server.membership`).
+A server also accepts a document that doesn't contain its id. It then joins as a learner, which is safe
+because it has no vote. The leader learns of it from the reference and adds it to the membership
+(:mod:`bulletin.core.server.membership`).
 """
 
 import shlex
@@ -32,21 +34,20 @@ from bulletin.core.wire.reference import (
     ReferenceRequest,
 )
 
-EAGER_INTERVAL: Final = 0.1
-"""Seconds between two requests to the reference while this server is empty, so that a new cluster soon has a leader."""
+BOOTSTRAP_POLL_SECONDS: Final = 0.1
+"""The interval between requests to the reference while this server is empty. It is short so that a new board starts quickly."""
 
-EXPLAIN_AFTER: Final = 4.0
-"""Seconds after which an empty server says what it waits for; normally it has a document by then."""
+WAITING_NOTICE_SECONDS: Final = 4.0
+"""An empty server logs what it is waiting for after this long. It normally has a document by then."""
 
-CLAIM_EVERY: Final = 10.0
-"""Minimum seconds between two registrations that correct this server's endpoint at the reference."""
+REREGISTER_INTERVAL_SECONDS: Final = 10.0
+"""The minimum interval between registrations that correct this server's endpoint at the reference."""
 
-OUTSTANDING_MAX: Final = 4
-"""Requests to the reference that may still be answered; a reply to an older one is dropped."""
+OUTSTANDING_REQUESTS_MAX: Final = 4
+"""Only replies to this many of the most recent requests are accepted."""
 
-UNKNOWN_SECONDS: Final = 2 * SILENCE
-"""If a server stays unknown to the reference for this long, another server of the same name is alive: a stopped one would be forgotten
-sooner."""
+NAME_CONFLICT_SECONDS: Final = 2 * SILENCE
+"""If the reference doesn't recognize a server for this long, another live server has its name. A stopped one would have been forgotten sooner."""
 
 NAME_TAKEN: Final = N_(
     "Another server has this name, so this one can't join the board. Start it with another --name."
@@ -56,13 +57,13 @@ REFUSED: Final = N_("The reference refuses this server. The reference's log says
 
 
 class Formation:
-    """A server's side of the conversation with the reference.
+    """Registers a server with the reference, sends its heartbeats, and receives the bootstrap document.
 
-    :param endpoint: what its peers connect to.
-    :param member: the random id on its disk.
-    :param expect: how many servers found a new cluster.
-    :param document: the founding document in its log, or None: it is empty.
-    :param notices: tell the operator what this server waits for.
+    :param endpoint: the address that its peers connect to.
+    :param member: the server's random id, which is stored in its data directory.
+    :param expect: the number of servers that bootstrap a new board.
+    :param document: the stored bootstrap document, or None if the server is empty.
+    :param notices: receives messages about what the server is waiting for.
     """
 
     def __init__(
@@ -80,21 +81,21 @@ class Formation:
         self._expect = expect
         self.document = document
         self._notices = notices
-        self._found: FoundingDocument | None = None
-        self._founding = False
-        self._registered = False
+        self._document_to_store: FoundingDocument | None = None
+        self._is_storing = False
+        self._is_registered = False
         self.beats = False
-        """Whether the reference knows this server by a heartbeat."""
+        """Whether the reference recognized this server's last heartbeat."""
         self.rank: int | None = None
-        """The rank that the reference has given since this server's start."""
+        """The rank that the reference has assigned since this server started, or None."""
         self._nonce = 0
-        self._asked_at = float("-inf")
-        self._claimed_at = float("-inf")
+        self._requested_at = float("-inf")
+        self._reregistered_at = float("-inf")
         self.heard_at = float("-inf")
         """When the reference last answered, in monotonic seconds."""
         self._unknown_since: float | None = None
         self.refusal: str | None = None
-        """Why the reference does not take this server, in one sentence, or None: it does, or has not said."""
+        """A message that says why the reference rejects this server, or None if it has not rejected it."""
         self._started_at: float | None = None
         self._listed: tuple[ListedServer, ...] = ()
 
@@ -108,22 +109,22 @@ class Formation:
         condition: Condition | None = None,
         roster: Roster | None = None,
     ) -> ReferenceRequest | None:
-        """What to ask the reference now: the rank until it is known, then a heartbeat.
+        """Return the request that is due, if any: a registration until the rank is known, then heartbeats.
 
-        :param log: how far the log is.
-        :param roster: all servers of the board, if this one leads.
+        :param log: the position of this server's log.
+        :param roster: the membership, if this server is the leader.
         """
         if self._started_at is None:
             self._started_at = now.monotonic
-        interval = EAGER_INTERVAL if self.document is None else INTERVAL
-        if now.monotonic - self._asked_at < interval:
+        interval = BOOTSTRAP_POLL_SECONDS if self.document is None else INTERVAL
+        if now.monotonic - self._requested_at < interval:
             return None
-        self._asked_at = now.monotonic
+        self._requested_at = now.monotonic
         self._nonce += 1
-        if self.document is None and now.monotonic - self._started_at >= EXPLAIN_AFTER:
-            self._explain(now)
+        if self.document is None and now.monotonic - self._started_at >= WAITING_NOTICE_SECONDS:
+            self._report_waiting(now)
         document = self.document
-        if not self._registered:
+        if not self._is_registered:
             encoded = None if document is None else document.encode()
             return RankRequest(self._name, self.endpoint, self._member, encoded, self._expect)
         cluster = None if document is None else document.cluster
@@ -131,34 +132,39 @@ class Formation:
         return HeartbeatRequest(self._name, self._member, cluster, log, condition, servers)
 
     def address(self, request: ReferenceRequest, clock: int, timestamp: float) -> Addressed:
-        """A request of :meth:`tick` with its clock, timestamp and nonce."""
+        """Wrap a request from :meth:`tick` in an envelope with the clock, timestamp and nonce."""
         return Addressed(request, Dialect.SERVICE, clock, timestamp, self._nonce)
 
     def receive(self, reply: Addressed, now: Instant) -> None:
-        """Handle a reply of the reference.  Replies to requests from before this start are dropped."""
+        """Handle a reply from the reference. Replies to requests sent before this server started are dropped."""
         nonce = reply.nonce
-        if nonce is None or not max(0, self._nonce - OUTSTANDING_MAX) < nonce <= self._nonce:
+        if nonce is None or not max(0, self._nonce - OUTSTANDING_REQUESTS_MAX) < nonce <= self._nonce:
             return
         self.heard_at = now.monotonic
         match reply.body:
             case RankReply(rank=rank, document=document):
-                if not self._registered:
-                    self._asked_at = float("-inf")  # the reference counts it from its first heartbeat on
-                self._registered = True
+                if not self._is_registered:
+                    self._requested_at = float(
+                        "-inf"
+                    )  # Send a heartbeat now: only then does the reference count it.
+                self._is_registered = True
                 self.rank = rank
-                self.consider(document, now)
+                self.accept_document(document, now)
             case HeartbeatReply(known=known, document=document, members=members):
                 if self.beats and not known:
-                    # The reference was restarted, and its first clock round waits for all servers.
-                    self._asked_at = float("-inf")
-                self._registered = self._registered and known and not self._is_elsewhere(members, now)
+                    # Register again now: the reference has restarted, and its first clock round waits for all
+                    # servers.
+                    self._requested_at = float("-inf")
+                self._is_registered = (
+                    self._is_registered and known and not self._has_endpoint_conflict(members, now)
+                )
                 self._listed = members
                 self.beats = known
-                self._judge(known=known, now=now)
-                self.consider(document, now)
+                self._check_name_conflict(known=known, now=now)
+                self.accept_document(document, now)
             case Refusal() as refusal:
                 self.refusal = REFUSED
-                self._notices.remind(
+                self._notices.add_rate_limited(
                     "refused",
                     f"The reference refuses this server ({refusal.word}). See the log of the reference.",
                     now,
@@ -167,42 +173,42 @@ class Formation:
             case _:
                 pass
 
-    def _judge(self, *, known: bool, now: Instant) -> None:
-        """A heartbeat was answered.  The reference gives every asker its rank, but knows one server of a name only."""
+    def _check_name_conflict(self, *, known: bool, now: Instant) -> None:
+        """Detect a duplicate name from a heartbeat's reply. The reference registers any server, but recognizes only one per name."""
         self.refusal = None
         if known:
             self._unknown_since = None
         elif self._unknown_since is None:
             self._unknown_since = now.monotonic
-        elif now.monotonic - self._unknown_since >= UNKNOWN_SECONDS:
+        elif now.monotonic - self._unknown_since >= NAME_CONFLICT_SECONDS:
             self.refusal = NAME_TAKEN
-            self._notices.remind("name", self.refusal, now, urgent=True)
+            self._notices.add_rate_limited("name", self.refusal, now, urgent=True)
 
-    def take_listed(self) -> tuple[ListedServer, ...]:
-        """The members as the reference listed them since the last call; empty where it did not."""
+    def drain_listed(self) -> tuple[ListedServer, ...]:
+        """Return the servers that the reference has listed since the last call, or an empty tuple."""
         listed, self._listed = self._listed, ()
         return listed
 
-    def take(self) -> FoundingDocument | None:
-        """The document to store as entry 1, once."""
-        found, self._found = self._found, None
-        return found
+    def pop_document(self) -> FoundingDocument | None:
+        """Return the newly accepted bootstrap document, only once, so that it can be stored as entry 1."""
+        document, self._document_to_store = self._document_to_store, None
+        return document
 
-    def founded(self, document: FoundingDocument) -> None:
-        """Note that the founding document is stored."""
+    def mark_stored(self, document: FoundingDocument) -> None:
+        """Record that the bootstrap document has been stored."""
         self.document = document
-        self._founding = False
+        self._is_storing = False
 
-    def consider(self, encoded: bytes | None, now: Instant, *, votes: bool = True) -> None:
-        """Take the founding document from the reference or etcd, unless this server has one.
+    def accept_document(self, encoded: bytes | None, now: Instant, *, votes: bool = True) -> None:
+        """Accept a bootstrap document from the reference or etcd, unless this server already has one.
 
-        :param votes: whether the servers of this board vote.
+        :param votes: whether the servers of this board vote. They don't if the log is in etcd.
         """
-        if encoded is None or self._founding:
+        if encoded is None or self._is_storing:
             return
         if self.document is not None:
             if encoded != self.document.encode():
-                self._notices.remind(
+                self._notices.add_rate_limited(
                     "other cluster",
                     "The reference belongs to another board. This server keeps to its own. Check --reference.",
                     now,
@@ -212,38 +218,39 @@ class Formation:
         try:
             document = FoundingDocument.decode(encoded)
         except ValueError as error:
-            self._notices.remind(
+            self._notices.add_rate_limited(
                 "bad document",
                 f"This version cannot read what the reference sent ({error}). Run the same version everywhere.",
                 now,
                 urgent=True,
             )
             return
-        self._founding = True
-        self._found = document
+        self._is_storing = True
+        self._document_to_store = document
         names = {member.name: member.member for member in document.members}
         if votes and names.get(self._name, self._member) != self._member:
-            self._notices.say(
+            self._notices.add(
                 f"This server {self._name} is new, so it has no vote: another data directory has the vote of that name. If you still have"
                 " that directory undamaged, stop this server, and start it with the right --data. Otherwise, run:"
                 f" {invocation.command(invocation.ADMIN, 'replace', shlex.quote(self._name))}",
                 urgent=True,
             )
 
-    def _is_elsewhere(self, members: Iterable[ListedServer], now: Instant) -> bool:
-        """Whether another server has registered with this one's id, so that this one has to register again.
+    def _has_endpoint_conflict(self, members: Iterable[ListedServer], now: Instant) -> bool:
+        """Return whether another server has registered with this server's id, in which case this one must register again.
 
-        The other one runs on a copy of this server's directory.  After it was stopped, only this server can correct the endpoint.
+        The other server runs on a copy of the data directory. Once it is stopped, only this server can
+        correct the endpoint.
         """
         own = next((server for server in members if server.member == self._member), None)
         if (
             own is None
             or own.endpoint in {"", self.endpoint}
-            or now.monotonic - self._claimed_at < CLAIM_EVERY
+            or now.monotonic - self._reregistered_at < REREGISTER_INTERVAL_SECONDS
         ):
             return False
-        self._claimed_at = now.monotonic
-        self._notices.remind(
+        self._reregistered_at = now.monotonic
+        self._notices.add_rate_limited(
             "elsewhere",
             f"Another server at {own.endpoint} says that it is {self._name}, which is this one, at {self.endpoint}. It may run"
             " with a copy of the data directory. Stop it.",
@@ -252,15 +259,15 @@ class Formation:
         )
         return True
 
-    def _explain(self, now: Instant) -> None:
+    def _report_waiting(self, now: Instant) -> None:
         if self.reference_heard(now):
-            self._notices.remind(
+            self._notices.add_rate_limited(
                 "few servers",
                 f"The board is created once {self._expect} servers are there (--expect). Start the others.",
                 now,
             )
         else:
-            self._notices.remind(
+            self._notices.add_rate_limited(
                 "no reference",
                 "The board cannot be created: the reference does not answer. Start it, or check --reference.",
                 now,

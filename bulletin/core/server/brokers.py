@@ -1,4 +1,4 @@
-"""A server's sessions with its brokers: heartbeats and batched replies."""
+"""Maintains a server's session with its brokers: it sends heartbeats and batches replies."""
 
 from collections.abc import Callable
 from typing import Final
@@ -15,78 +15,79 @@ from bulletin.core.wire.broker import (
     batches,
 )
 
-PATIENCE: Final = SILENCE
-"""If this server stands still for this many seconds, its brokers have given its requests to others."""
+PAUSE_TIMEOUT_SECONDS: Final = SILENCE
+"""After a process pause of this length, the brokers have reassigned the server's requests to other servers."""
 
 Stamp = Callable[[], tuple[int, float]]
-"""Gives (Lamport clock, timestamp) for one message that is being sent."""
+"""Returns the Lamport clock and the timestamp for an outgoing message."""
 
 
 class Brokers:
-    """All brokers.
+    """A server's view of all brokers, with the messages that are waiting to be sent to them.
 
-    :param count: how many brokers there are; they are numbered from 0.
+    :param name: the name of this server.
+    :param count: the number of brokers, which are numbered from 0.
     """
 
     def __init__(self, name: str, count: int) -> None:
         self._name = name
-        self._heard = [float("-inf")] * count
+        self._heard_at = [float("-inf")] * count
         self._numbers: dict[bytes, int] = {}
-        """Each broker's number, by the prefix of its requests' ids."""
+        """The number of each broker, by the prefix of its request ids."""
         self._replies: list[list[Reply]] = [[] for _ in range(count)]
-        self._beaten = float("-inf")
+        self._heartbeat_sent_at = float("-inf")
         self.session = 1
         self.accepting = False
-        """Whether this server takes requests."""
+        """Whether this server accepts requests."""
         self.term = 0
-        """The term that this server leads, or 0."""
+        """The term in which this server is the leader, or 0."""
 
     def connected(self, now: Instant) -> int:
-        """How many brokers are there and know this server."""
-        return sum(now.monotonic - heard < SILENCE for heard in self._heard)
+        """Return the number of brokers that have sent a heartbeat recently."""
+        return sum(now.monotonic - heard < SILENCE for heard in self._heard_at)
 
-    def renew(self) -> None:
-        """Begin a new session: requests of the old one that still come are dropped, since other servers have them."""
+    def renew_session(self) -> None:
+        """Start a new session. Late requests from the old one are dropped, because other servers have them by now."""
         self.session += 1
-        self._beaten = float("-inf")
+        self._heartbeat_sent_at = float("-inf")
 
-    def accept(self, accepting: bool, term: int) -> None:
-        """Tell the brokers in this turn whether this server takes requests, and which term it leads, if that is new."""
+    def advertise(self, accepting: bool, term: int) -> None:
+        """Set whether this server accepts requests and which term it leads. A change triggers a heartbeat in this turn."""
         if (accepting, term) != (self.accepting, self.term):
             self.accepting, self.term = accepting, term
-            self._beaten = float("-inf")
+            self._heartbeat_sent_at = float("-inf")
 
-    def heard(self, number: int, broker: bytes, now: Instant) -> None:
-        """A heartbeat came from a broker.
+    def record_heartbeat(self, number: int, broker: bytes, now: Instant) -> None:
+        """Record a heartbeat from a broker.
 
-        :param broker: the prefix of its requests' ids since its last start.
+        :param broker: the prefix of its request ids, which changes when it restarts.
         """
-        self._heard[number] = now.monotonic
+        self._heard_at[number] = now.monotonic
         if self._numbers.get(broker) != number:
             self._numbers = {name: other for name, other in self._numbers.items() if other != number}
             self._numbers[broker] = number
 
-    def hears(self, id_: bytes, now: Instant) -> bool:
-        """Whether the broker that has a request is connected to this server."""
+    def is_sender_connected(self, id_: bytes, now: Instant) -> bool:
+        """Return whether the broker that sent the request with this id is connected to this server."""
         number = self._numbers.get(id_[:BROKER_BYTES])
-        return number is not None and now.monotonic - self._heard[number] < SILENCE
+        return number is not None and now.monotonic - self._heard_at[number] < SILENCE
 
     def reply(self, reply: Reply) -> None:
-        """Send a reply in this turn, to the broker that has the request.  Another server may have got the request from it."""
+        """Queue a reply for the broker that sent the request, even if the request came through a peer."""
         number = self._numbers.get(reply.id[:BROKER_BYTES])
         if number is not None:
             self._replies[number].append(reply)
 
-    def take(self, stamp: Stamp, now: Instant) -> list[tuple[int, ToBroker]]:
-        """The messages to send now, each with its broker's number."""
-        taken: list[tuple[int, ToBroker]] = []
-        if now.monotonic - self._beaten >= BEAT:
-            self._beaten = now.monotonic
+    def drain(self, stamp: Stamp, now: Instant) -> list[tuple[int, ToBroker]]:
+        """Return the heartbeats and replies to send now, each with the number of its broker."""
+        messages: list[tuple[int, ToBroker]] = []
+        if now.monotonic - self._heartbeat_sent_at >= BEAT:
+            self._heartbeat_sent_at = now.monotonic
             for number in range(len(self._replies)):
-                beat = ServerHeartbeat(self._name, self.session, self.accepting, self.term, *stamp())
-                taken.append((number, beat))
+                heartbeat = ServerHeartbeat(self._name, self.session, self.accepting, self.term, *stamp())
+                messages.append((number, heartbeat))
         for number, replies in enumerate(self._replies):
             if replies:
-                taken.extend((number, Replies(batch, *stamp())) for batch in batches(replies))
+                messages.extend((number, Replies(batch, *stamp())) for batch in batches(replies))
                 self._replies[number] = []
-        return taken
+        return messages

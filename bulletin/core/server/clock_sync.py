@@ -1,4 +1,4 @@
-"""The server's side of clock synchronization with the reference."""
+"""Implements the server's side of clock synchronization with the reference."""
 
 from typing import Final
 
@@ -13,28 +13,28 @@ from bulletin.core.wire.reference import (
     RoundRequest,
 )
 
-EXCHANGED_MAX: Final = 10
-"""Messages from and to clients after which a server asks for a round."""
+MESSAGES_PER_ROUND: Final = 10
+"""A server requests a synchronization round after it has exchanged this many messages with clients."""
 
-ASK_EVERY: Final = 1.0
-"""Seconds between two such requests at least."""
+ROUND_REQUEST_INTERVAL_SECONDS: Final = 1.0
+"""The minimum interval between two requests for a round."""
 
-ALONE: Final = 2.0
-"""A server without a reference starts with its machine's time after this many seconds."""
+NO_REFERENCE_TIMEOUT_SECONDS: Final = 2.0
+"""If the reference is silent for this long, a starting server uses its machine's time."""
 
-PATIENCE: Final = 8.0
-"""If the reference answers, but holds no round, the server waits for this long: the reference may still wait for other servers."""
+FIRST_ROUND_TIMEOUT_SECONDS: Final = 8.0
+"""How long a starting server waits for its first round while the reference answers. The reference may be waiting for other servers."""
 
 
 @attrs.define
-class Counters:
-    """Results of the rounds.
+class ClockSyncCounters:
+    """Counts of synchronization events. The field names are labels of a metric.
 
-    :param answered: probes.
-    :param adjusted: adjustments that were used.
-    :param kept: adjustments that were less exact than the one before.
-    :param dropped: adjustments that belong to no answer, or are out of range.
-    :param asked: rounds that this server asked for.
+    :param answered: probes answered.
+    :param adjusted: adjustments applied.
+    :param kept: adjustments ignored because they were less precise than the previous one.
+    :param dropped: adjustments that matched no probe answer, or were out of range.
+    :param asked: rounds that this server requested.
     """
 
     answered: int = 0
@@ -48,45 +48,45 @@ class Timekeeping:
     """Synchronizes a server's clock with the reference."""
 
     def __init__(self, name: str, clock: CorrectedClock, notices: Notices, now: Instant) -> None:
-        self.counters = Counters()
+        self.counters = ClockSyncCounters()
         self.settled = False
-        """Whether the clock was set, or this server has waited long enough for that."""
+        """Whether the clock has been synchronized, or the wait for that has timed out."""
         self._name = name
         self._clock = clock
         self._notices = notices
-        self._since = now.monotonic
-        self._shown: tuple[float, float] | None = None
-        """The time in the latest answer, and when it was given.  An adjustment is relative to it, and uses it up."""
-        self._exchanged = 0
-        self._asked_at = float("-inf")
+        self._waiting_since = now.monotonic
+        self._last_answer: tuple[float, float] | None = None
+        """The time reported in the latest probe answer, and when it was sent. At most one adjustment is applied relative to it."""
+        self._message_count = 0
+        self._requested_at = float("-inf")
         self._state = State.NEVER
 
     def probed(self, probe: Probe, now: Instant) -> ProbeAnswer:
-        """The answer to a probe.  Send it at once: the reference measures how long it takes."""
+        """Return the answer to a probe. It must be sent immediately, because the reference measures the round trip."""
         clock = self._clock
-        self._shown = clock.read(now), now.monotonic
+        self._last_answer = clock.read(now), now.monotonic
         self.counters.answered += 1
         return ProbeAnswer(
             self._name,
             probe.round,
             probe.number,
-            self._shown[0],
+            self._last_answer[0],
             clock.bound(now),
             clock.left(now),
-            ppm=0.0,  # earlier versions measured the drift
+            ppm=0.0,  # Earlier versions measured the drift.
             state=clock.state(now),
             machine=now.wall,
         )
 
     def adjusted(self, adjustment: Adjustment, now: Instant) -> None:
-        if self._shown is None or self._shown[0] != adjustment.shown:
+        if self._last_answer is None or self._last_answer[0] != adjustment.shown:
             self.counters.dropped += 1
             return
-        difference, at, steps = adjustment.difference, self._shown[1], self._clock.steps
-        self._shown = None
+        difference, at, steps = adjustment.difference, self._last_answer[1], self._clock.steps
+        self._last_answer = None
         try:
-            found = Measured(at, adjustment.shown + difference, adjustment.error, adjustment.source)
-            used = self._clock.adjust(found, now)
+            measurement = Measured(at, adjustment.shown + difference, adjustment.error, adjustment.source)
+            used = self._clock.adjust(measurement, now)
         except ValueError:
             self.counters.dropped += 1
             return
@@ -94,12 +94,14 @@ class Timekeeping:
         self.counters.adjusted += used
         self.counters.kept += not used
         if self._clock.steps != steps and abs(difference) > FAR_OFF / 2:
-            way = "forward" if difference > 0 else "back"
-            self._notices.say(f"The clock was set {way} by {abs(difference):.3f} s, to the board's time.")
+            direction = "forward" if difference > 0 else "back"
+            self._notices.add(
+                f"The clock was set {direction} by {abs(difference):.3f} s, to the board's time."
+            )
         elif used and difference < -FAR_OFF / 2:
             seconds = -difference / SLEW
             duration = f"{seconds:.0f} s" if seconds < 100.0 else f"{seconds / 60:.0f} min"
-            self._notices.remind(
+            self._notices.add_rate_limited(
                 "clock wrong",
                 f"The clock is {-difference:.3f} s ahead of the board's time. It runs slower until it is right, in {duration}."
                 " To correct it at once, restart this server.",
@@ -107,39 +109,42 @@ class Timekeeping:
             )
 
     def exchanged(self, messages: int) -> None:
-        """This many messages were received from clients, or sent to them."""
-        self._exchanged += messages
+        """Count messages that were received from clients or sent to them."""
+        self._message_count += messages
 
-    def joined(self, now: Instant) -> None:
-        """The server has become a member.  Only now does it begin to wait for a round."""
-        self._since = now.monotonic
+    def restart_timeout(self, now: Instant) -> None:
+        """Restart the timeout for the first round, because the server has just become part of a board."""
+        self._waiting_since = now.monotonic
 
     def tick(self, now: Instant, *, heard_at: float, beats: bool) -> RoundRequest | None:
-        """What to ask the reference.
+        """Return a request for a round, if one is due.
 
         :param heard_at: when the reference last answered, in monotonic seconds.
-        :param beats: whether the reference knows this connection by a heartbeat.
+        :param beats: whether the reference recognized this server's last heartbeat.
         """
         if not self.settled:
-            since = now.monotonic - self._since
-            self.settled = since >= PATIENCE or min(since, now.monotonic - heard_at) >= ALONE
-        self._notice_state(now)
-        wanted = self._exchanged >= EXCHANGED_MAX or self._state is State.NEVER
-        if not (wanted and beats) or now.monotonic - self._asked_at < ASK_EVERY:
+            since = now.monotonic - self._waiting_since
+            self.settled = (
+                since >= FIRST_ROUND_TIMEOUT_SECONDS
+                or min(since, now.monotonic - heard_at) >= NO_REFERENCE_TIMEOUT_SECONDS
+            )
+        self._report_state_change(now)
+        needs_round = self._message_count >= MESSAGES_PER_ROUND or self._state is State.NEVER
+        if not (needs_round and beats) or now.monotonic - self._requested_at < ROUND_REQUEST_INTERVAL_SECONDS:
             return None
-        self._exchanged = 0
-        self._asked_at = now.monotonic
+        self._message_count = 0
+        self._requested_at = now.monotonic
         self.counters.asked += 1
         return RoundRequest(self._name)
 
-    def _notice_state(self, now: Instant) -> None:
+    def _report_state_change(self, now: Instant) -> None:
         before, self._state = self._state, self._clock.state(now)
         if before is not State.FREE and self._state is State.FREE:
-            self._notices.remind(
+            self._notices.add_rate_limited(
                 "clock free",
                 "The reference has not checked this server's clock for 10 s. The clock runs on, and its error grows slowly."
                 " Check that the reference runs.",
                 now,
             )
         elif before is State.FREE and self._state is not State.FREE:
-            self._notices.remind("clock in step", "The reference checks the clock again.", now)
+            self._notices.add_rate_limited("clock in step", "The reference checks the clock again.", now)

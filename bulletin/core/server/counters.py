@@ -11,7 +11,7 @@ LOG_EVENTS: Final = (
     *("snapshots_begun", "snapshots_abandoned", "snapshots_installed"),
     *("snapshot_parts_sent", "snapshot_parts_received"),
 )
-"""The labels of the metric ``bulletin_log_events_total``."""
+"""The label values of the metric ``bulletin_log_events_total``."""
 
 
 @attrs.define

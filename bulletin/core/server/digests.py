@@ -31,18 +31,18 @@ class Digests:
             del self._digests[min(self._digests)]
 
     def find_mismatch(self, roster: Roster) -> tuple[int, bool] | None:
-        """An entry at which another server has different data, and whether a majority has the same different data; None: no entry."""
-        counted = {seat.member for seat in roster.voters or roster.members}
-        found = None
+        """Return an entry at which a peer's digest differs and whether a majority shares that digest, or None if all match."""
+        voters = {member.member for member in roster.voters or roster.members}
+        mismatch = None
         for entry, digests in self._digests.items():
             own = digests.get(self._member)
             others = Counter(
                 digest
                 for member, digest in digests.items()
-                if own is not None and digest != own and member in counted
+                if own is not None and digest != own and member in voters
             )
             if others:
-                found = entry, max(others.values()) > len(counted) // 2
-                if found[1]:
+                mismatch = entry, max(others.values()) > len(voters) // 2
+                if mismatch[1]:
                     break
-        return found
+        return mismatch

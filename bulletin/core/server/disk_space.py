@@ -31,9 +31,9 @@ class DiskSpace:
         if is_full is not self.is_full:
             self.is_full = is_full
             if is_full:
-                self._notices.say(self.full_message, urgent=True)
+                self._notices.add(self.full_message, urgent=True)
             else:
-                self._notices.say("The disk has room again.")
+                self._notices.add("The disk has room again.")
 
     def room_for_snapshot(self) -> float:
         """Return how many bytes a received snapshot may take, leaving enough space for a restart."""

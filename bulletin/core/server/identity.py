@@ -5,12 +5,12 @@ from bulletin.core.store.interface import Opened
 
 
 def identity_refusal(opened: Opened, name: str, *, etcd: bool = False) -> str | None:
-    """Why a server must not start with the data on its disk, or None if it may.
+    """Return why a server must not start with this data directory, or None if it may.
 
-    A directory belongs to one server, whose name never changes; its endpoint may.
+    A directory belongs to one server. That server's name never changes, but its endpoint may.
 
-    :param opened: the data on its disk.
-    :param etcd: whether the server was told that the log is in etcd.
+    :param opened: the data found in the directory.
+    :param etcd: whether the server is configured to keep the log in etcd.
     """
     if opened.document is None or opened.board is None:
         return None

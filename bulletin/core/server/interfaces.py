@@ -14,9 +14,9 @@ from bulletin.core.wire.reference import Addressed
 
 @attrs.frozen
 class Reach:
-    """The present endpoint of another server, in place of any earlier one.
+    """The current address of a peer, which replaces any earlier one.
 
-    :param endpoint: a ZeroMQ endpoint, as it was registered; empty: the server is gone.
+    :param endpoint: the ZeroMQ endpoint that the peer registered, or "" if the peer has left.
     """
 
     member: bytes
@@ -25,38 +25,38 @@ class Reach:
 
 
 class Outlets(Protocol):
-    """The server's sockets.  Sending never blocks or fails: messages that can't be sent are lost."""
+    """The server's sockets. Sending never blocks or raises: messages that can't be sent are dropped."""
 
-    def reach(self, fellows: Sequence[Reach]) -> None:
-        """Connect to other servers at these endpoints, in place of earlier ones."""
+    def reach(self, peers: Sequence[Reach]) -> None:
+        """Connect to peers at these addresses, replacing earlier connections to them."""
 
     def to_peers(self, frames: Sequence[Frame]) -> None:
-        """Send frames to other servers."""
+        """Send each frame to the peer that it names."""
 
     def to_brokers(self, messages: Sequence[tuple[int, ToBroker]]) -> None:
-        """Send messages to brokers, by their numbers."""
+        """Send each message to the broker with the given number."""
 
     def to_reference(self, requests: Sequence[Addressed]) -> None:
         """Send requests to the reference."""
 
     def publish(self, publications: Sequence[tuple[bytes, bytes]]) -> None:
-        """Publish (topic, body) at every proxy."""
+        """Publish each (topic, body) pair through every proxy."""
 
 
 class Voice(Protocol):
-    """Writes the server's log for its operator."""
+    """The log that the server writes for its operator."""
 
     def say(self, text: str, *, urgent: bool) -> None:
-        """Write a line.  It may quote text from a client, so control characters have to be escaped."""
+        """Log a line. Control characters must be escaped, because it may quote text from a client."""
 
-    def malformed(self, whose: str) -> None:
-        """Report a message that could not be read.  There may be many.
+    def malformed(self, sender: str) -> None:
+        """Report a message that could not be decoded. This may be called very often.
 
-        :param whose: the sender, with its article.
+        :param sender: a description of the sender, such as "a broker".
         """
 
     def broken(self) -> None:
-        """Report the exception that is being handled.  It ends the server."""
+        """Log the unexpected exception that is being handled. The server stops afterwards."""
 
-    def stop(self, sentence: str) -> None:
-        """Report why the server can't go on.  Called once."""
+    def stop(self, message: str) -> None:
+        """Log why the server can't continue, and shut it down. This is called at most once."""

@@ -1,7 +1,7 @@
-"""The queue of the keys to derive from passwords.  Each key is derived once, however often its login is sent.
+"""Queues key derivations for logins, so that each key is derived once however often its login is retried.
 
-A key takes a tenth of a second, so people who log in at the same moment have to wait.  A login that has waited for too long is refused,
-and its client sends it again.  The password keeps its place in the queue meanwhile.
+A derivation takes about 0.1 s, so simultaneous logins have to wait. A login that waits too long is refused,
+and its client retries. The derivation keeps its place in the queue in the meantime.
 """
 
 from math import inf
@@ -11,76 +11,85 @@ import attrs
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
-from bulletin.core.server.passwords import TRIES
+from bulletin.core.server.passwords import FAILED_LOGINS_MAX
 from bulletin.core.server.steps import Derive, Request
 
-WAITING_MAX: Final = 100
-"""Passwords in the queue at most."""
+PENDING_DERIVATIONS_MAX: Final = 100
+"""The maximum number of pending derivations."""
 
-KEPT_SECONDS: Final = 30.0
-"""How long a key is kept for the next sending of its login."""
+KEY_CACHE_SECONDS: Final = 30.0
+"""How long a derived key is cached for a retry of its login."""
 
-LOG_SECONDS: Final = 0.5
-"""The part of a request's time that is left for the log."""
+COMMIT_RESERVE_SECONDS: Final = 0.5
+"""The part of a request's timeout that is reserved for committing the login."""
 
 
 @attrs.define(eq=False)
-class _Key:
-    """A key that is being derived, or was.
+class _Derivation:
+    """A pending or finished derivation.
 
-    :param made: the key; empty until it is derived.
-    :param forgotten_at: when it is to be forgotten, in monotonic seconds.
-    :param waiting: the requests that need it.
+    :param key: the derived key, or empty while the derivation is pending.
+    :param expires_at: when the key leaves the cache, in monotonic seconds.
+    :param waiting: the requests that wait for the key.
     """
 
-    made: bytes = b""
-    forgotten_at: float = inf
+    key: bytes = b""
+    expires_at: float = inf
     waiting: list[Request] = attrs.Factory(list)
 
 
-class Keys:
-    """The keys that logins wait for.
+class DerivationQueue:
+    """The pending and recently finished key derivations.
 
-    :param finished: gets each request with its key, or with a refusal.
+    :param finished: receives each request with its key or a refusal.
     """
 
     def __init__(self, finished: list[tuple[Request, Any]]) -> None:
         self._finished = finished
-        self._keys: dict[Derive, _Key] = {}
+        self._derivations: dict[Derive, _Derivation] = {}
 
-    def need(self, request: Request, step: Derive) -> bool:
-        """A request needs a key.  Returns whether to derive it now."""
-        key = self._keys.get(step)
-        is_new = key is None
-        if key is None:
-            waiting = [each.salt for each, key in self._keys.items() if not key.made]
-            # Somebody who guesses one name's password must not keep the others waiting.
-            if len(waiting) >= WAITING_MAX or waiting.count(step.salt) >= TRIES:
+    def enqueue(self, request: Request, step: Derive) -> bool:
+        """Make a request wait for a key, and return whether the caller must start the derivation."""
+        derivation = self._derivations.get(step)
+        is_new = derivation is None
+        if derivation is None:
+            pending_salts = [other.salt for other, entry in self._derivations.items() if not entry.key]
+            # Limit derivations per user, so that guessing one password can't delay everybody else.
+            if (
+                len(pending_salts) >= PENDING_DERIVATIONS_MAX
+                or pending_salts.count(step.salt) >= FAILED_LOGINS_MAX
+            ):
                 self._finished.append((request, request.refusal(Code.OVERLOADED)))
                 return False
-            key = self._keys[step] = _Key()
-        if key.made:
-            self._finished.append((request, key.made))
+            derivation = self._derivations[step] = _Derivation()
+        if derivation.key:
+            self._finished.append((request, derivation.key))
         else:
-            key.waiting.append(request)
+            derivation.waiting.append(request)
         return is_new
 
-    def derived(self, step: Derive, made: bytes | None, now: Instant) -> None:
-        """A key was derived; None: that failed, and the next sending of the login tries it anew."""
-        key = self._keys[step]
-        self._finished += [(request, made or request.refusal(Code.OVERLOADED)) for request in key.waiting]
-        key.waiting.clear()
-        if made is None:
-            del self._keys[step]
+    def complete(self, step: Derive, key: bytes | None, now: Instant) -> None:
+        """Pass a derived key to the waiting requests. If the derivation failed, the key is None and a retry starts a new one."""
+        derivation = self._derivations[step]
+        self._finished += [
+            (request, key or request.refusal(Code.OVERLOADED)) for request in derivation.waiting
+        ]
+        derivation.waiting.clear()
+        if key is None:
+            del self._derivations[step]
         else:
-            key.made, key.forgotten_at = made, now.monotonic + KEPT_SECONDS
+            derivation.key, derivation.expires_at = key, now.monotonic + KEY_CACHE_SECONDS
 
     def tick(self, now: Instant) -> None:
-        """Refuse the requests that have waited for too long, and forget old keys."""
-        for step, key in list(self._keys.items()):
-            if key.forgotten_at <= now.monotonic:
-                del self._keys[step]
-            late = [request for request in key.waiting if request.deadline - LOG_SECONDS <= now.monotonic]
+        """Refuse requests that have waited too long, and evict expired keys."""
+        for step, derivation in list(self._derivations.items()):
+            if derivation.expires_at <= now.monotonic:
+                del self._derivations[step]
+            late = [
+                request
+                for request in derivation.waiting
+                if request.deadline - COMMIT_RESERVE_SECONDS <= now.monotonic
+            ]
             for request in late:
-                key.waiting.remove(request)
+                derivation.waiting.remove(request)
                 self._finished.append((request, request.refusal(Code.OVERLOADED)))

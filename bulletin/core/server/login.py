@@ -19,11 +19,11 @@ from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.passwords import (
     SALT_BYTES,
-    Tries,
+    LoginThrottle,
     fits,
-    forms,
-    prepared,
-    salt_in,
+    normalize_secret,
+    salt_of,
+    stored_forms,
     token_of,
     verifier_of,
 )
@@ -55,65 +55,72 @@ class PasswordLogins:
         self._now = now
         self._salt_key = salt_key
         self._command = command
-        self._tries = Tries()
+        self._throttle = LoginThrottle()
 
-    async def log_in(self, request: Request, asked: Enter, board: Board) -> Result:
+    async def log_in(self, request: Request, login: Enter, board: Board) -> Result:
         try:
-            return await self._try_to_enter(request, asked, board)
-        except Refusal as refused:
-            if refused.code is not Code.NOT_AUTHORIZED or asked.password is None:
+            return await self._try_log_in(request, login, board)
+        except Refusal as refusal:
+            if refusal.code is not Code.NOT_AUTHORIZED or login.password is None:
                 raise
-        return await self._try_to_enter(request, asked, board)  # the password was changed at the same moment
+        return await self._try_log_in(request, login, board)  # The password was changed concurrently.
 
-    async def _try_to_enter(self, request: Request, asked: Enter, board: Board) -> Result:
-        settings, user = board.settings, asked.user
+    async def _try_log_in(self, request: Request, login: Enter, board: Board) -> Result:
+        settings, user = board.settings, login.user
         verifier, known = settings.get(PASSWORD, user), settings.known_password(user)
-        new, key = asked.new or asked.password, b""
+        new_password, key = login.new or login.password, b""
         if request.proof is not Proof.ADMINISTRATOR:
-            if self._tries.wait(user, self._now()):
+            if self._throttle.is_locked_out(user, self._now()):
                 raise Refusal(Code.TOO_MANY_TRIES)
             if verifier is not None:
-                key, new = await self._unlock(request, asked, verifier)
-        changed = b""
-        if new is not None:
-            # If the same login is sent again, it gets the same salt, and so the key that was already derived.
+                key, new_password = await self._check_password(request, login, verifier)
+        new_verifier = b""
+        if new_password is not None:
+            # A retried login gets the same salt, and therefore the key that is already cached.
             salt = blake2b(user.encode() + known, key=self._salt_key, digest_size=SALT_BYTES).digest()
-            key = await Derive(prepared(new), salt)
-            changed = verifier_of(salt, key)
+            key = await Derive(normalize_secret(new_password), salt)
+            new_verifier = verifier_of(salt, key)
         now = self._now()
         time = self._time.read(now)
-        until = time + asked.days * DAY
+        expires_at = time + login.days * DAY
         id_ = request.incoming.heading.id or request.id.hex()
-        token = token_of(key, id_, asked.device, asked.days, time)
-        entrance = Entrance(
-            known, changed, token_id(token), asked.device, until, _invite(asked.invite, board)
+        token = token_of(key, id_, login.device, login.days, time)
+        new_token = Entrance(
+            known,
+            new_verifier,
+            token_id(token),
+            login.device,
+            expires_at,
+            _invite_hash_for(login.invite, board),
         )
-        # With the request's id, the board would refuse a repeated login as a different request, since its token expires later.
-        result = await self._command(request, now, Kind.LOGIN, detail=entrance, repeats=False)
+        # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.
+        result = await self._command(request, now, Kind.LOGIN, detail=new_token, deduplicate=False)
         assert isinstance(result, LoggedIn)
         return attrs.evolve(result, token=token)
 
-    async def _unlock(self, request: Request, asked: Enter, verifier: bytes) -> tuple[bytes, str | None]:
-        """The key of the right password, and the new password to set."""
-        if asked.password is None:
+    async def _check_password(
+        self, request: Request, login: Enter, verifier: bytes
+    ) -> tuple[bytes, str | None]:
+        """Check the password, and return its key and the new password to set, if any."""
+        if login.password is None:
             raise Refusal(Code.NOT_AUTHORIZED)
-        guesses: list[tuple[str, str | None]] = [(form, asked.new) for form in forms(asked.password)]
-        if asked.new not in (None, asked.password):
-            # The new one may be in force already, if the answer to an earlier sending was lost.
-            guesses += [(form, None) for form in forms(asked.new)]
-        for guess, new in guesses:
-            key = await Derive(guess, salt_in(verifier))
+        guesses: list[tuple[str, str | None]] = [(form, login.new) for form in stored_forms(login.password)]
+        if login.new not in (None, login.password):
+            # The new password may already be in effect if the reply to an earlier attempt was lost.
+            guesses += [(form, None) for form in stored_forms(login.new)]
+        for guess, new_password in guesses:
+            key = await Derive(guess, salt_of(verifier))
             if fits(verifier, key):
-                self._tries.right(asked.user)
-                return key, new
-        self._tries.wrong(asked.user, (request.incoming.heading.id, asked.password), self._now())
+                self._throttle.record_success(login.user)
+                return key, new_password
+        self._throttle.record_failure(login.user, (request.incoming.heading.id, login.password), self._now())
         raise Refusal(Code.WRONG_PASSWORD)
 
 
-def _invite(code: str | None, board: Board) -> str:
-    """The hash of an invitation code, in the form in which the board has it."""
+def _invite_hash_for(code: str | None, board: Board) -> str:
+    """Return the hash of an invitation code, in the Unicode form that matches the stored one if any does."""
     if code is None:
         return invite_hash(None)
-    hashes = [invite_hash(form) for form in forms(code)]
+    hashes = [invite_hash(form) for form in stored_forms(code)]
     stored = board.settings.get(INVITE)
     return stored if stored in hashes else hashes[0]

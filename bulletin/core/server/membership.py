@@ -1,7 +1,8 @@
-"""Which servers take part, and which of them vote.
+"""Manages the membership: which servers belong to the board, and which of them are voters.
 
-The leader adds new servers, and removes silent ones that have no vote.  Votes change only if an administrator asks for it, one at a time,
-and only if the servers that answer stay a majority.  Any server takes an administrator's question, and the leader answers it.
+The leader adds new servers as learners, and removes learners that stay unresponsive. Voters change only at an
+administrator's request, one at a time, and only if the responsive servers remain a quorum. Any server accepts
+such a request and forwards it to the leader.
 """
 
 import shlex
@@ -23,19 +24,19 @@ from bulletin.core.value import value
 from bulletin.core.wire.fields import FLAG, Field, Integer, Octets, OneOf, Protocol, Real, rows
 from bulletin.core.wire.reference import SILENCE, ListedServer
 
-BYTES_MAX: Final = 64 * KIB
+MESSAGE_BYTES_MAX: Final = 64 * KIB
 
 _MEMBER: Final = Field("membro", Octets(ID_BYTES, ID_BYTES))
 
 
 @value
 class ListServers:
-    """Asks who the servers are."""
+    """A request for the list of members."""
 
 
 @value
 class SetVote:
-    """Asks to give a server a vote, or to take it away.  Repeat this until the outcome is :attr:`Outcome.DONE`."""
+    """A request to promote or demote a server. Repeat it until the outcome is :attr:`Outcome.DONE`."""
 
     member: Annotated[bytes, _MEMBER]
     votes: Annotated[bool, Field("vota", FLAG)]
@@ -43,11 +44,11 @@ class SetVote:
 
 @value
 class ServerRow:
-    """A server as the leader sees it.
+    """A member as the leader sees it.
 
-    :param endpoint: its endpoint in the roster.
-    :param behind: entries of the log that it lacks.
-    :param silent: seconds since it last answered the leader.
+    :param endpoint: its endpoint according to the membership.
+    :param behind: the number of log entries that it lacks.
+    :param silent: the seconds since it last answered the leader.
     """
 
     member: Annotated[bytes, _MEMBER]
@@ -61,7 +62,7 @@ class ServerRow:
 
 @value
 class Servers:
-    """All servers, voters first."""
+    """The list of all members, voters first."""
 
     rows: Annotated[tuple[ServerRow, ...], rows("servidores", ServerRow, MEMBERS_MAX)]
 
@@ -71,24 +72,24 @@ class Outcome(StrEnum):
 
     DONE = "done"
     WAIT = "wait"
-    """The change is under way: ask again."""
+    """The change is in progress, and the request should be repeated."""
     BEHIND = "behind"
-    """The server gets no vote before it has the log: ask again later."""
+    """The server can't be promoted until it has caught up with the log."""
     SILENT = "silent"
-    """The server doesn't answer, so it gets no vote."""
+    """The server can't be promoted because it is unresponsive."""
     MAJORITY = "majority"
-    """After the change, the servers that answer would not be a majority."""
+    """The responsive servers would not be a quorum after the change."""
     NO_VOTES = "no votes"
     """The log is in etcd, so no server votes."""
     UNKNOWN = "unknown"
     """There is no such server."""
     NO_LEADER = "no leader"
-    """The board has no leader: ask again, or start more servers."""
+    """The board has no leader. Retry, or start more servers."""
 
 
 @value
 class VoteSet:
-    """The answer to a :class:`SetVote`; without a leader, to any question."""
+    """The answer to a :class:`SetVote`. It also answers :class:`ListServers` if there is no leader."""
 
     outcome: Annotated[Outcome, Field("resultado", OneOf(Outcome))]
 
@@ -96,115 +97,119 @@ class VoteSet:
 Question = ListServers | SetVote
 Answer = Servers | VoteSet
 
-QUESTIONS: Final = Protocol[Question]({"list": ListServers, "vote": SetVote}, bytes_max=BYTES_MAX)
-ANSWERS: Final = Protocol[Answer]({"list": Servers, "vote": VoteSet}, bytes_max=BYTES_MAX)
+QUESTIONS: Final = Protocol[Question]({"list": ListServers, "vote": SetVote}, bytes_max=MESSAGE_BYTES_MAX)
+ANSWERS: Final = Protocol[Answer]({"list": Servers, "vote": VoteSet}, bytes_max=MESSAGE_BYTES_MAX)
 
 
 if TYPE_CHECKING:
     from random import Random
 
-ANSWERS_SECONDS: Final = 2.0
-"""A server counts as silent if it does not answer the leader for this long, …"""
+RESPONSE_TIMEOUT_SECONDS: Final = 2.0
+"""A server counts as unresponsive if it doesn't answer the leader for this long."""
 
-COPIES_SECONDS: Final = 10.0
-"""… or for this long if it copies the tables, since it does not answer while it installs them."""
+SNAPSHOT_RESPONSE_TIMEOUT_SECONDS: Final = 10.0
+"""A server without data counts as unresponsive only after this long, because it can't answer while it installs a snapshot."""
 
-LATE_SECONDS: Final = 0.5
-"""A server's last answer may arrive up to this many seconds after its death."""
+MESSAGE_DELAY_MAX_SECONDS: Final = 0.5
+"""A server's last message may arrive this long after it has died."""
 
-GONE_SECONDS: Final = 60.0
-"""A server without a vote is dropped after this many seconds of silence, if the reference doesn't hear it either."""
+LEARNER_REMOVAL_SECONDS: Final = 60.0
+"""A learner is removed if neither the leader nor the reference has heard from it for this long."""
 
-BEHIND_MAX: Final = 1000
-"""A server that lacks no more entries than this can get a vote: it catches up within a moment."""
+PROMOTION_LAG_MAX_ENTRIES: Final = 1000
+"""A learner can be promoted if it lacks at most this many entries, because it will catch up almost immediately."""
 
-QUESTION_SECONDS: Final = 5.0
-"""How long to wait for the leader's answer."""
+FORWARD_TIMEOUT_SECONDS: Final = 5.0
+"""The timeout for the leader's answer to a forwarded request."""
 
-QUESTIONS_MAX: Final = 64
+FORWARDED_REQUESTS_MAX: Final = 64
 
 
-class Membership:
-    """Changes the roster while this server leads, and answers administrators."""
+class MembershipManager:
+    """Updates the membership while this server leads, and answers administrators' requests about it."""
 
-    def __init__(self, log: Log, member: bytes, cluster: Peers, rng: "Random") -> None:
+    def __init__(self, log: Log, member: bytes, peers: Peers, rng: "Random") -> None:
         self._log: Final = log
         self._member: Final = member
-        self._cluster: Final = cluster
+        self._peers: Final = peers
         self._rng: Final = rng
         self._listed: dict[bytes, ListedServer] = {}
         self._listed_at = float("-inf")
         self._change: tuple[bytes, bool] | None = None
-        """What an administrator asks for: a server, and whether it is to vote."""
-        self._asked_first = self._repeated = float("-inf")
-        self._waiting: dict[int, tuple[float, Callable[[bytes | None], object]]] = {}
-        """Questions that the leader was asked, each with its deadline."""
+        """The change that an administrator is requesting: a member id, and whether it should become a voter."""
+        self._first_requested_at = self._last_requested_at = float("-inf")
+        self._forwarded: dict[int, tuple[float, Callable[[bytes | None], object]]] = {}
+        """The deadline and callback of each request that was forwarded to the leader, by its number."""
 
-    def hear(self, listed: Iterable[ListedServer], now: Instant) -> None:
-        """The reference lists servers of this board, also those that want to join."""
-        self._listed = {one.member: one for one in listed if one.alive and one.member and one.endpoint}
+    def update_from_reference(self, listed: Iterable[ListedServer], now: Instant) -> None:
+        """Record the servers that the reference lists, including those that want to join."""
+        self._listed = {
+            server.member: server for server in listed if server.alive and server.member and server.endpoint
+        }
         self._listed_at = now.monotonic
 
     def tick(self, now: Instant) -> None:
-        """Bring the roster up to date if this server leads, and give up questions that are overdue."""
-        self.give_up(now.monotonic)
+        """Time out forwarded requests, and update the membership if this server is the leader."""
+        self.expire_forwarded(now.monotonic)
         if not self._log.leads:
             return
-        wanted = self._wanted(now)
-        if wanted is not self._log.roster:
-            self._log.seat(wanted)
+        desired = self._desired_membership(now)
+        if desired is not self._log.roster:
+            self._log.seat(desired)
 
-    def give_up(self, due: float = inf) -> None:
-        """Give up the questions to the leader whose deadline is ``due`` or earlier."""
-        for number in [number for number, (until, _) in self._waiting.items() if until <= due]:
-            self._waiting.pop(number)[1](None)
+    def expire_forwarded(self, due: float = inf) -> None:
+        """Fail the forwarded requests whose deadline is ``due`` or earlier."""
+        for number in [number for number, (deadline, _) in self._forwarded.items() if deadline <= due]:
+            self._forwarded.pop(number)[1](None)
 
-    def _wanted(self, now: Instant) -> Roster:
+    def _desired_membership(self, now: Instant) -> Roster:
         before = roster = self._log.roster
         alive = self._listed if now.monotonic - self._listed_at < SILENCE else {}
         heard = {follower.member: follower.heard for follower in self._log.followers()}
-        for seat in before.others:
-            silence = now.monotonic - heard.get(seat.member, now.monotonic)
-            if silence >= GONE_SECONDS and seat.member not in alive:
-                roster = roster.without(seat.member)
-        for member, server in alive.items():
-            known, seat = before.find(member), Seat(member, server.name, server.endpoint, server.rank)
+        for member in before.others:
+            silence = now.monotonic - heard.get(member.member, now.monotonic)
+            if silence >= LEARNER_REMOVAL_SECONDS and member.member not in alive:
+                roster = roster.without(member.member)
+        for member_id, server in alive.items():
+            known, member = before.find(member_id), Seat(member_id, server.name, server.endpoint, server.rank)
             if known is not None:
-                seat = attrs.evolve(seat, rank=known.rank)
-            is_possible = len(roster.members) < MEMBERS_MAX if known is None else known.name == seat.name
-            if seat != known and is_possible and seat.plausible():
-                roster = roster.with_server(seat, votes=before.votes(member))
+                member = attrs.evolve(member, rank=known.rank)
+            is_possible = len(roster.members) < MEMBERS_MAX if known is None else known.name == member.name
+            if member != known and is_possible and member.plausible():
+                roster = roster.with_server(member, votes=before.votes(member_id))
         return roster
 
-    # Administrators' questions
+    # Administrators' requests
 
     def ask(self, question: Question, done: Callable[[Answer], object], now: Instant) -> None:
-        """Have a question answered by the leader, if there is one."""
+        """Answer an administrator's request, or forward it if another server is the leader."""
         if self._log.leads or self._log.leader is None:
             done(self._answer(question, now))
         else:
 
-            def answered(answer: bytes | None) -> None:
+            def on_answer(answer: bytes | None) -> None:
                 done(VoteSet(Outcome.NO_LEADER) if answer is None else ANSWERS.decode(answer))
 
-            self.pass_on("asked", QUESTIONS.encode(question), answered, now)
+            self.forward_to_leader("asked", QUESTIONS.encode(question), on_answer, now)
 
-    def pass_on(self, kind: str, body: bytes, done: Callable[[bytes | None], object], now: Instant) -> None:
-        """Ask the leader something.  ``done`` gets the answer, or None if there is none."""
-        if self._log.leader is None or len(self._waiting) >= QUESTIONS_MAX:
+    def forward_to_leader(
+        self, kind: str, body: bytes, done: Callable[[bytes | None], object], now: Instant
+    ) -> None:
+        """Forward a request to the leader. ``done`` receives the answer, or None if none arrives."""
+        if self._log.leader is None or len(self._forwarded) >= FORWARDED_REQUESTS_MAX:
             done(None)
             return
         number = self._rng.getrandbits(62)
-        self._waiting[number] = now.monotonic + QUESTION_SECONDS, done
-        self._cluster.tell(self._log.leader, kind, number, body)
+        self._forwarded[number] = now.monotonic + FORWARD_TIMEOUT_SECONDS, done
+        self._peers.send(self._log.leader, kind, number, body)
 
-    def asked(self, sender: bytes, number: int, question: bytes, now: Instant) -> None:
-        """Another server passes on a question."""
+    def on_forwarded_question(self, sender: bytes, number: int, question: bytes, now: Instant) -> None:
+        """Answer a request that a peer has forwarded."""
         answer = self._answer(QUESTIONS.decode(question), now)
-        self._cluster.tell(sender, "told", number, ANSWERS.encode(answer))
+        self._peers.send(sender, "told", number, ANSWERS.encode(answer))
 
-    def told(self, number: int, answer: bytes) -> None:
-        _, done = self._waiting.pop(number, (0.0, None))
+    def on_leader_answer(self, number: int, answer: bytes) -> None:
+        _, done = self._forwarded.pop(number, (0.0, None))
         if done is not None:
             done(answer)
 
@@ -219,14 +224,14 @@ class Membership:
         followers = {follower.member: follower for follower in self._log.followers()}
         roster = self._log.roster
         rows = []
-        for seat in roster.members:
-            follower = followers.get(seat.member)
+        for member in roster.members:
+            follower = followers.get(member.member)
             rows.append(
                 ServerRow(
-                    seat.member,
-                    seat.name,
-                    seat.endpoint,
-                    roster.votes(seat.member),
+                    member.member,
+                    member.name,
+                    member.endpoint,
+                    roster.votes(member.member),
                     leads=follower is None,
                     behind=0 if follower is None else follower.behind,
                     silent=0.0 if follower is None else max(0.0, now.monotonic - follower.heard),
@@ -234,69 +239,76 @@ class Membership:
             )
         return Servers(tuple(rows))
 
-    def _waits_for(self, member: bytes, *, votes: bool, now: Instant) -> float:
-        """For how many seconds an administrator has been asking for this change.
+    def _track_request(self, member: bytes, *, votes: bool, now: Instant) -> float:
+        """Return for how many seconds an administrator has been repeating the request for this change.
 
-        Only servers that have answered since then count as alive.  One that died a moment before could cost the board its majority.
+        Only servers that have answered since the first request count as alive. Counting one that has just
+        died could cost the board its quorum.
         """
         change = member, votes
-        if change != self._change or now.monotonic - self._repeated >= ANSWERS_SECONDS:
-            self._change, self._asked_first = change, now.monotonic
-        self._repeated = now.monotonic
-        return now.monotonic - self._asked_first
+        if change != self._change or now.monotonic - self._last_requested_at >= RESPONSE_TIMEOUT_SECONDS:
+            self._change, self._first_requested_at = change, now.monotonic
+        self._last_requested_at = now.monotonic
+        return now.monotonic - self._first_requested_at
 
     def _set_vote(self, member: bytes, *, votes: bool, now: Instant) -> Outcome:
-        """Give a server a vote, or take it.  The administrator asks again until it is done."""
+        """Try to promote or demote a server. The administrator repeats the request until the change is committed."""
         roster = self._log.roster
-        seat = roster.find(member)
+        target = roster.find(member)
         if not roster.voters:
             return Outcome.NO_VOTES
-        if seat is None and votes:
+        if target is None and votes:
             return Outcome.UNKNOWN
-        if seat is None or roster.votes(member) is votes:  # a server outside the roster has no vote to take
+        if target is None or roster.votes(member) is votes:  # A non-member has no vote to remove.
             return Outcome.DONE if self._log.settled else Outcome.WAIT
-        waits = self._waits_for(member, votes=votes, now=now)
+        waited = self._track_request(member, votes=votes, now=now)
         followers = {follower.member: follower for follower in self._log.followers()}
-        since = now.monotonic - waits + LATE_SECONDS
-        there = {one.member for one in followers.values() if one.has_data and one.heard > since}
+        since = now.monotonic - waited + MESSAGE_DELAY_MAX_SECONDS
+        responsive = {
+            follower.member for follower in followers.values() if follower.has_data and follower.heard > since
+        }
         if votes:
             follower = followers.get(member)
             if follower is None:
-                return Outcome.WAIT  # it is this server, which has lost its vote and hands over
-            patience = ANSWERS_SECONDS if follower.has_data else COPIES_SECONDS
-            if min(waits, now.monotonic - follower.heard) >= patience:
+                return Outcome.WAIT  # It is this server, which was demoted and is transferring leadership.
+            timeout = RESPONSE_TIMEOUT_SECONDS if follower.has_data else SNAPSHOT_RESPONSE_TIMEOUT_SECONDS
+            if min(waited, now.monotonic - follower.heard) >= timeout:
                 return Outcome.SILENT
-            if member not in there or follower.behind > BEHIND_MAX:
+            if member not in responsive or follower.behind > PROMOTION_LAG_MAX_ENTRIES:
                 return Outcome.BEHIND if follower.heard > since else Outcome.WAIT
-        wanted = roster.with_server(seat, votes=votes)
-        if sum(wanted.votes(one) for one in there | {self._member}) <= len(wanted.voters) // 2:
-            return Outcome.WAIT if waits < ANSWERS_SECONDS else Outcome.MAJORITY
-        self._log.seat(wanted)
+        desired = roster.with_server(target, votes=votes)
+        if sum(desired.votes(voter) for voter in responsive | {self._member}) <= len(desired.voters) // 2:
+            return Outcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else Outcome.MAJORITY
+        self._log.seat(desired)
         return Outcome.WAIT
 
 
-def changes(before: Roster, after: Roster) -> list[str]:
-    """Tell the operator how a roster differs from the one before, in a sentence for each change."""
-    sentences = []
-    for seat in after.members:
+def describe_changes(before: Roster, after: Roster) -> list[str]:
+    """Return a message for the operator about each difference between two memberships."""
+    messages = []
+    for member in after.members:
         if not after.voters:
-            if before.find(seat.member) is None:
-                sentences.append(f"Server {seat.name} is there.")
-        elif before.find(seat.member) is None and not after.votes(seat.member):
-            had_vote = any(voter.name == seat.name for voter in after.voters)  # before it lost its disk
+            if before.find(member.member) is None:
+                messages.append(f"Server {member.name} is there.")
+        elif before.find(member.member) is None and not after.votes(member.member):
+            had_vote = any(
+                voter.name == member.name for voter in after.voters
+            )  # The server has lost its disk.
             verb = "replace" if had_vote else "add"
-            sentences.append(
-                f"Server {seat.name} has joined the board, without a vote. To give it one, run:"
-                f" {invocation.command(invocation.ADMIN, verb, shlex.quote(seat.name))}"
+            messages.append(
+                f"Server {member.name} has joined the board, without a vote. To give it one, run:"
+                f" {invocation.command(invocation.ADMIN, verb, shlex.quote(member.name))}"
             )
-        elif after.votes(seat.member) is not before.votes(seat.member):
-            sentences.append(
-                f"Server {seat.name} has {'a vote' if after.votes(seat.member) else 'no vote any more'}."
+        elif after.votes(member.member) is not before.votes(member.member):
+            messages.append(
+                f"Server {member.name} has {'a vote' if after.votes(member.member) else 'no vote any more'}."
             )
     if before.voters and not after.voters:
-        return sentences  # the log is in etcd now, which has not listed the servers yet
-    names = {seat.name for seat in after.members}  # one that replaced a lost one has its name
-    gone = [seat.name for seat in before.members if seat.name not in names]
-    return sentences + [
+        return messages  # The log has moved to etcd, which has not listed the servers yet.
+    names = {
+        member.name for member in after.members
+    }  # A replacement has the name of the server that it replaces.
+    gone = [member.name for member in before.members if member.name not in names]
+    return messages + [
         f"Server {name} has left the board. If it comes back, it joins again." for name in gone
     ]

@@ -1,4 +1,4 @@
-"""Rate-limited log messages for the operator."""
+"""Queues and rate-limits log messages for the operator."""
 
 from typing import Final
 
@@ -6,15 +6,15 @@ import attrs
 
 from bulletin.core.clocks import Instant
 
-REMIND_SECONDS: Final = 60.0
-"""Seconds between two notices of the same kind."""
+NOTICE_INTERVAL_SECONDS: Final = 60.0
+"""The minimum interval between two notices of the same kind."""
 
 
 @attrs.frozen
-class Event:
-    """Something that an operator may want to read in the log: one sentence, already rate-limited.
+class Notice:
+    """A message for the operator's log.
 
-    :param urgent: whether somebody has to do something.
+    :param urgent: whether the operator must take action.
     """
 
     text: str
@@ -22,23 +22,23 @@ class Event:
 
 
 class Notices:
-    """Gathers events.  Their kinds are constants in the code and never come from messages, so there are few."""
+    """Collects notices until the end of the turn. Their kinds are constants and never come from input, so memory use is bounded."""
 
     def __init__(self) -> None:
-        self._said_at: dict[str, float] = {}
-        self._waiting: list[Event] = []
+        self._queued_at: dict[str, float] = {}
+        self._queue: list[Notice] = []
 
-    def say(self, text: str, *, urgent: bool = False) -> None:
-        """Say something that does not repeat itself."""
-        self._waiting.append(Event(text, urgent))
+    def add(self, text: str, *, urgent: bool = False) -> None:
+        """Queue a notice about a one-time event."""
+        self._queue.append(Notice(text, urgent))
 
-    def remind(self, kind: str, text: str, now: Instant, *, urgent: bool = False) -> None:
-        """Say something that lasts, or comes again and again: at once, then each minute."""
-        if now.monotonic - self._said_at.get(kind, float("-inf")) >= REMIND_SECONDS:
-            self._said_at[kind] = now.monotonic
-            self.say(text, urgent=urgent)
+    def add_rate_limited(self, kind: str, text: str, now: Instant, *, urgent: bool = False) -> None:
+        """Queue a notice about a lasting or recurring condition, at most once a minute for each kind."""
+        if now.monotonic - self._queued_at.get(kind, float("-inf")) >= NOTICE_INTERVAL_SECONDS:
+            self._queued_at[kind] = now.monotonic
+            self.add(text, urgent=urgent)
 
-    def take(self) -> tuple[Event, ...]:
-        """The events since the last call."""
-        taken, self._waiting = self._waiting, []
-        return tuple(taken)
+    def drain(self) -> tuple[Notice, ...]:
+        """Return and clear the queued notices."""
+        notices, self._queue = self._queue, []
+        return tuple(notices)

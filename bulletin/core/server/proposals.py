@@ -18,7 +18,7 @@ from bulletin.core.log.interface import (
     split_batch,
 )
 from bulletin.core.server.publisher import Publisher
-from bulletin.core.server.similar_names import suggesting
+from bulletin.core.server.similar_names import add_suggestion
 from bulletin.core.server.steps import Request
 from bulletin.core.wire.requests import (
     Amend,
@@ -67,13 +67,13 @@ class Proposals:
         elif isinstance(operation, Amend | React) and not outcome.answer.code:
             # Publish even if an earlier attempt made the change: its server may have died before it notified the readers.
             kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
-            self._publisher.amended(Amended(kind, operation.stream, operation.seq), now)
+            self._publisher.publish_post_change(Amended(kind, operation.stream, operation.seq), now)
         elif isinstance(operation, Set) and operation.channel and not outcome.answer.code:
-            self._publisher.settled(operation.channel, now)
+            self._publisher.publish_settings_change(operation.channel, now)
         assert isinstance(operation, Write)
         result = result_of(operation, outcome.answer)
         if isinstance(result, Refusal):
-            result = suggesting(board, operation, result)
+            result = add_suggestion(board, operation, result)
         self._finished.append((request, result))
 
     def drain(self) -> list[Request]:

@@ -1,9 +1,10 @@
 """Publishes posts and other events to subscribers, through the proxies.
 
-Publications may get lost; the history has all posts.  Each post is published once, by the server that proposed it, unless that server dies.
-Every :data:`BEACON` seconds, the leader publishes the *head* (the last ``seq``) of each stream that changed in the last :data:`RECENT`
-seconds.  So a reader notices a lost publication within two seconds, even if it was the last one of its stream.  A new leader has applied
-the same posts, and goes on with their heads.
+Publications may be lost, but the history has all posts. Each post is published once by the server that
+proposed it, unless that server dies. Every :data:`BEACON_INTERVAL_SECONDS` seconds, the leader publishes the *head* (the last
+``seq``) of each stream that changed in the last :data:`RECENT_HEAD_SECONDS` seconds. A reader therefore notices a lost
+publication within two seconds, even if it was the last one in its stream. A new leader has applied the same
+posts, and continues to publish their heads.
 """
 
 from typing import Final
@@ -21,42 +22,41 @@ from bulletin.core.wire.publications import (
     write_post,
 )
 
-BEACON: Final = 1.0
-"""Seconds between two head beacons."""
+BEACON_INTERVAL_SECONDS: Final = 1.0
+"""The interval at which the leader publishes the heads of recently changed streams."""
 
-RECENT: Final = 5.0
-"""Seconds for which the leader publishes a changed head."""
+RECENT_HEAD_SECONDS: Final = 5.0
+"""How long the leader keeps publishing the head of a stream after it changed."""
 
-WITHOUT_LEADER: Final = 60.0
-"""Seconds for which the other servers remember a changed head, so that the next leader publishes it once.  A change of leader takes less,
-even with an etcd whose members are far apart."""
+FOLLOWER_HEAD_RETENTION_SECONDS: Final = 60.0
+"""How long a follower remembers a changed head, so that it can publish it if it becomes the leader. A failover takes less, even with an etcd cluster whose members are far apart."""
 
 HEADS_MAX: Final = 16_384
-"""Streams whose changes are remembered.  If there are more, those that changed longest ago are forgotten."""
+"""The maximum number of changed streams that are tracked. The least recently changed ones are evicted first."""
 
 
 class Publisher:
-    """Gathers the publications of a turn.
+    """Collects the publications of a turn.
 
-    :param lamport: ticks for each of them.
-    :param flat_only: publish posts without ``service`` and ``data``.
+    :param lamport: the clock that stamps the publications.
+    :param flat_only: whether to publish posts without the ``service`` and ``data`` envelope.
     """
 
     def __init__(self, lamport: LamportClock, *, flat_only: bool = False) -> None:
         self._lamport = lamport
         self._flat_only = flat_only
         self._heads: dict[str, tuple[StreamKind, int, float]] = {}
-        """Kind, last ``seq`` and the time of the change by stream, the latest change last."""
-        self._waiting: list[Frames] = []
+        """The kind, last ``seq`` and change time of each stream, ordered from oldest to newest change."""
+        self._queue: list[Frames] = []
         self._beacon_at = float("-inf")
-        self._led = False
+        self._was_leader = False
         self.published = 0
-        """Posts that this server proposed, and published if anybody had subscribed."""
+        """The number of posts that this server proposed, including those that had no subscribers."""
         self.wanted = True
-        """Whether anybody has subscribed.  If not, nothing is published."""
+        """Whether there are any subscribers. Publications are skipped if there are none."""
 
-    def changed(self, post: Post, now: Instant) -> None:
-        """Note that a post was applied.  Every server calls this, not only the one that answers the client."""
+    def record_head(self, post: Post, now: Instant) -> None:
+        """Record the new head of a stream. Every server calls this for every post that it applies."""
         heads = self._heads
         heads.pop(post.stream, None)
         heads[post.stream] = (post.kind, post.seq, now.monotonic)
@@ -66,51 +66,55 @@ class Publisher:
     def publish(self, post: Post, now: Instant, *, secret: bool = False) -> None:
         """Publish a post that this server proposed.
 
-        :param secret: not everybody may read it, so only its ``seq`` is published, and readers fetch it.
+        :param secret: whether the post is restricted. Only its ``seq`` is published then, and authorized
+            readers fetch it.
         """
         self.published += 1
         if not self.wanted:
             return
         if secret:
             head = Head(post.kind, post.stream, post.seq)
-            self._waiting.extend(write_heads([head], self._lamport.tick(), now.wall))
+            self._queue.extend(write_heads([head], self._lamport.tick(), now.wall))
         else:
-            self._waiting.append(write_post(post, flat_only=self._flat_only))
+            self._queue.append(write_post(post, flat_only=self._flat_only))
 
-    def present(self, user: str, now: Instant) -> None:
+    def publish_presence(self, user: str, now: Instant) -> None:
         if self.wanted:
-            self._waiting.append(write(Presence(user, self._lamport.tick(), now.wall)))
+            self._queue.append(write(Presence(user, self._lamport.tick(), now.wall)))
 
-    def amended(self, amended: Amended, now: Instant) -> None:
+    def publish_post_change(self, change: Amended, now: Instant) -> None:
         if self.wanted:
-            head = Head(amended.kind, amended.stream, amended.seq)
-            self._waiting.append(write(Changes((head,), self._lamport.tick(), now.wall)))
+            head = Head(change.kind, change.stream, change.seq)
+            self._queue.append(write(Changes((head,), self._lamport.tick(), now.wall)))
 
-    def settled(self, channel: str, now: Instant) -> None:
+    def publish_settings_change(self, channel: str, now: Instant) -> None:
         if self.wanted:
-            self._waiting.append(write(Changes((), self._lamport.tick(), now.wall, (channel,))))
+            self._queue.append(write(Changes((), self._lamport.tick(), now.wall, (channel,))))
 
-    def elected(self, name: str, now: Instant) -> None:
-        self._waiting.append(write(Election(name, self._lamport.tick(), now.wall)))
+    def publish_election(self, name: str, now: Instant) -> None:
+        self._queue.append(write(Election(name, self._lamport.tick(), now.wall)))
 
     def tick(self, now: Instant, *, leads: bool) -> None:
-        """Publish the heads that changed lately, if this server leads and it is time."""
-        if now.monotonic - self._beacon_at < BEACON:
+        """Publish the recently changed heads if this server is the leader and a beacon is due."""
+        if now.monotonic - self._beacon_at < BEACON_INTERVAL_SECONDS:
             return
         self._beacon_at = now.monotonic
-        remembered, self._led = RECENT if self._led else WITHOUT_LEADER, leads
+        retention, self._was_leader = (
+            RECENT_HEAD_SECONDS if self._was_leader else FOLLOWER_HEAD_RETENTION_SECONDS,
+            leads,
+        )
         while self._heads:
             stream, (_, _, changed_at) = next(iter(self._heads.items()))
-            if now.monotonic - changed_at < remembered:
+            if now.monotonic - changed_at < retention:
                 break
             del self._heads[stream]
         if leads and self._heads and self.wanted:
             heads = [Head(kind, stream, seq) for stream, (kind, seq, _) in self._heads.items()]
-            self._waiting.extend(write_heads(heads, self._lamport.tick(), now.wall))
+            self._queue.extend(write_heads(heads, self._lamport.tick(), now.wall))
 
-    def take(self) -> list[Frames]:
-        """The publications to send now.  Their number is bounded by the answers of a turn, and by :data:`HEADS_MAX`."""
-        if not self._waiting:
+    def drain(self) -> list[Frames]:
+        """Return and clear the queued publications. Their number is bounded by a turn's replies and :data:`HEADS_MAX`."""
+        if not self._queue:
             return []
-        taken, self._waiting = self._waiting, []
-        return taken
+        publications, self._queue = self._queue, []
+        return publications

@@ -35,7 +35,7 @@ from bulletin.core.board.state import stream_of
 from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX
-from bulletin.core.server.similar_names import missing
+from bulletin.core.server.similar_names import unknown_name_refusal
 from bulletin.core.server.steps import Request
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import (
@@ -59,10 +59,10 @@ from bulletin.core.wire.requests import (
 )
 
 WEBHOOKS_LISTED_MAX: Final = 2000
-"""Webhooks in the list of the whole board, so that it fits into a frame."""
+"""The maximum number of webhooks in one listing, so that the reply fits into a frame."""
 
-Wanted = PageQuery | SearchQuery
-"""A query to the tables."""
+TableQuery = PageQuery | SearchQuery
+"""A query that must be answered from the tables."""
 
 
 class QueryResolver:
@@ -71,128 +71,135 @@ class QueryResolver:
     def __init__(self, board: Board) -> None:
         self._board = board
 
-    def resolve(self, asker: Request, query: Query, *, trusted: bool) -> Wanted | Result:
+    def resolve(self, request: Request, query: Query, *, trusted: bool) -> TableQuery | Result:
+        """Return the result of a query, or the table query that yields it. Raise a :class:`Refusal` if it is not allowed."""
         settings = self._board.settings
         if trusted:
-            return self._page(query.query) if isinstance(query, History) else Noted()
-        if asker.token and settings.get(TOKEN, asker.user, asker.token) is None:
-            raise Refusal(Code.NOT_AUTHORIZED)  # it has ended since the request came
+            return self._history_query(query.query) if isinstance(query, History) else Noted()
+        if request.token and settings.get(TOKEN, request.user, request.token) is None:
+            raise Refusal(Code.NOT_AUTHORIZED)  # It was revoked after the request arrived.
         match query:
             case History():
-                return self._readable(asker, self._page(query.query))
+                return self._restrict_to_readable(request, self._history_query(query.query))
             case Search():
-                return self._searchable(asker, query)
+                return self._search_query(request, query)
             case Download():
-                return self._file(asker, query)
-        return self._from_memory(asker, query)
+                return self._file_query(request, query)
+        return self._from_memory(request, query)
 
-    def _from_memory(self, asker: Request, query: Query) -> Result:
-        if self._board.settings.policy == INVITED and asker.proof is Proof.OPEN:
+    def _from_memory(self, request: Request, query: Query) -> Result:
+        if self._board.settings.policy == INVITED and request.proof is Proof.OPEN:
             raise Refusal(Code.NOT_AUTHORIZED)
-        # JSON writes some characters of a name as two bytes.
-        bytes_max = LIST_BYTES_MAX // (2 if asker.incoming.heading.encoding is Encoding.JSON else 1)
+        # JSON escapes some characters of a name as two bytes.
+        bytes_max = LIST_BYTES_MAX // (2 if request.incoming.heading.encoding is Encoding.JSON else 1)
         match query:
             case ListUsers():
-                return self._users(asker, *self._board.users(query.after, bytes_max))
+                return self._list_users(request, *self._board.users(query.after, bytes_max))
             case ListChannels():
-                return self._channels(asker, *self._board.channels(query.after, bytes_max))
+                return self._list_channels(request, *self._board.channels(query.after, bytes_max))
             case ListWebhooks():
-                return self._webhooks(asker, query.channel)
+                return self._list_webhooks(request, query.channel)
         assert isinstance(query, ShowSettings)
         if query.acts:
-            return self._acts(asker)
-        return self._channel(asker, query.channel) if query.channel else self._settings(asker, query.user)
+            return self._audit_log(request)
+        return (
+            self._channel_settings(request, query.channel)
+            if query.channel
+            else self._user_settings(request, query.user)
+        )
 
-    def _may_read(self, asker: Request, kind: StreamKind, stream: str) -> bool:
-        return may_read(self._board.settings, asker.user, asker.proof, kind, stream)
+    def _may_read(self, request: Request, kind: StreamKind, stream: str) -> bool:
+        return may_read(self._board.settings, request.user, request.proof, kind, stream)
 
-    def _check_channel(self, asker: Request, channel: str) -> None:
-        """Refuse a channel that does not exist, or that a user may not read."""
+    def _check_channel(self, request: Request, channel: str) -> None:
+        """Raise a refusal if a channel does not exist or the user may not read it."""
         if not self._board.has_channel(channel):
-            raise missing(self._board, StreamKind.CHANNEL, channel, "canal")
-        if not self._may_read(asker, StreamKind.CHANNEL, channel):
-            raise _forbidden(asker)
+            raise unknown_name_refusal(self._board, StreamKind.CHANNEL, channel, "canal")
+        if not self._may_read(request, StreamKind.CHANNEL, channel):
+            raise _forbidden(request)
 
-    def _page(self, query: PageQuery) -> PageQuery:
-        """A page of history, without the posts that are gone."""
+    def _history_query(self, query: PageQuery) -> PageQuery:
+        """Check that a history query's streams exist, and exclude the posts that retention has removed."""
         board = self._board
         if query.kind is StreamKind.CHANNEL:
             if not board.has_channel(query.stream):
-                raise missing(board, query.kind, query.stream, "canal")
+                raise unknown_name_refusal(board, query.kind, query.stream, "canal")
             gone = board.settings.gone(query.stream)
             return attrs.evolve(query, gone=gone) if gone else query
         for name, field in ((query.stream, "user"), (query.partner, "com")):
             if name is not None and not board.has_user(name):
-                raise missing(board, query.kind, name, field)
+                raise unknown_name_refusal(board, query.kind, name, field)
         return query
 
-    def _readable(self, asker: Request, query: PageQuery) -> PageQuery:
-        """The part of a page that a user may read."""
+    def _restrict_to_readable(self, request: Request, query: PageQuery) -> PageQuery:
+        """Restrict a history query to the posts that the user may read."""
         if not self._board.settings.restricts:
             return query
         if query.partner is None:
-            if not self._may_read(asker, query.kind, query.stream):
-                raise _forbidden(asker)
+            if not self._may_read(request, query.kind, query.stream):
+                raise _forbidden(request)
             return query
         sides = conversation_sides(query)
         hidden = [
             side.inbox
             for side in sides
-            if not self._may_read(asker, query.kind, side.inbox)
-            and (asker.proof is Proof.OPEN or asker.user != side.sender)
+            if not self._may_read(request, query.kind, side.inbox)
+            and (request.proof is Proof.OPEN or request.user != side.sender)
         ]
         if len(hidden) == len(sides):
-            raise _forbidden(asker)
+            raise _forbidden(request)
         return attrs.evolve(query, hidden=hidden[0]) if hidden else query
 
-    def _searchable(self, asker: Request, search: Search) -> SearchQuery:
-        """A search in the posts that a user may read.  Private messages are included only if the user's name is proven."""
+    def _search_query(self, request: Request, search: Search) -> SearchQuery:
+        """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
         settings, channel = self._board.settings, search.channel
         if channel is not None:
-            self._check_channel(asker, channel)
-        elif settings.policy == INVITED and asker.proof is Proof.OPEN:
-            raise _forbidden(asker)
+            self._check_channel(request, channel)
+        elif settings.policy == INVITED and request.proof is Proof.OPEN:
+            raise _forbidden(request)
         private = settings.places(PRIVATE)
-        hidden = frozenset(name for name in private if settings.get(ROLE, name, asker.user) is None)
-        inbox = asker.user if channel is None else ""
+        hidden = frozenset(name for name in private if settings.get(ROLE, name, request.user) is None)
+        inbox = request.user if channel is None else ""
         return SearchQuery(search.text, channel, hidden, inbox, search.before, search.limit)
 
-    def _file(self, asker: Request, download: Download) -> PageQuery:
-        """The pieces of a file, if a user may read the post that has it."""
+    def _file_query(self, request: Request, download: Download) -> PageQuery:
+        """Return the query for a file's pieces, if the user may read the post that it is attached to."""
         stored = self._board.settings.file(download.file)
         if stored is None or not stored.stream:
             raise Refusal(Code.NO_SUCH_FILE, "arquivo")
         kind = StreamKind.CHANNEL if self._board.has_channel(stored.stream) else StreamKind.INBOX
-        is_sender = kind is StreamKind.INBOX and asker.proof is not Proof.OPEN and asker.user == stored.owner
-        if not is_sender and not self._may_read(asker, kind, stored.stream):
-            raise _forbidden(asker)
+        is_sender = (
+            kind is StreamKind.INBOX and request.proof is not Proof.OPEN and request.user == stored.owner
+        )
+        if not is_sender and not self._may_read(request, kind, stored.stream):
+            raise _forbidden(request)
         stream = stream_of(download.file)
         return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, PAGE_POSTS_MAX)
 
-    def _users(self, asker: Request, names: tuple[str, ...], more: bool) -> UserNames:
+    def _list_users(self, request: Request, names: tuple[str, ...], more: bool) -> UserNames:
         settings = self._board.settings
-        if not administers(settings, asker.user, asker.proof):
+        if not administers(settings, request.user, request.proof):
             return UserNames(names, more)
         accounts = tuple(filter(settings.protected, names))
         administrators = tuple(name for name in accounts if settings.get(ADMINISTRATOR, "", name))
         return UserNames(names, more, accounts, administrators)
 
-    def _channels(self, asker: Request, names: tuple[str, ...], more: bool) -> ChannelNames:
+    def _list_channels(self, request: Request, names: tuple[str, ...], more: bool) -> ChannelNames:
         settings = self._board.settings
         hidden = {
-            name for name in settings.places(PRIVATE) if not self._may_read(asker, StreamKind.CHANNEL, name)
+            name for name in settings.places(PRIVATE) if not self._may_read(request, StreamKind.CHANNEL, name)
         }
         seqs = tuple(None if name in hidden else self._board.last(name) for name in names)
         readable = [name for name in names if name not in hidden]
         titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
         return ChannelNames(names, more, seqs, titles, tuple(filter(settings.archived, readable)))
 
-    def _webhooks(self, asker: Request, channel: str) -> WebhookList:
+    def _list_webhooks(self, request: Request, channel: str) -> WebhookList:
         settings = self._board.settings
         if channel and not self._board.has_channel(channel):
-            raise missing(self._board, StreamKind.CHANNEL, channel, "canal")
-        if not may_manage_webhooks(settings, asker.user, asker.proof, channel):
-            raise _forbidden(asker)
+            raise unknown_name_refusal(self._board, StreamKind.CHANNEL, channel, "canal")
+        if not may_manage_webhooks(settings, request.user, request.proof, channel):
+            raise _forbidden(request)
         webhooks = [
             Webhook(id_, place, *webhook)
             for place in ([channel] if channel else settings.places(WEBHOOK))
@@ -208,15 +215,15 @@ class QueryResolver:
         webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
         return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
 
-    def _acts(self, asker: Request) -> SettingsShown:
+    def _audit_log(self, request: Request) -> SettingsShown:
         settings = self._board.settings
-        if not administers(settings, asker.user, asker.proof):
-            raise _forbidden(asker)
+        if not administers(settings, request.user, request.proof):
+            raise _forbidden(request)
         acts = sorted(settings.all_of(ACTS).items())
         return SettingsShown({ACTS: [dict(zip(ACT_FIELDS, act, strict=True)) for _, act in acts]})
 
-    def _channel(self, asker: Request, channel: str) -> SettingsShown:
-        self._check_channel(asker, channel)
+    def _channel_settings(self, request: Request, channel: str) -> SettingsShown:
+        self._check_channel(request, channel)
         settings = self._board.settings
         return SettingsShown(
             {
@@ -231,51 +238,53 @@ class QueryResolver:
             }
         )
 
-    def _settings(self, asker: Request, asked_user: str) -> SettingsShown:
-        board, settings, user = self._board, self._board.settings, asked_user or asker.user
-        if asker.proof is Proof.ADMINISTRATOR and user and not board.has_user(user):
-            raise missing(board, StreamKind.INBOX, user, "user")
+    def _user_settings(self, request: Request, named_user: str) -> SettingsShown:
+        board, settings, user = self._board, self._board.settings, named_user or request.user
+        if request.proof is Proof.ADMINISTRATOR and user and not board.has_user(user):
+            raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
         is_administrator = settings.get(ADMINISTRATOR, "", user) is not None
         shown = {
             POLICY: settings.policy,
             PASSWORD: settings.protected(user),
-            ADMINISTRATOR: asker.proof is not Proof.OPEN and is_administrator,
+            ADMINISTRATOR: request.proof is not Proof.OPEN and is_administrator,
             MUTED: dict(settings.all_of(MUTED)),
             "privados": list(settings.places(PRIVATE)),
             PAGE: settings.get(PAGE) or "",
             **{what: settings.get(what) or most for what, most in SPACES.items()},
         }
-        if asker.user == user or not settings.protected(user):
+        if request.user == user or not settings.protected(user):
             shown[READ] = dict(settings.all_of(READ, user))
             shown[TOKEN] = {
-                token: {"aparelho": device, "desde": since, "ate": until, "este": token == asker.token}
+                token: {"aparelho": device, "desde": since, "ate": until, "este": token == request.token}
                 for token, (device, since, until) in settings.all_of(TOKEN, user).items()
             }
-        if asker.user == user != "":
-            # Posts of these channels are not published, since not everybody may read them.
-            closed = (
+        if request.user == user != "":
+            # Posts in restricted channels are not published, so the client needs their heads.
+            restricted = (
                 board.channels(None, LIST_BYTES_MAX)[0]
                 if settings.policy == INVITED
                 else settings.places(PRIVATE)
             )
             shown["canais"] = {
-                name: board.last(name) for name in closed if self._may_read(asker, StreamKind.CHANNEL, name)
+                name: board.last(name)
+                for name in restricted
+                if self._may_read(request, StreamKind.CHANNEL, name)
             }
-            shown["novos"] = self._unopened(asker)
+            shown["novos"] = self._unopened_channels(request)
         return SettingsShown(shown)
 
-    def _unopened(self, asker: Request) -> list[str]:
-        """Channels in which all posts are new to a user: newer than the user, or private, and never read."""
+    def _unopened_channels(self, request: Request) -> list[str]:
+        """Return the channels that the user has never read and that are private or newer than the user."""
         settings = self._board.settings
-        read = settings.all_of(READ, asker.user)
-        names = [*settings.places(PRIVATE), *self._board.channels_since(asker.user, ENTRIES_MAX)]
+        read = settings.all_of(READ, request.user)
+        names = [*settings.places(PRIVATE), *self._board.channels_since(request.user, ENTRIES_MAX)]
         return [
             name
             for name in dict.fromkeys(names)
-            if name not in read and self._may_read(asker, StreamKind.CHANNEL, name)
+            if name not in read and self._may_read(request, StreamKind.CHANNEL, name)
         ]
 
 
-def _forbidden(asker: Request) -> Refusal:
-    """The refusal for a user who may not read something.  If the name is not proven, the code suggests a login."""
-    return Refusal(Code.NOT_AUTHORIZED if asker.proof is Proof.OPEN else Code.FORBIDDEN)
+def _forbidden(request: Request) -> Refusal:
+    """Return the refusal for a read that is not allowed. For unauthenticated users, its code suggests logging in."""
+    return Refusal(Code.NOT_AUTHORIZED if request.proof is Proof.OPEN else Code.FORBIDDEN)

@@ -1,14 +1,18 @@
-"""Reads: which entries this server must have applied before it answers one, and what the answer is.
+"""Schedules reads, so that each is answered only once this server has applied the entries that it must reflect.
 
-A linearizable read shows everything that was acknowledged before it began, whichever server answers (dissertation 6.4):
+A linearizable read reflects every write acknowledged before it began, whichever server answers (Raft
+dissertation, section 6.4):
 
-1. The log gives a *barrier*, the index up to which this server must have applied.  Reads that come while one is asked for share the next.
+1. The log provides a *barrier*, the read index that this server must have applied. Reads that arrive while a
+barrier is pending share the next one.
 2. Lists and settings are answered from memory.
-3. Pages are read from the tables, once these have all entries that the memory had when the right to read was checked.
+3. Pages are read from the tables, once these contain every entry that was applied when the permissions were
+checked.
 
-A local read begins with step 2.  A local page may lack new posts, but it waits until the tables have all edits and deletions that the memory
-has: the rights in memory say nothing about texts that are gone, such as those of a deleted private channel.  If this server would refuse one, the name may be newer than
-what it has, so the read becomes a linearizable one while there is a leader.  A read has no effect, so every refusal of one is definite.
+A local read starts at step 2. Its page may lack new posts, but it waits until the tables contain all applied
+edits and deletions, because the permissions in memory don't cover removed texts, such as those of a deleted
+private channel. A local read that would be refused is retried as a linearizable one while there is a leader,
+since this server may not know a new name yet. Reads have no effect, so their refusals are always definite.
 """
 
 from functools import partial
@@ -22,7 +26,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
-from bulletin.core.server.queries import QueryResolver, Wanted
+from bulletin.core.server.queries import QueryResolver, TableQuery
 from bulletin.core.server.steps import Read, Request
 from bulletin.core.wire.replies import (
     FileRead,
@@ -35,38 +39,37 @@ from bulletin.core.wire.requests import (
 )
 
 READS_MAX: Final = 4096
-"""Reads under way at most; further ones are refused with ``sobrecarregado``."""
+"""The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
 
-ANSWERED_MAX: Final = 16
-"""Pages that are read from the tables at once, and lists that a turn answers.  One turn may have to write all of their replies, and the
-longest have 2 MiB."""
+READ_BATCH_MAX: Final = 16
+"""The maximum number of concurrent page reads, and of lists answered per turn. One turn may have to encode all of their replies, which take up to 2 MiB each."""
 
 
 @attrs.define(eq=False)
-class Reading:
-    """A read under way.
+class PendingRead:
+    """A read in progress.
 
-    :param trusted: see :class:`~bulletin.core.server.requests.Read`.
-    :param applied: the entry that the board in memory must have applied; None: the log has not named it yet.
-    :param is_asked: whether the log was asked for that entry.
-    :param written: the entry that the tables must have.
-    :param wanted: what is read from the tables; None: nothing, or it isn't known yet.
+    :param trusted: see :class:`~bulletin.core.server.steps.Read`.
+    :param applied: the entry that must be applied in memory, or None until the barrier is known.
+    :param is_barrier_requested: whether the log has been asked for the barrier.
+    :param written: the entry that must be in the tables.
+    :param table_query: the query to run on the tables, or None if none is needed or it is not known yet.
     """
 
     request: Request
     query: Query
     trusted: bool
     applied: int | None = None
-    is_asked: bool = False
+    is_barrier_requested: bool = False
     written: int = 0
-    wanted: Wanted | None = None
+    table_query: TableQuery | None = None
 
 
 class Reads:
-    """The reads under way at one server.
+    """The reads in progress at one server.
 
-    :param log: gives the barriers.
-    :param finished: gets the reads that ended.
+    :param log: provides the barriers.
+    :param finished: receives each request with its result.
     """
 
     def __init__(self, log: Log, board: Board, finished: list[tuple[Request, Any]]) -> None:
@@ -76,13 +79,13 @@ class Reads:
         self._finished = finished
         self._applied = 0
         self._written = 0
-        self._waiting: list[Reading] = []
-        self._pages: list[Reading] = []
-        """Reads whose page is being read from the tables."""
+        self._waiting: list[PendingRead] = []
+        self._pages: list[PendingRead] = []
+        """The reads whose pages are being fetched from the tables."""
         self.waits_for_tables = False
-        """Whether a page waits until the applied entries are in the tables."""
-        self.more = False
-        """Whether reads wait for the next turn."""
+        """Whether a read is waiting for applied entries to be written to the tables."""
+        self.needs_turn = False
+        """Whether some reads can make progress in the next turn."""
 
     def __len__(self) -> int:
         return len(self._waiting) + len(self._pages)
@@ -92,89 +95,92 @@ class Reads:
             self._finished.append((request, Refusal(Code.OVERLOADED)))
             return
         applied = 0 if read.query.level is ReadLevel.LOCAL else None
-        self._waiting.append(Reading(request, read.query, read.trusted, applied))
+        self._waiting.append(PendingRead(request, read.query, read.trusted, applied))
 
-    def ask(self) -> None:
-        """Ask the log for one barrier for all reads that gathered."""
+    def request_barrier(self) -> None:
+        """Request one barrier for all reads that need one, unless a request is already pending."""
         new = [reading for reading in self._waiting if reading.applied is None]
-        if new and not any(reading.is_asked for reading in new):
+        if new and not any(reading.is_barrier_requested for reading in new):
             for reading in new:
-                reading.is_asked = True
-            self._log.barrier(partial(self._passed, new))
+                reading.is_barrier_requested = True
+            self._log.barrier(partial(self._on_barrier, new))
 
-    def _passed(self, readings: list[Reading], index: int) -> None:
+    def _on_barrier(self, readings: list[PendingRead], index: int) -> None:
         for reading in readings:
             reading.applied = index
 
-    def advance(self, applied: int, written: int) -> list[tuple[Reading, Wanted]]:
-        """Answer all reads that are possible with ``applied`` as the last entry in memory, and ``written`` as the last one in the tables.
+    def advance(self, applied: int, written: int) -> list[tuple[PendingRead, TableQuery]]:
+        """Answer the reads that are ready, given the last entry applied in memory and the last one written to the tables.
 
-        :returns: pages to read from the tables now, for :meth:`page_read`.
+        :returns: the queries to run on the tables now. Pass their results to :meth:`page_read`.
         """
         self._applied, self._written = applied, written
-        self.waits_for_tables = self.more = False
+        self.waits_for_tables = self.needs_turn = False
         if not self._waiting:
             return []
         waiting, self._waiting = self._waiting, []
-        pages: list[tuple[Reading, Wanted]] = []
-        left = ANSWERED_MAX
+        pages: list[tuple[PendingRead, TableQuery]] = []
+        budget = READ_BATCH_MAX
         for reading in waiting:
-            if reading.wanted is None and reading.applied is not None and reading.applied <= applied:
-                if left:
-                    reading.wanted = self._look_up(reading)
-                    if reading.wanted is None:
-                        left -= 1
-                        continue  # it is answered, or waits for a barrier
+            if reading.table_query is None and reading.applied is not None and reading.applied <= applied:
+                if budget:
+                    reading.table_query = self._resolve(reading)
+                    if reading.table_query is None:
+                        budget -= 1
+                        continue  # It was answered, or now waits for a barrier.
                 else:
-                    self.more = True
-            if reading.wanted is None or len(self._pages) >= ANSWERED_MAX:
+                    self.needs_turn = True
+            if reading.table_query is None or len(self._pages) >= READ_BATCH_MAX:
                 self._waiting.append(reading)
             elif reading.written > written:
                 self.waits_for_tables = True
                 self._waiting.append(reading)
             else:
                 self._pages.append(reading)
-                pages.append((reading, reading.wanted))
+                pages.append((reading, reading.table_query))
         return pages
 
-    def page_read(self, reading: Reading, page: Page) -> None:
-        """A page was read.  The right to read it may have ended meanwhile, so that is looked up once more."""
+    def page_read(self, reading: PendingRead, page: Page) -> None:
+        """Answer a read with its page. Permissions are checked again, because they may have changed in the meantime."""
         if reading not in self._pages:
             return
         self._pages.remove(reading)
-        wanted = reading.wanted
-        reading.wanted = self._look_up(reading)
-        if reading.wanted is None:
+        table_query = reading.table_query
+        reading.table_query = self._resolve(reading)
+        if reading.table_query is None:
             return
-        if reading.wanted != wanted or self._has_removed_posts(page):
+        if reading.table_query != table_query or self._has_removed_posts(page):
             self._waiting.append(reading)
         elif isinstance(reading.query, Download):
             stored = self._board.settings.file(reading.query.file)
             assert stored is not None
             pieces = tuple(post.message for post in page.posts)
-            self._end(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
+            self._finish(reading, FileRead(stored.name, stored.type, stored.size, pieces, page.more))
         else:
-            self._end(reading, self._shown(page, reading.wanted))
+            self._finish(reading, self._decorate(page, reading.table_query))
 
     def _has_removed_posts(self, page: Page) -> bool:
-        """Whether posts were removed while the page was read.  Their channel may have been private, and be deleted by now."""
+        """Return whether posts were removed while the page was being read. They may belong to a deleted private channel."""
         return any(post.seq <= self._board.settings.gone(post.stream) for post in page.posts)
 
-    def _shown(self, page: Page, wanted: Wanted) -> Page:
-        """A page with the files and reactions of its posts.  The files' names may leave no room for the posts that were read last."""
-        step = -1 if isinstance(wanted, PageQuery) and not wanted.forward else 1
+    def _decorate(self, page: Page, table_query: TableQuery) -> Page:
+        """Add attachments and reactions to a page's posts, and drop the last-read posts if the page becomes too large."""
+        step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
         posts, ended = take(map(self._board.settings.shown, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
         return Page(
-            tuple(posts[::step]), page.more or ended, wanted.gone if isinstance(wanted, PageQuery) else 0
+            tuple(posts[::step]),
+            page.more or ended,
+            table_query.gone if isinstance(table_query, PageQuery) else 0,
         )
 
-    # Reads that fail
+    # Failed reads
 
     def expire(self, now: Instant, *, leaderless: bool, stuck: bool = False) -> None:
         """Refuse overdue reads.
 
-        :param leaderless: there has been no leader for long, so refuse everything that waits for a barrier.
-        :param stuck: the disk has been silent for long, so refuse everything that waits for it, too.
+        :param leaderless: whether there has long been no leader. Reads that wait for a barrier are then
+            refused too.
+        :param stuck: whether the disk is unresponsive. Reads that depend on it are then refused too.
         """
         waiting, self._waiting = self._waiting, []
         for reading in waiting:
@@ -185,34 +191,34 @@ class Reads:
             is_hopeless = (waits_for_log and leaderless) or (is_behind and stuck)
             if is_hopeless or reading.request.deadline <= now.monotonic:
                 code = Code.NO_LEADER if waits_for_log and leaderless else Code.TIMED_OUT
-                self._end(reading, Refusal(code, definite=True))
+                self._finish(reading, Refusal(code, definite=True))
             else:
                 self._waiting.append(reading)
 
     def abandon(self) -> None:
-        """Refuse all reads, so that another server answers them."""
+        """Refuse all reads, so that the brokers retry them on another server."""
         for reading in (*self._waiting, *self._pages):
-            self._end(reading, Refusal(Code.TIMED_OUT, definite=True))
+            self._finish(reading, Refusal(Code.TIMED_OUT, definite=True))
         self._waiting, self._pages = [], []
 
-    def _end(self, reading: Reading, result: Result | Refusal) -> None:
+    def _finish(self, reading: PendingRead, result: Result | Refusal) -> None:
         self._finished.append((reading.request, result))
 
-    def _look_up(self, reading: Reading) -> Wanted | None:
-        """What to read from the tables.  None: the read is answered, or has to wait for the log first."""
+    def _resolve(self, reading: PendingRead) -> TableQuery | None:
+        """Return the query to run on the tables, or None if the read has been answered or must wait for a barrier."""
         try:
-            found = self._resolver.resolve(reading.request, reading.query, trusted=reading.trusted)
-        except Refusal as refused:
-            if reading.is_asked or self._log.leader is None:
-                self._end(reading, refused.as_value())
+            resolved = self._resolver.resolve(reading.request, reading.query, trusted=reading.trusted)
+        except Refusal as refusal:
+            if reading.is_barrier_requested or self._log.leader is None:
+                self._finish(reading, refusal.as_value())
             else:
-                reading.applied, self.more = None, True
+                reading.applied, self.needs_turn = None, True
                 self._waiting.append(reading)
             return None
-        if isinstance(found, PageQuery | SearchQuery):
-            # Tables that are behind may lack the stream that the memory has, or the last pieces of a file.
+        if isinstance(resolved, PageQuery | SearchQuery):
+            # Lagging tables may lack a stream that is known in memory, or the last pieces of a file.
             is_fresh = reading.query.level is ReadLevel.LINEARIZABLE or isinstance(reading.query, Download)
             reading.written = self._applied if is_fresh else self._board.erased
-            return found
-        self._end(reading, found)
+            return resolved
+        self._finish(reading, resolved)
         return None

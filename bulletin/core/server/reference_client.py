@@ -57,10 +57,10 @@ class ReferenceClient:
                 self._clock_sync.adjusted(adjustment, now)
             case _:
                 self._bootstrap.receive(message, now)
-        listed = () if self._uses_etcd else self._bootstrap.take_listed()
+        listed = () if self._uses_etcd else self._bootstrap.drain_listed()
         if listed and replica is not None:
-            self._context.addresses.hear(listed)
-            replica.membership_manager.hear(listed, now)
+            self._context.addresses.update_from_reference(listed)
+            replica.membership_manager.update_from_reference(listed, now)
 
     def tick(self, replica: Replica | None, leader: str | None, unready: str | None, now: Instant) -> None:
         """Queue a registration, a heartbeat or a request for a clock round, if one is due.

@@ -29,7 +29,7 @@ from bulletin.core.raft.node import Node
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.digests import DIGEST_INTERVAL_ENTRIES
 from bulletin.core.server.interfaces import Outlets
-from bulletin.core.server.membership import Membership, changes
+from bulletin.core.server.membership import MembershipManager, describe_changes
 from bulletin.core.server.peers import Peers
 from bulletin.core.server.reads import Reads
 from bulletin.core.server.snapshot_transfer import (
@@ -94,9 +94,9 @@ class Replica:
         self.log: Final = self._open_log(opened, etcd)
         self.board: Final = Board(tables, context.settings.window)
         self.reads: Final = Reads(self.log, self.board, context.finished)
-        self.membership_manager: Final = Membership(self.log, context.member, self.peers, context.rng)
+        self.membership_manager: Final = MembershipManager(self.log, context.member, self.peers, context.rng)
         transfer = TransferContext(
-            self.log, context.store, self.peers.tell, context.dispatch, context.counters.events
+            self.log, context.store, self.peers.send, context.dispatch, context.counters.events
         )
         self.snapshot_sender: Final = SnapshotSender(transfer, self._report_no_room_for_snapshot)
         self.snapshot_receiver: Final = SnapshotReceiver(
@@ -125,10 +125,10 @@ class Replica:
         context.lamport.restore(tables.marks.clock)
         self.log.barrier(self._set_catch_up_index)
         self.peers.roster = self.roster
-        context.addresses.seat(self.roster)
+        context.addresses.update_from_membership(self.roster)
 
     def _open_log(self, opened: Opened, etcd: "Etcd | None") -> Log:
-        context, send = self._context, self.peers.tell
+        context, send = self._context, self.peers.send
         member, retain = context.member, context.settings.retain_seconds
         if etcd is not None:
             assert opened.document is not None
@@ -154,19 +154,19 @@ class Replica:
         """Refuse all pending reads and administrative questions, because a snapshot replaces this replica."""
         self._is_closed = True
         self.reads.abandon()
-        self.membership_manager.give_up()
+        self.membership_manager.expire_forwarded()
 
     def turn(self, transport: Outlets, now: Instant) -> None:
         """Send this turn's frames to the peers, apply committed entries, advance reads and write new rows."""
         context, log = self._context, self.log
         if log.leader is not None:
-            self.reads.ask()
+            self.reads.request_barrier()
         log.turn_ended()
         self._track_log_changes(now)
-        changed_addresses = context.addresses.take()
+        changed_addresses = context.addresses.drain_changes()
         if changed_addresses:
             transport.reach(changed_addresses)
-        frames = list(self.peers.take(context.lamport.tick, now))
+        frames = list(self.peers.drain_frames(context.lamport.tick, now))
         if frames:
             transport.to_peers(frames)
         self._apply(now)
@@ -225,7 +225,7 @@ class Replica:
             outcome = self.board.apply(position, entry.term, command)
             self._unwritten.append(outcome)
             if outcome.post is not None:
-                publisher.changed(outcome.post, now)
+                publisher.record_head(outcome.post, now)
             if requests:
                 proposals.complete(requests[offset], outcome, self.board, now)
         return len(commands)
@@ -242,7 +242,7 @@ class Replica:
             context.store.distrust(wrong)
             context.fail(f"The data of this server is wrong: {wrong}. Start it again: it then begins anew.")
         else:
-            context.notices.remind(
+            context.notices.add_rate_limited(
                 "differs",
                 f"This server and another one have different data at entry {entry}. The one that is wrong will stop by itself.",
                 now,
@@ -259,7 +259,7 @@ class Replica:
                 context.store.search(query, done)
             else:
                 context.store.page(query, done)
-        if self.reads.more:
+        if self.reads.needs_turn:
             context.schedule_turn()
 
     def _write(self, now: Instant) -> None:
@@ -307,11 +307,13 @@ class Replica:
     def send_snapshot(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
         """Answer a peer's request for a snapshot chunk, if the tables contain the entry ``min_index``."""
         if min_index <= self.written:  # With etcd, this server may be behind too.
-            self.snapshot_sender.requested(peer, offset, min_index, now)
+            self.snapshot_sender.on_request(peer, offset, min_index, now)
 
     def _report_no_room_for_snapshot(self) -> None:
         message = "Another server needs a snapshot, but this disk has no room to make one. Free as much space as the database takes, and 80 MiB more."
-        self._context.notices.remind("no room for a snapshot", message, self._context.clock(), urgent=True)
+        self._context.notices.add_rate_limited(
+            "no room for a snapshot", message, self._context.clock(), urgent=True
+        )
 
     # Leadership and membership
 
@@ -320,29 +322,29 @@ class Replica:
         context, log = self._context, self.log
         if log.roster is not self.roster:
             self.roster = self.peers.roster = log.roster
-            context.addresses.seat(self.roster)
+            context.addresses.update_from_membership(self.roster)
         if not self.is_caught_up:
             # Don't report old changes while catching up, except that this server joined as a learner.
             is_voter = self.roster.votes(context.member)
             self._reported_roster = self.roster if is_voter else self.roster.without(context.member)
         elif self.roster is not self._reported_roster:
-            for message in changes(self._reported_roster, self.roster):
-                context.notices.say(message)
+            for message in describe_changes(self._reported_roster, self.roster):
+                context.notices.add(message)
             self._reported_roster = self.roster
         if log.leader is not None:
             self._leader_seen_at = now.monotonic
         if log.leader != self._reported_leader:
-            name = self.peers.name(log.leader)
+            name = self.peers.name_of(log.leader)
             if name is not None or log.leader is None:  # A joining server does not know the names yet.
                 self._reported_leader = log.leader
             if name is not None:
-                context.notices.say(f"Server {name} is the leader now (term {log.term}).")
+                context.notices.add(f"Server {name} is the leader now (term {log.term}).")
         if log.leads and log.proven and log.term != self._announced_term:
             self._announced_term = log.term
             context.counters.events["elected"] += 1
             # Brokers resend their open requests when they learn of the new term, so don't wait for the next tick.
-            context.brokers.accept(context.brokers.accepting, log.term)
-            context.publisher.elected(context.settings.name, now)
+            context.brokers.advertise(context.brokers.accepting, log.term)
+            context.publisher.publish_election(context.settings.name, now)
 
     def is_leaderless(self, seconds: float, now: Instant) -> bool:
         """Return whether no leader has been known for at least ``seconds``."""
@@ -355,5 +357,5 @@ class Replica:
         """
         if self.log.leads and now.monotonic - self._transfer_tried_at >= LEADERSHIP_TRANSFER_RETRY_SECONDS:
             self._transfer_tried_at = now.monotonic
-            self._is_transferring_leadership = self.log.hand_over(self.peers.unfit(now))
+            self._is_transferring_leadership = self.log.hand_over(self.peers.unfit_members(now))
         return self.log.leads and self._is_transferring_leadership

@@ -1,13 +1,11 @@
-"""What a server does with a request, from its bytes to its answer.
+"""Turns a request's bytes into steps, and its result into a reply.
 
-A plain write has one step: :meth:`Requests.begin` checks it and makes its command, whose result is the answer.
-A request that needs several steps is a coroutine::
+A plain write has one step: :meth:`Requests.begin` validates it and builds its command, whose result is the
+answer. A request that needs several steps is a coroutine, which awaits each
+:class:`~bulletin.core.server.steps.Step` in turn.
 
-    async def _amend(self, request, asked):
-        page = await Read(…)              who wrote the post?
-        return await Propose(…)
-
-The server carries out each step, and gives its result to :meth:`Requests.go_on`.  Nothing here blocks, or uses sockets, disks or the log.
+The router runs each step and passes its result to :meth:`Requests.resume`. Nothing here blocks or touches
+sockets, the disk or the log.
 """
 
 from collections.abc import Callable
@@ -44,10 +42,10 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.login import PasswordLogins
 from bulletin.core.server.passwords import (
     SALT_BYTES,
-    prepared,
+    normalize_secret,
 )
 from bulletin.core.server.publisher import Publisher
-from bulletin.core.server.similar_names import misspelt
+from bulletin.core.server.similar_names import check_new_names
 from bulletin.core.server.steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.replies import Noted, Result, refuse, write
@@ -73,30 +71,30 @@ from bulletin.core.wire.requests import (
     read,
 )
 
-REQUEST_SECONDS: Final = 3.0
-"""How long a request may take at one server; less if the broker has less time left."""
+REQUEST_TIMEOUT_SECONDS: Final = 3.0
+"""The timeout for a request at one server. It is shorter if the broker has less time left."""
 
-MARGIN_SECONDS: Final = 0.1
-"""The broker answers by itself at its deadline, so a server answers this much earlier."""
+DEADLINE_MARGIN_SECONDS: Final = 0.1
+"""A server answers this long before the broker's deadline, at which the broker would answer by itself."""
 
-OWNED_SECONDS: Final = 600.0
-"""For how long a post can be changed with its secret instead of a password."""
+SECRET_VALID_SECONDS: Final = 600.0
+"""How long a post can be edited or deleted with its secret instead of a login."""
 
-SALTS_AT_ONCE: Final = 64
-"""Salts drawn from the generator in one call: the system's generator costs a system call each time."""
+SALTS_PER_BATCH: Final = 64
+"""The number of salts drawn at once, because each call to the system's generator costs a system call."""
 
-_LATER: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
-"""Refusals that the client may be spared if another server gets the request."""
+_RETRY_ELSEWHERE: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
+"""The error codes that ask the broker to retry on another server before it tells the client."""
 
-_BY_TOKEN: Final = (Proof.TOKEN, Proof.WEBHOOK)
+_TOKEN_AUTH_METHODS: Final = (Proof.TOKEN, Proof.WEBHOOK)
 
 
 @attrs.define
-class Counts:
-    """How requests ended since the start.
+class RequestCounts:
+    """The outcomes of all requests since the server started.
 
-    :param refused: answers of error, by their code's word.
-    :param later: handed back for another server, by the code's word.
+    :param refused: the number of error replies, by error code.
+    :param later: the number of requests handed back to the broker for a retry, by error code.
     """
 
     succeeded: int = 0
@@ -105,12 +103,13 @@ class Counts:
 
 
 class Requests:
-    """Decides what each request needs, and writes the replies.
+    """Authenticates requests, decides their steps, and encodes their replies.
 
     :param lamport: this server's logical clock.
-    :param time: its physical one.
-    :param now: tells the time at which a step begins.
-    :param random_bytes: gives a number of random bytes: unpredictable ones, or those of a seed in a simulation.
+    :param time: this server's synchronized physical clock.
+    :param now: returns the current time.
+    :param random_bytes: returns the given number of random bytes. They must be unpredictable, except in a
+        simulation.
     """
 
     def __init__(
@@ -127,112 +126,113 @@ class Requests:
         self._random_bytes = random_bytes
         self._publisher = publisher
         self.board: Board | None = None
-        """Set as soon as there is one."""
-        self.counts = Counts()
+        """The current state machine, or None until the server has data."""
+        self.counts = RequestCounts()
         self._logins = PasswordLogins(time, now, random_bytes(SALT_BYTES), self.command)
         self._salts = b""
         self._salts_used = 0
 
-    # The way of every request
+    # The path of every request
 
-    def open(self, sent: wire.Request, now: Instant) -> Request:
-        """Decode a request.  This never fails: for bad bytes, the result has a refusal."""
-        incoming = read(sent.body)
-        left = min(REQUEST_SECONDS, sent.milliseconds_left / 1000.0 - MARGIN_SECONDS)
-        return Request(sent.id, sent.attempt, now.monotonic + left, incoming, incoming.request)
+    def open(self, raw: wire.Request, now: Instant) -> Request:
+        """Decode a request. This never raises: malformed bytes yield a request that carries a refusal."""
+        incoming = read(raw.body)
+        left = min(REQUEST_TIMEOUT_SECONDS, raw.milliseconds_left / 1000.0 - DEADLINE_MARGIN_SECONDS)
+        return Request(raw.id, raw.attempt, now.monotonic + left, incoming, incoming.request)
 
     def begin(self, request: Request, now: Instant) -> Step[Any] | Result | Refusal:
-        """The first step of a request; or its answer, if it needs none."""
-        asked, incoming, board = request.asked, request.incoming, self.board
-        if isinstance(asked, Refusal):
-            return asked
+        """Return the first step of a request, or its result if it needs no step."""
+        operation, incoming, board = request.asked, request.incoming, self.board
+        if isinstance(operation, Refusal):
+            return operation
         self._lamport.receive(incoming.clock)
         if board is None:
             return request.refusal(Code.NO_SERVERS)
-        if incoming.token is None and isinstance(asked, PublishByWebhook):
+        if incoming.token is None and isinstance(operation, PublishByWebhook):
             return Refusal(Code.NOT_AUTHORIZED)
-        known = (
-            incoming.token is None or isinstance(asked, Enter) or self._prove(request, incoming.token, now)
+        is_authenticated = (
+            incoming.token is None
+            or isinstance(operation, Enter)
+            or self._authenticate(request, incoming.token, now)
         )
-        if known and type(asked) in _PLAIN:
-            assert isinstance(asked, Write)
-            return misspelt(board, asked) or self._plain(request, now)
-        request.steps = self._run(request, board, known=known)
-        return self.go_on(request, None)
+        if is_authenticated and type(operation) in _PLAIN_WRITES:
+            assert isinstance(operation, Write)
+            return check_new_names(board, operation) or self._propose_plain(request, now)
+        request.steps = self._run(request, board, is_authenticated=is_authenticated)
+        return self.resume(request, None)
 
-    def go_on(self, request: Request, result: Any) -> Step[Any] | Result | Refusal:
-        """The next step of a request, whose last one had this result; or its answer."""
+    def resume(self, request: Request, result: Any) -> Step[Any] | Result | Refusal:
+        """Resume a request with the result of its last step, and return its next step or its final result."""
         steps = request.steps
         if steps is None:
             return result  # type: ignore[no-any-return]
         try:
             return steps.throw(result) if isinstance(result, Refusal) else steps.send(result)
-        except StopIteration as ended:
-            return ended.value  # type: ignore[no-any-return]
-        except Refusal as refused:
-            return refused.as_value()
+        except StopIteration as stop:
+            return stop.value  # type: ignore[no-any-return]
+        except Refusal as refusal:
+            return refusal.as_value()
 
     def reply(self, request: Request, result: Result | Refusal, now: Instant) -> wire.Reply:
-        """The reply for the broker.
+        """Encode the reply for the broker.
 
-        ``LATER`` asks it to try another server; if there is none, the client gets the refusal.  An operation takes effect once, however
-        many servers propose it.
+        ``LATER`` asks the broker to try another server, and to pass the refusal to the client if there is
+        none. Retries are safe because an operation takes effect once, however many servers propose it.
         """
         heading, counts = request.incoming.heading, self.counts
         clock, timestamp = self._lamport.tick(), self._time.read(now)
         if not isinstance(result, Refusal):
             counts.succeeded += 1
-            ended, body = wire.SUCCESS, write(heading, result, clock, timestamp)
+            status, body = wire.SUCCESS, write(heading, result, clock, timestamp)
         else:
-            is_later = result.code in _LATER
-            ended, counted = (wire.LATER, counts.later) if is_later else (wire.REFUSAL, counts.refused)
+            is_later = result.code in _RETRY_ELSEWHERE
+            status, counted = (wire.LATER, counts.later) if is_later else (wire.REFUSAL, counts.refused)
             counted[result.word] = counted.get(result.word, 0) + 1
-            body = refuse(heading, self._explained(request, result), clock, timestamp)
-        return wire.Reply(request.id, request.attempt, ended, body)
+            body = refuse(heading, self._adjust_details(request, result), clock, timestamp)
+        return wire.Reply(request.id, request.attempt, status, body)
 
-    def _explained(self, request: Request, refused: Refusal) -> Refusal:
-        """A refusal with as much about a channel as the caller may know."""
+    def _adjust_details(self, request: Request, refusal: Refusal) -> Refusal:
+        """Add or remove details about a channel in a refusal, according to what the caller may read."""
         if self.board is None:
-            return refused
+            return refusal
         settings = self.board.settings
         proof = Proof.OPEN if request.proof is Proof.ENDED else request.proof
 
         def is_readable(channel: str) -> bool:
             return may_read(settings, request.user, proof, StreamKind.CHANNEL, channel)
 
-        similar = refused.similar
+        similar = refusal.similar
         if similar is not None and settings.get(TITLE, similar) is not None and not is_readable(similar):
-            return attrs.evolve(
-                refused, similar=None
-            )  # it could tell which private channel has a guessed title
+            # The suggestion would reveal which private channel has a guessed title.
+            return attrs.evolve(refusal, similar=None)
         match request.asked:
             case Publish(channel=channel) | Amend(stream=channel) | React(stream=channel):
-                if refused.code is Code.FORBIDDEN and settings.archived(channel) and is_readable(channel):
-                    return attrs.evolve(refused, reason=Reason.ARCHIVED)
-        return refused
+                if refusal.code is Code.FORBIDDEN and settings.archived(channel) and is_readable(channel):
+                    return attrs.evolve(refusal, reason=Reason.ARCHIVED)
+        return refusal
 
-    def _prove(self, request: Request, token: str, now: Instant) -> bool:
-        """Look up the owner of a token.  False: it has none, the request names another user, or the token is not for this operation."""
+    def _authenticate(self, request: Request, token: str, now: Instant) -> bool:
+        """Authenticate a request by its token. Return False if the token is unknown, another user's, or not valid for this operation."""
         assert self.board is not None
-        settings, asked = self.board.settings, request.asked
+        settings, operation = self.board.settings, request.asked
         request.token = token_id(token)
-        if isinstance(asked, PublishByWebhook):
-            if settings.webhook_name(asked.channel, request.token) == asked.user:
+        if isinstance(operation, PublishByWebhook):
+            if settings.webhook_name(operation.channel, request.token) == operation.user:
                 request.proof = Proof.WEBHOOK
                 return True
         elif settings.legacy_webhook_user(request.token) is not None:
             # A token's device never changes, so this needs no second check when the command is applied.
             return False
         holder = settings.holder(request.token, self._time.read(now))
-        if holder is None or getattr(asked, "user", "") not in ("", holder):
+        if holder is None or getattr(operation, "user", "") not in ("", holder):
             return False
         request.user, request.proof = holder, Proof.TOKEN
-        if isinstance(asked, CreateChannel | Set | CreateWebhook | RevokeWebhook) and not asked.user:
-            request.asked = attrs.evolve(asked, user=holder)
+        if isinstance(operation, CreateChannel | Set | CreateWebhook | RevokeWebhook) and not operation.user:
+            request.asked = attrs.evolve(operation, user=holder)
         return True
 
-    def _plain(self, request: Request, now: Instant) -> Propose:
-        kind, target, message, detail = _PLAIN[type(request.asked)](request.asked)
+    def _propose_plain(self, request: Request, now: Instant) -> Propose:
+        kind, target, message, detail = _PLAIN_WRITES[type(request.asked)](request.asked)
         return self.command(request, now, kind, target, message, detail)
 
     def command(
@@ -244,30 +244,31 @@ class Requests:
         message: str = "",
         detail: Detail | None = None,
         *,
-        repeats: bool = True,
+        deduplicate: bool = True,
     ) -> Propose:
-        """The log's command for a write.
+        """Build the step that proposes the command for a write.
 
-        :param repeats: whether the request may be a repetition.  The command then has the request's id, by which the board knows it again.
+        :param deduplicate: whether the command carries the request's id, so that the state machine recognizes
+            retries.
         """
-        incoming, asked = request.incoming, request.asked
-        assert isinstance(asked, Write)
+        incoming, operation = request.incoming, request.asked
+        assert isinstance(operation, Write)
         time = self._time.read(now)
         scope, id_ = Scope.USER, incoming.heading.id
-        if id_ is None or not repeats:
-            scope, id_ = Scope.BROKER, (request.id if repeats else self._random_bytes(16)).hex()
+        if id_ is None or not deduplicate:
+            scope, id_ = Scope.BROKER, (request.id if deduplicate else self._random_bytes(16)).hex()
         if self._salts_used == len(self._salts):
-            self._salts, self._salts_used = self._random_bytes(COMMAND_SALT_BYTES * SALTS_AT_ONCE), 0
-        begin = self._salts_used
-        self._salts_used = end = begin + COMMAND_SALT_BYTES
+            self._salts, self._salts_used = self._random_bytes(COMMAND_SALT_BYTES * SALTS_PER_BATCH), 0
+        start = self._salts_used
+        self._salts_used = end = start + COMMAND_SALT_BYTES
         return Propose(
             encode(
                 Command(
                     kind,
                     scope,
                     id_,
-                    asked.user,
-                    bytes.fromhex(request.token) if request.proof in _BY_TOKEN else request.proof,
+                    operation.user,
+                    bytes.fromhex(request.token) if request.proof in _TOKEN_AUTH_METHODS else request.proof,
                     target,
                     message,
                     time if incoming.timestamp is None else incoming.timestamp,
@@ -275,130 +276,133 @@ class Requests:
                     self._lamport.tick(),
                     time,
                     self._time.bound(now),
-                    self._salts[begin:end],
+                    self._salts[start:end],
                     b"" if detail is None else detail.pack(),
                     0 if detail is None else REVISION,
                 )
             )
         )
 
-    # What needs several steps
+    # Requests with several steps
 
-    async def _run(self, request: Request, board: Board, *, known: bool) -> Result:
-        if not known:
+    async def _run(self, request: Request, board: Board, *, is_authenticated: bool) -> Result:
+        if not is_authenticated:
             # Another server may have issued the token a moment ago.
             await CATCH_UP
-            self._prove_again(request)
-        asked = request.asked
-        if isinstance(asked, Present):
-            return self._present(request, asked, board)
-        if isinstance(asked, Query):
-            return await Read(asked)
-        assert isinstance(asked, Write)
-        refused = misspelt(board, asked)
+            self._reauthenticate(request)
+        operation = request.asked
+        if isinstance(operation, Present):
+            return self._announce_presence(request, operation, board)
+        if isinstance(operation, Query):
+            return await Read(operation)
+        assert isinstance(operation, Write)
+        refused = check_new_names(board, operation)
         if refused is not None:
             raise refused
-        if isinstance(asked, Enter):
-            return await self._logins.log_in(request, asked, board)
-        if isinstance(asked, Amend | React):
-            return await self._amend(request, asked, board)
-        return await self._plain(request, self.now())
+        if isinstance(operation, Enter):
+            return await self._logins.log_in(request, operation, board)
+        if isinstance(operation, Amend | React):
+            return await self._change_post(request, operation, board)
+        return await self._propose_plain(request, self.now())
 
-    def _prove_again(self, request: Request) -> None:
-        token, asked = request.incoming.token, request.asked
+    def _reauthenticate(self, request: Request) -> None:
+        token, operation = request.incoming.token, request.asked
         assert token is not None
-        if self._prove(request, token, self.now()):
+        if self._authenticate(request, token, self.now()):
             return
         assert self.board is not None
-        is_of_another = self.board.settings.holder(request.token, self._time.read(self.now())) is not None
-        if is_of_another or not isinstance(asked, Write) or not asked.user:
+        belongs_to_another_user = (
+            self.board.settings.holder(request.token, self._time.read(self.now())) is not None
+        )
+        if belongs_to_another_user or not isinstance(operation, Write) or not operation.user:
             raise Refusal(Code.NOT_AUTHORIZED)
-        # An earlier attempt may have taken effect while the token was valid.  The board then repeats its answer, and refuses all others.
+        # An earlier attempt may have taken effect while the token was valid. The state machine then repeats
+        # its result, and refuses anything else.
         request.proof = Proof.ENDED
 
-    def _present(self, request: Request, asked: Present, board: Board) -> Result:
+    def _announce_presence(self, request: Request, operation: Present, board: Board) -> Result:
         now = self.now()
-        code = refusal(board.settings, Kind.LOGIN, asked.user, request.proof, "", now.wall)
+        code = refusal(board.settings, Kind.LOGIN, operation.user, request.proof, "", now.wall)
         if code is not None:
             raise Refusal(code)
-        self._publisher.present(asked.user, now)
+        self._publisher.publish_presence(operation.user, now)
         return Noted()
 
-    async def _amend(self, request: Request, asked: Amend | React, board: Board) -> Result:
-        """Edit or delete a post, or react to it.  Only the tables know its author, and whether it still exists."""
-        kind = StreamKind.INBOX if asked.inbox else StreamKind.CHANNEL
-        query = PageQuery(kind, asked.stream, None, asked.seq - 1, None, 1)
+    async def _change_post(self, request: Request, operation: Amend | React, board: Board) -> Result:
+        """Edit, delete or react to a post. It is read first, because only the tables know its author and whether it still exists."""
+        kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
+        query = PageQuery(kind, operation.stream, None, operation.seq - 1, None, 1)
         id_ = request.incoming.heading.id
         try:
             page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
-        except Refusal as refused:
-            if refused.retry_after is not None:
-                # An earlier sending of the same change may have reached the log through another server.
-                raise request.refusal(refused.code) from None
-            if id_ is not None and board.remembers(
-                asked.user, id_
-            ):  # the channel was deleted after the change
-                raise attrs.evolve(refused, definite=False) from None
+        except Refusal as error:
+            if error.retry_after is not None:
+                # An earlier attempt of the same change may have reached the log through another server.
+                raise request.refusal(error.code) from None
+            if id_ is not None and board.remembers(operation.user, id_):
+                # The channel was deleted after an earlier attempt took effect.
+                raise attrs.evolve(error, definite=False) from None
             raise
         assert isinstance(page, Page)
-        post = next((post for post in page.posts if post.seq == asked.seq), None)
-        # A deleted post can be deleted again.  It can't be edited, but an earlier attempt of the same edit may have come before that.
-        is_deletion = isinstance(asked, Amend) and not asked.message
-        is_known = id_ is not None and board.remembers(asked.user, id_)
+        post = next((post for post in page.posts if post.seq == operation.seq), None)
+        # A deleted post can be deleted again but not edited. However, an earlier attempt of this edit may
+        # have preceded the deletion.
+        is_deletion = isinstance(operation, Amend) and not operation.message
+        is_known = id_ is not None and board.remembers(operation.user, id_)
         if post is None or (post.deleted and not (is_deletion or is_known)):
             raise Refusal(Code.NO_SUCH_POST, "seq", definite=not is_known)
         now = self.now()
-        if isinstance(asked, React):
-            reaction = Reaction(asked.inbox, asked.seq, asked.emoji, asked.removes)
-            return await self.command(request, now, Kind.REACT, asked.stream, "", reaction)
-        has_secret = secret_hash(asked.secret.encode()) == post.secret
-        is_owned = has_secret and self._time.read(now) - post.received <= OWNED_SECONDS
+        if isinstance(operation, React):
+            reaction = Reaction(operation.inbox, operation.seq, operation.emoji, operation.removes)
+            return await self.command(request, now, Kind.REACT, operation.stream, "", reaction)
+        has_secret = secret_hash(operation.secret.encode()) == post.secret
+        is_owned = has_secret and self._time.read(now) - post.received <= SECRET_VALID_SECONDS
         # A user who registers the name of a revoked webhook is not the author of its posts.
-        author = "" if post.proof == Proof.WEBHOOK and post.user == asked.user else post.user
-        amendment = Amendment(asked.inbox, asked.seq, author, is_owned)
-        return await self.command(request, now, Kind.AMEND, asked.stream, asked.message, amendment)
+        author = "" if post.proof == Proof.WEBHOOK and post.user == operation.user else post.user
+        amendment = Amendment(operation.inbox, operation.seq, author, is_owned)
+        return await self.command(request, now, Kind.AMEND, operation.stream, operation.message, amendment)
 
 
-def _change_of(asked: Set) -> Change:
-    value = asked.value
-    if asked.what == INVITE and isinstance(value, str):
-        value = invite_hash(prepared(value))
-    match RULES[asked.what].place:
+def _change_of(operation: Set) -> Change:
+    value = operation.value
+    if operation.what == INVITE and isinstance(value, str):
+        value = invite_hash(normalize_secret(value))
+    match RULES[operation.what].place:
         case Place.OWN:
-            return Change(asked.what, asked.user, asked.which, value)
+            return Change(operation.what, operation.user, operation.which, value)
         case Place.USER:
-            return Change(asked.what, asked.which, "", value)
-    return Change(asked.what, asked.channel, asked.which, value)
+            return Change(operation.what, operation.which, "", value)
+    return Change(operation.what, operation.channel, operation.which, value)
 
 
-def _extras_of(asked: Publish | Send) -> Extras | None:
-    if not (asked.secret or asked.reply or asked.files):
+def _extras_of(operation: Publish | Send) -> Extras | None:
+    if not (operation.secret or operation.reply or operation.files):
         return None
-    secret = secret_hash(asked.secret.encode()) if asked.secret else b""
-    files = tuple([file.id, file.name, file.type, file.width, file.height] for file in asked.files)
-    return Extras(asked.reply, secret, files)
+    secret = secret_hash(operation.secret.encode()) if operation.secret else b""
+    files = tuple([file.id, file.name, file.type, file.width, file.height] for file in operation.files)
+    return Extras(operation.reply, secret, files)
 
 
-_PLAIN: Final[dict[type, Callable[[Any], tuple[Kind, str, str, Detail | None]]]] = {
-    Publish: lambda asked: (Kind.PUBLISH, asked.channel, asked.message, _extras_of(asked)),
-    Send: lambda asked: (Kind.SEND, asked.receiver, asked.message, _extras_of(asked)),
+_PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[Kind, str, str, Detail | None]]]] = {
+    Publish: lambda operation: (Kind.PUBLISH, operation.channel, operation.message, _extras_of(operation)),
+    Send: lambda operation: (Kind.SEND, operation.receiver, operation.message, _extras_of(operation)),
     Login: lambda _: (Kind.LOGIN, "", "", None),
-    CreateChannel: lambda asked: (Kind.CREATE_CHANNEL, asked.channel, "", None),
-    Set: lambda asked: (Kind.SET, "", "", _change_of(asked)),
-    Upload: lambda asked: (
+    CreateChannel: lambda operation: (Kind.CREATE_CHANNEL, operation.channel, "", None),
+    Set: lambda operation: (Kind.SET, "", "", _change_of(operation)),
+    Upload: lambda operation: (
         Kind.UPLOAD,
-        asked.file,
-        asked.data,
-        Piece(asked.number, asked.size),
+        operation.file,
+        operation.data,
+        Piece(operation.number, operation.size),
     ),
-    CancelUpload: lambda asked: (Kind.CANCEL_UPLOAD, asked.file, "", None),
-    PublishByWebhook: lambda asked: (Kind.PUBLISH, asked.channel, asked.message, None),
-    CreateWebhook: lambda asked: (
+    CancelUpload: lambda operation: (Kind.CANCEL_UPLOAD, operation.file, "", None),
+    PublishByWebhook: lambda operation: (Kind.PUBLISH, operation.channel, operation.message, None),
+    CreateWebhook: lambda operation: (
         Kind.WEBHOOK,
-        asked.channel,
+        operation.channel,
         "",
-        WebhookChange(token_id(asked.key), asked.name),
+        WebhookChange(token_id(operation.key), operation.name),
     ),
-    RevokeWebhook: lambda asked: (Kind.WEBHOOK, asked.channel, "", WebhookChange(asked.webhook)),
+    RevokeWebhook: lambda operation: (Kind.WEBHOOK, operation.channel, "", WebhookChange(operation.webhook)),
 }
-"""Writes that need one step: kind, target, text and detail of the command."""
+"""The single-step writes. Each function returns the kind, target, text and detail of the command."""

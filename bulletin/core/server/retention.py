@@ -1,6 +1,6 @@
-"""Removes old posts from channels that limit the age or the number of their posts, and files that no post names.
+"""Enforces retention: removes posts beyond a channel's age or count limit, and uploads that were never attached.
 
-The leader decides what to remove.  Its commands are in the log, so all servers remove the same.
+The leader decides what to remove. Its commands go through the log, so all servers remove the same posts.
 """
 
 from typing import Final
@@ -19,46 +19,45 @@ from bulletin.core.wire.envelope import Dialect, Encoding, Heading
 from bulletin.core.wire.replies import Noted, Result
 from bulletin.core.wire.requests import History, Incoming, ReadLevel, Set
 
-LOOK_SECONDS: Final = 5.0
-"""Pause between two rounds through all channels."""
+SCAN_INTERVAL_SECONDS: Final = 5.0
+"""The pause between two scans of all channels."""
 
-REMOVED_MAX: Final = 2000
-"""Posts that are removed at once, so that other requests don't wait for long."""
+REMOVAL_BATCH_POSTS: Final = 2000
+"""The maximum number of posts removed by one command, so that other requests are not delayed."""
 
-STEP_SECONDS: Final = 3.0
-"""How long one step may take."""
+STEP_TIMEOUT_SECONDS: Final = 3.0
+"""The timeout for each step of a scan."""
 
 TRUSTED_AFTER: Final = 600.0
-"""The clock must not have jumped for this many seconds before anything is removed by its age.  A machine may start with a clock that is a
-month ahead, and NTP needs a moment to correct it."""
+"""Nothing is removed by age until the clock has run this long without a jump. A machine may boot with its clock a month ahead, and NTP takes a moment to correct it."""
 
 
 class Retention:
-    """Goes through all channels, one round after the other.
+    """Periodically scans all channels for posts to remove.
 
-    :param every: see :data:`LOOK_SECONDS`.
+    :param interval: the pause between two scans, in seconds.
     """
 
-    def __init__(self, requests: Requests, time: CorrectedClock, every: float) -> None:
+    def __init__(self, requests: Requests, time: CorrectedClock, interval: float) -> None:
         self._requests = requests
         self._time = time
-        self._every = every
-        self._round: Request | None = None
+        self._interval = interval
+        self._current_scan: Request | None = None
         self._ended_at = 0.0
         self._oldest: dict[str, float] = {}
-        """By channel: when the oldest post that was young enough to stay was received."""
+        """For each channel, when the oldest post that was too young to remove was received."""
 
-    def due(self, board: Board, now: Instant) -> Request | None:
-        """The request that carries out the next round, if it is time.  Only the leader may call this."""
-        if self._round is not None or now.monotonic - self._ended_at < self._every:
+    def start_if_due(self, board: Board, now: Instant) -> Request | None:
+        """Return a request that runs the next scan, if one is due. Only the leader may call this."""
+        if self._current_scan is not None or now.monotonic - self._ended_at < self._interval:
             return None
-        asked = Set("", GONE, "", "", None)
-        incoming = Incoming(Heading(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, asked)
-        self._round = Request(b"", 1, 0.0, incoming, asked, Proof.ADMINISTRATOR)
-        self._round.steps = self._go_round(self._round, board)
-        return self._round
+        operation = Set("", GONE, "", "", None)
+        incoming = Incoming(Heading(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
+        self._current_scan = Request(b"", 1, 0.0, incoming, operation, Proof.ADMINISTRATOR)
+        self._current_scan.steps = self._scan(self._current_scan, board)
+        return self._current_scan
 
-    async def _go_round(self, request: Request, board: Board) -> Result:
+    async def _scan(self, request: Request, board: Board) -> Result:
         try:
             now = self._start_step(request)
             if self._is_time_trusted(now):
@@ -67,44 +66,44 @@ class Retention:
                 for file in [file for file, begun in waiting.items() if begun < begun_before]:
                     await self._set(request, Change(FILE, file, "", None))
             for channel in sorted({*board.settings.places(KEEP_DAYS), *board.settings.places(KEEP_POSTS)}):
-                while last := await self._surplus(request, board, channel):
+                while last := await self._last_expired_seq(request, board, channel):
                     await self._set(request, Change(GONE, channel, "", last))
         finally:
-            self._round = None
+            self._current_scan = None
             self._ended_at = self._requests.now().monotonic
         return Noted()
 
     def _start_step(self, request: Request) -> Instant:
         now = self._requests.now()
-        request.deadline = now.monotonic + STEP_SECONDS
+        request.deadline = now.monotonic + STEP_TIMEOUT_SECONDS
         return now
 
     async def _set(self, request: Request, change: Change) -> None:
         now = self._start_step(request)
-        await self._requests.command(request, now, Kind.SET, detail=change, repeats=False)
+        await self._requests.command(request, now, Kind.SET, detail=change, deduplicate=False)
 
     def _is_time_trusted(self, now: Instant) -> bool:
         return now.monotonic - self._time.jumped_at >= TRUSTED_AFTER
 
-    async def _surplus(self, request: Request, board: Board, channel: str) -> int:
-        """The last post of a channel that is to be removed now, or 0."""
+    async def _last_expired_seq(self, request: Request, board: Board, channel: str) -> int:
+        """Return the ``seq`` of the last post to remove from a channel now, or 0 if there is none."""
         head = board.head(StreamKind.CHANNEL, channel)
         if head is None:
-            return 0  # the channel was deleted since the round began
+            return 0  # The channel was deleted after the scan began.
         gone = board.settings.gone(channel)
-        most: int | None = board.settings.get(KEEP_POSTS, channel)
+        posts_max: int | None = board.settings.get(KEEP_POSTS, channel)
         days: int | None = board.settings.get(KEEP_DAYS, channel)
-        if most is not None and head.seq - most > gone:
-            return min(head.seq - most, gone + REMOVED_MAX)
+        if posts_max is not None and head.seq - posts_max > gone:
+            return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)
         now = self._start_step(request)
-        # Removed posts can't be restored, so the time must be synchronized: this machine's own clock may be wrong.
+        # Removal is irreversible and this machine's clock may be wrong, so require a synchronized clock.
         bound = self._time.bound(now)
         if days is None or head.seq == gone or bound is None or not self._is_time_trusted(now):
             return 0
         limit = days * DAY
         time = self._time.read(now) - bound
         if self._oldest.get(channel, 0.0) > time - 1.01 * limit:
-            return 0  # a little late, so that a busy channel loses many posts at once
+            return 0  # Wait a little longer, so that a busy channel's posts are removed in batches.
         query = PageQuery(StreamKind.CHANNEL, channel, None, gone, None, PAGE_POSTS_MAX)
         page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
         assert isinstance(page, Page)

@@ -12,7 +12,7 @@ from bulletin.core.limits import (
 )
 from bulletin.core.server.clock_sync import Timekeeping
 from bulletin.core.server.context import ServerContext
-from bulletin.core.server.key_derivation import Keys
+from bulletin.core.server.key_derivation import DerivationQueue
 from bulletin.core.server.passwords import DeriveKey
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.requests import Requests
@@ -52,7 +52,7 @@ class RequestRouter:
         self._brokers: Final = context.brokers
         self._proposals: Final = context.proposals
         self._finished: Final = context.finished
-        self.derivations: Final = Keys(context.finished)
+        self.derivations: Final = DerivationQueue(context.finished)
         self.replica: Replica | None = None
         """The server's current replica, which the server keeps up to date."""
         self.held: list[tuple[float, broker_wire.Request]] = []
@@ -67,13 +67,13 @@ class RequestRouter:
         known = self.in_progress.get(raw.id)
         if known is not None:
             if raw.attempt > known.attempt:  # The broker timed out and resent the request.
-                known.attempt, known.passed_by = raw.attempt, forwarded_by
+                known.attempt, known.forwarded_by = raw.attempt, forwarded_by
             return
         request, replica = self._requests.open(raw, now), self.replica
         if isinstance(request.asked, Write) and replica is not None and not replica.log.leads:
             self.hold(raw, replica, now)
             return
-        request.broker, request.passed_by = True, forwarded_by
+        request.is_from_broker, request.forwarded_by = True, forwarded_by
         self.in_progress[raw.id] = request
         self._start(request, now)
 
@@ -94,12 +94,12 @@ class RequestRouter:
             def on_reply(reply: bytes | None) -> None:
                 if reply is None:
                     self._answer(
-                        request, request.refusal(Code.NO_LEADER, harmless=False), self._context.clock()
+                        request, request.refusal(Code.NO_LEADER, had_no_effect=False), self._context.clock()
                     )
                 else:
                     done(reply)
 
-            replica.membership_manager.pass_on("ordered", body, on_reply, now)
+            replica.membership_manager.forward_to_leader("ordered", body, on_reply, now)
         else:
             self._start(request, now)
 
@@ -107,12 +107,12 @@ class RequestRouter:
         operation, replica, disk = request.asked, self.replica, self._context.disk
         if isinstance(operation, Refusal):
             if operation.code is Code.REPLICATED_FORBIDDEN:
-                self._context.notices.remind(
+                self._context.notices.add_rate_limited(
                     "replicado",
                     "Refused a request with the field 'replicado': clients must not send it.",
                     now,
                 )
-        elif replica is None or (request.broker and not self._brokers.accepting):
+        elif replica is None or (request.is_from_broker and not self._brokers.accepting):
             operation = request.refusal(Code.NO_SERVERS)
         elif request.deadline <= now.monotonic and not replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
             operation = request.refusal(Code.TIMED_OUT)
@@ -139,7 +139,7 @@ class RequestRouter:
             case Read():
                 self._start_read(request, step, now)
             case Derive(password, salt):
-                if self.derivations.need(request, step):
+                if self.derivations.enqueue(request, step):
                     self._derive(
                         password.encode(), salt, partial(self._context.dispatch, self._on_derived, step)
                     )
@@ -158,7 +158,7 @@ class RequestRouter:
             self._finished.append((request, request.refusal(Code.NO_LEADER)))
 
     def _on_derived(self, step: Derive, key: bytes | None) -> None:
-        self.derivations.derived(step, key, self._context.clock())
+        self.derivations.complete(step, key, self._context.clock())
 
     # Replying
 
@@ -168,7 +168,7 @@ class RequestRouter:
         If its broker is not connected here, the reply goes through the peer that forwarded the request. Replies to queries never take that
         detour, because they may be too large. Queries are rarely forwarded anyway.
         """
-        if not request.broker:
+        if not request.is_from_broker:
             if request.deliver is not None:
                 request.deliver(self._requests.reply(request, result, now).body)
             return
@@ -177,12 +177,12 @@ class RequestRouter:
             return
         reply = self._requests.reply(request, result, now)
         if (
-            request.passed_by
+            request.forwarded_by
             and not isinstance(request.asked, Query)
-            and not self._brokers.hears(reply.id, now)
+            and not self._brokers.is_sender_connected(reply.id, now)
             and self.replica is not None
         ):
-            self.replica.peers.tell(request.passed_by, "replies", [reply])
+            self.replica.peers.send(request.forwarded_by, "replies", [reply])
             self._context.schedule_turn()
         else:
             self._brokers.reply(reply)
@@ -212,7 +212,7 @@ class RequestRouter:
         ]
         batch = next(broker_wire.batches(requests), ())
         if batch:
-            replica.peers.tell(leader, "requests", list(batch))
+            replica.peers.send(leader, "requests", list(batch))
         if len(batch) < len(unexpired):  # The rest does not fit into this frame.
             self.held = unexpired[len(batch) :]
             self._context.schedule_turn()
@@ -225,12 +225,12 @@ class RequestRouter:
         The brokers resend their requests to the new leader, so only this server's own requests are refused.
         """
         for request in self._proposals.drain():
-            if request.broker:
+            if request.is_from_broker:
                 self.in_progress.pop(request.id, None)
                 if request.steps is not None:
                     request.steps.close()
             else:
-                self._finished.append((request, request.refusal(Code.NO_LEADER, harmless=False)))
+                self._finished.append((request, request.refusal(Code.NO_LEADER, had_no_effect=False)))
 
     def expire(self, replica: Replica, now: Instant) -> None:
         """Refuse overdue reads, and requests that have waited too long for a leader. The brokers time out all others."""

@@ -26,7 +26,7 @@ from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import Diverged
 from bulletin.core.server.addresses import Addresses
 from bulletin.core.server.bootstrap import Formation
-from bulletin.core.server.brokers import PATIENCE, Brokers
+from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS, Brokers
 from bulletin.core.server.clock_sync import Timekeeping
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.counters import ServerCounters
@@ -175,7 +175,7 @@ class Server:
     def _on_broker_message(self, number: int, message: broker_wire.ToServer) -> None:
         self.lamport.receive(message.clock)
         if isinstance(message, BrokerHeartbeat):
-            self.brokers.heard(number, message.broker, self.now)
+            self.brokers.record_heartbeat(number, message.broker, self.now)
         elif message.session != self.brokers.session:
             self.counters.dropped["requests"] += len(message.requests)
         else:
@@ -232,15 +232,15 @@ class Server:
             case "copy":
                 replica.send_snapshot(sender, fields[0], fields[1], self.now)
             case "piece":
-                replica.snapshot_receiver.received(sender, fields[0])
+                replica.snapshot_receiver.on_chunk(sender, fields[0])
             case "ordered":
                 if replica.log.leads:
-                    done = partial(replica.peers.tell, sender, "told", fields[0])
+                    done = partial(replica.peers.send, sender, "told", fields[0])
                     self.router.accept_from_admin(fields[1], done, self.now)
             case "asked":
-                replica.membership_manager.asked(sender, fields[0], fields[1], self.now)
+                replica.membership_manager.on_forwarded_question(sender, fields[0], fields[1], self.now)
             case "told":
-                replica.membership_manager.told(*fields)
+                replica.membership_manager.on_leader_answer(*fields)
             case _:
                 replica.log.received(sender, kind, *fields)
 
@@ -307,7 +307,7 @@ class Server:
         if self.is_stopped:
             return
         before, self.now = self.now, self._now()
-        if self.now.monotonic - before.monotonic >= PATIENCE and self.replica is not None:
+        if self.now.monotonic - before.monotonic >= PAUSE_TIMEOUT_SECONDS and self.replica is not None:
             self._on_process_paused(self.now.monotonic - before.monotonic)
         self._call_guarded(function, *arguments)
         self._schedule_turn()
@@ -318,8 +318,8 @@ class Server:
 
     def _on_process_paused(self, seconds: float) -> None:
         """Start a new session, because the brokers have reassigned this server's requests during the pause."""
-        self.brokers.renew()
-        self.notices.remind(
+        self.brokers.renew_session()
+        self.notices.add_rate_limited(
             "stood still",
             f"This process was blocked for {seconds:.1f} s. Check CPU, memory and swap of this machine.",
             self.now,
@@ -368,16 +368,16 @@ class Server:
         while self._finished:
             finished, self._finished[:] = self._finished.copy(), ()
             for request, result in finished:
-                router.run_step(request, self.requests.go_on(request, result), self.now)
+                router.run_step(request, self.requests.resume(request, result), self.now)
         self._flush(transport)
 
     def _flush(self, transport: Outlets) -> None:
-        for notice in self.notices.take():
+        for notice in self.notices.drain():
             self._operator_log.say(notice.text, urgent=notice.urgent)
-        to_brokers = self.brokers.take(self._stamp, self.now)
+        to_brokers = self.brokers.drain(self._stamp, self.now)
         if to_brokers:
             transport.to_brokers(to_brokers)
-        publications = self.publisher.take()
+        publications = self.publisher.drain()
         if publications:
             transport.publish(publications)
         if self._reference.outbox:
@@ -407,25 +407,29 @@ class Server:
         member = Seat(self.member, self.settings.name, self.formation.endpoint, self.formation.rank or 1)
         etcd.tick(member, self.now, empty=self.replica is None)
         if self.replica is None and etcd.document is not None:
-            self.formation.consider(etcd.document, self.now, votes=False)
+            self.formation.accept_document(etcd.document, self.now, votes=False)
         problem = etcd.trouble(self.now)
         if problem is not None:
-            self.notices.remind("etcd", problem, self.now, urgent=True)
+            self.notices.add_rate_limited("etcd", problem, self.now, urgent=True)
         elif self._status.etcd_problem is not None:
-            self.notices.remind("etcd again", "This server can use the log in etcd again.", self.now)
+            self.notices.add_rate_limited(
+                "etcd again", "This server can use the log in etcd again.", self.now
+            )
         self._status.etcd_problem = problem
         advice = etcd.take_advice()
         if advice is not None:
-            self.notices.say(advice, urgent=True)
+            self.notices.add(advice, urgent=True)
 
     def _tick_replica(self, replica: Replica) -> None:
         log, status, now = replica.log, self._status, self.now
         replica.tick(now)
         self.router.expire(replica, now)
         if log.has_lost:
-            self.notices.remind("old copy", OLD_COPY, now, urgent=True)
+            self.notices.add_rate_limited("old copy", OLD_COPY, now, urgent=True)
         if replica.is_leaderless(NO_LEADER_WARNING_SECONDS, now) and self._etcd is None:
-            self.notices.remind("leaderless", status.no_leader_reason(replica, now), now, urgent=True)
+            self.notices.add_rate_limited(
+                "leaderless", status.no_leader_reason(replica, now), now, urgent=True
+            )
         replica.peers.is_unfit = (
             self.disk.is_full or status.draining_since is not None or not self.brokers.connected(now)
         )
@@ -434,12 +438,12 @@ class Server:
         accepts_requests = status.unavailable_reason(replica) is None
         if accepts_requests:
             self.time.fix()
-        self.brokers.accept(accepts_requests, log.term if log.leads else 0)
+        self.brokers.advertise(accepts_requests, log.term if log.leads else 0)
         self.publisher.tick(now, leads=log.leads)
         if log.leads:
-            request = self._retention.due(replica.board, now)
+            request = self._retention.start_if_due(replica.board, now)
             if request is not None:
-                self.router.run_step(request, self.requests.go_on(request, None), now)
+                self.router.run_step(request, self.requests.resume(request, None), now)
         replica.trim_if_due(now)
 
     # Creating and replacing the replica
@@ -448,24 +452,24 @@ class Server:
         replica = Replica(self._context, opened, self._etcd, self._install_snapshot, self.now)
         self.replica = self.router.replica = self._last_replica = replica
         self.requests.board = replica.board
-        self.timekeeping.joined(self.now)
+        self.timekeeping.restart_timeout(self.now)
         return replica
 
     def _store_bootstrap_document(self) -> None:
-        document = self.formation.take()
+        document = self.formation.pop_document()
         if document is not None:
             self._store.found(document, partial(self._dispatch, self._on_bootstrapped))
 
     def _on_bootstrapped(self, opened: Opened) -> None:
         assert opened.document is not None
-        self.formation.founded(opened.document)
+        self.formation.mark_stored(opened.document)
         self._open_replica(opened)
         initial = Roster.of(opened.document)
         names = ", ".join(member.name for member in initial.members)
         if initial.votes(self.member):
-            self.notices.say(f"The board is created. Its servers are {names}.")
+            self.notices.add(f"The board is created. Its servers are {names}.")
         else:
-            self.notices.say(f"This server joins the board that was created by {names}.")
+            self.notices.add(f"This server joins the board that was created by {names}.")
 
     def _install_snapshot(self) -> None:
         """Replace the replica with the received snapshot. The server ignores its peers until that is done."""
@@ -481,7 +485,7 @@ class Server:
         replica = self._open_replica(opened)
         self._status.is_installing_snapshot = False
         self.counters.events["snapshots_installed"] += 1
-        self.notices.say(
+        self.notices.add(
             f"This server was away for a long time. It has copied all data, up to entry {replica.applied}, from another one."
         )
 
@@ -490,7 +494,7 @@ class Server:
     @property
     def leader(self) -> str | None:
         """The name of the leader, or None if none is known."""
-        return None if self.replica is None else self.replica.peers.name(self.replica.log.leader)
+        return None if self.replica is None else self.replica.peers.name_of(self.replica.log.leader)
 
     def impediment(self) -> str | None:
         """Return why this server accepts no requests, or None if it does."""
@@ -512,9 +516,9 @@ class Server:
     def _drain(self) -> None:
         if self._status.draining_since is None:
             self._status.draining_since = self.now.monotonic
-            self.brokers.accept(False, 0)
+            self.brokers.advertise(False, 0)
             if self.replica is not None:
-                self.replica.log.hand_over(self.replica.peers.unfit(self.now))
+                self.replica.log.hand_over(self.replica.peers.unfit_members(self.now))
 
     def is_drained(self, now: Instant) -> bool:
         """Return whether all requests are answered and leadership is transferred, or the grace period is over."""
@@ -528,7 +532,7 @@ class Server:
     def fail(self, message: str) -> None:
         """Stop immediately, and log the reason without notifying clients or peers."""
         if not self.is_stopped:
-            for notice in self.notices.take():
+            for notice in self.notices.drain():
                 self._operator_log.say(notice.text, urgent=notice.urgent)
             self.close()
             self._operator_log.stop(message)

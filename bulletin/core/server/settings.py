@@ -8,7 +8,7 @@ from bulletin.core.limits import (
     OPERATIONS_REMEMBERED,
     RETAIN_SECONDS,
 )
-from bulletin.core.server.retention import LOOK_SECONDS
+from bulletin.core.server.retention import SCAN_INTERVAL_SECONDS
 
 
 @attrs.frozen
@@ -41,4 +41,4 @@ class ServerSettings:
     low_room: int = 64 * MIB
     version: str = ""
     window: int = OPERATIONS_REMEMBERED
-    look_seconds: float = LOOK_SECONDS
+    look_seconds: float = SCAN_INTERVAL_SECONDS

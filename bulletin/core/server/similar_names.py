@@ -19,13 +19,14 @@ from bulletin.core.wire.requests import (
 )
 
 
-def misspelt(board: Board, request: Write) -> Refusal | None:
-    """Refuse a write that would create a name which looks like an existing one, or blank.
+def check_new_names(board: Board, request: Write) -> Refusal | None:
+    """Return a refusal if a write would create a name that is blank or looks like an existing one.
 
-    A `careful` write is also refused if a new name differs from another in capitals only, or if its channel or receiver does not exist but
-    a similar one does.  Each change of a setting counts as careful.
+    A `careful` write is also refused if its new name differs from an existing one only in case, or if its
+    channel or receiver does not exist but a similar one does. Every change of a setting counts as careful.
 
-    The check knows only the names that this server has applied.  So two similar names can still be created at the same moment.
+    Only the names that this server has applied are checked, so two similar names can still be created
+    concurrently.
     """
     careful = getattr(request, "careful", isinstance(request, Set))
     if (
@@ -33,25 +34,29 @@ def misspelt(board: Board, request: Write) -> Refusal | None:
         and not isinstance(request, CreateChannel | CreateWebhook)
         and board.has_user(request.user)
     ):
-        return None  # nearly every request: it creates no name
-    for kind, name, field, makes in _names_in(request):
+        return None  # This is the common case: the write creates no name.
+    for kind, name, field, creates in _names_in(request):
         if board.has_channel(name) if kind is StreamKind.CHANNEL else board.has_user(name):
             continue
-        if field == "qual" and board.settings.is_webhook_name(name):  # it is no user, but can be muted
+        if field == "qual" and board.settings.is_webhook_name(
+            name
+        ):  # A webhook is no user, but can be muted.
             continue
-        if makes and is_blank(name):
+        if creates and is_blank(name):
             return Refusal(Code.INVALID_FIELD, field, Reason.EMPTY)
         similar = board.similar(kind, name)
-        if similar is None or not (careful or (makes and look(similar) == look(name))):
+        if similar is None or not (careful or (creates and look(similar) == look(name))):
             continue
         return (
-            Refusal(Code.SIMILAR_NAME, field, similar=similar) if makes else missing(board, kind, name, field)
+            Refusal(Code.SIMILAR_NAME, field, similar=similar)
+            if creates
+            else unknown_name_refusal(board, kind, name, field)
         )
     return None
 
 
 def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
-    """Kind, name and field of each name in a write, and whether the write makes that name."""
+    """Return the kind, value and field of each name in a write, and whether the write may create that name."""
     match request:
         case Login(user) | Enter(user):
             return ((StreamKind.INBOX, user, "user", True),)
@@ -69,15 +74,15 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
     return ()
 
 
-def suggesting(board: Board, request: Write, refusal: Refusal) -> Refusal:
-    """The refusal of a write, with the name that was probably meant if the one in the request does not exist."""
-    for kind, name, field, makes in _names_in(request):
-        if field == refusal.field and not makes:
+def add_suggestion(board: Board, request: Write, refusal: Refusal) -> Refusal:
+    """Add a suggestion to a refusal whose field names a channel or user that does not exist."""
+    for kind, name, field, creates in _names_in(request):
+        if field == refusal.field and not creates:
             return attrs.evolve(refusal, similar=board.similar(kind, name))
     return refusal
 
 
-def missing(board: Board, kind: StreamKind, name: str, field: str) -> Refusal:
-    """The refusal of a request for a channel or a user that does not exist."""
+def unknown_name_refusal(board: Board, kind: StreamKind, name: str, field: str) -> Refusal:
+    """Return the refusal for an unknown channel or user, with a similar name if there is one."""
     code = Code.NO_SUCH_CHANNEL if kind is StreamKind.CHANNEL else Code.NO_SUCH_USER
     return Refusal(code, field, similar=board.similar(kind, name))

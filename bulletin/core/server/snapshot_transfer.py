@@ -1,7 +1,7 @@
-"""Snapshot transfer, for a server that needs entries which the log no longer has.
+"""Transfers a snapshot to a server that needs entries which the log no longer has.
 
-The receiver requests one piece at a time.  Each request renews its hold on the sender's log, so the log can continue from the snapshot
-however long the transfer takes.
+The receiver requests one chunk at a time. Each request renews its hold on the sender's log, so replication
+can continue from the snapshot however long the transfer takes.
 """
 
 from collections import Counter
@@ -19,8 +19,8 @@ from bulletin.core.log.interface import Log
 from bulletin.core.store.interface import Store
 from bulletin.core.store.snapshots import Piece
 
-RETRY_SECONDS: Final = 3.0
-"""Timeout of a request for a piece.  The sender may have to make the snapshot first."""
+CHUNK_TIMEOUT_SECONDS: Final = 3.0
+"""The timeout of a request for a chunk. The sender may have to create the snapshot first."""
 
 WAITING: Final = N_(
     "The server is too far behind, and waits for another one to make a snapshot of the data. If that takes long, read the leader's log."
@@ -37,7 +37,7 @@ class TransferContext:
     """The parts of a server that a snapshot transfer uses.
 
     :param send: sends a message to a peer.
-    :param dispatch: calls a function as an event of the server.
+    :param dispatch: calls a function as an input of the server.
     :param events: counts events by name, for metrics.
     """
 
@@ -49,7 +49,7 @@ class TransferContext:
 
 
 class SnapshotSender:
-    """Answers requests for pieces of a snapshot.
+    """Answers requests for the chunks of a snapshot.
 
     :param no_room: called if the disk has no room for a snapshot.
     """
@@ -58,32 +58,32 @@ class SnapshotSender:
         self._context: Final = context
         self._no_room: Final = no_room
         self._pending: Final[set[bytes]] = set()
-        """Peers whose piece is being read.  Their retries must not pile up while a large snapshot is made."""
+        """The peers for which a chunk is being read. Their retries must not pile up while a large snapshot is created."""
         self.sent_bytes = 0
 
-    def requested(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
-        """Send the piece at ``offset`` of a snapshot that contains the entry ``min_index``."""
+    def on_request(self, peer: bytes, offset: int, min_index: int, now: Instant) -> None:
+        """Send the chunk at ``offset`` of a snapshot that contains the entry ``min_index``."""
         context = self._context
         context.log.holds.hold(peer, 0, now.monotonic)
         if peer not in self._pending:
             self._pending.add(peer)
             context.store.copy(offset, partial(context.dispatch, self._send, peer), min_index)
 
-    def _send(self, peer: bytes, piece: Piece | None) -> None:
+    def _send(self, peer: bytes, chunk: Piece | None) -> None:
         self._pending.discard(peer)
-        if piece is None:
+        if chunk is None:
             self._context.log.holds.release(peer)
             self._no_room()
             return
-        self.sent_bytes += len(piece.data)
+        self.sent_bytes += len(chunk.data)
         self._context.events["snapshot_parts_sent"] += 1
-        self._context.send(peer, "piece", piece.encode())
+        self._context.send(peer, "piece", chunk.encode())
 
 
 class SnapshotReceiver:
-    """Fetches a snapshot from the log's source.
+    """Fetches a snapshot from the peer that the log names as its source.
 
-    :param room: returns the bytes that a snapshot may take on the disk.
+    :param room: returns how many bytes a snapshot may take on the disk.
     :param install: called when a snapshot is complete and still needed.
     """
 
@@ -95,7 +95,7 @@ class SnapshotReceiver:
         self._install: Final = install
         self._source: bytes | None = None
         self._snapshot = b""
-        """The id of the snapshot in transfer."""
+        """The id of the snapshot that is being received."""
         self._offset = self._size = 0
         self._now = self._requested_at = -inf
         self._is_writing = False
@@ -121,7 +121,7 @@ class SnapshotReceiver:
             self._discard()
             self._source, self._size, self._requested_at = source, 0, -inf
             self._context.events["snapshots_begun"] += source is not None
-        if self._now - self._requested_at >= RETRY_SECONDS:
+        if self._now - self._requested_at >= CHUNK_TIMEOUT_SECONDS:
             self._request()
 
     def _discard(self) -> None:
@@ -135,20 +135,20 @@ class SnapshotReceiver:
             self._requested_at = self._now
             self._context.send(self._source, "copy", self._offset, self._context.log.snapshot_index)
 
-    def received(self, peer: bytes, encoded: bytes) -> None:
-        """Write a piece, if it is the next one."""
-        piece, context = Piece.of(encoded), self._context
-        if piece is None or peer != self._source or self._is_writing:
+    def on_chunk(self, peer: bytes, encoded: bytes) -> None:
+        """Write a received chunk to disk, if it is the next one."""
+        chunk, context = Piece.of(encoded), self._context
+        if chunk is None or peer != self._source or self._is_writing:
             return
-        if piece.copy != self._snapshot:
+        if chunk.copy != self._snapshot:
             self._discard()
-            self._size = piece.size
-        if piece.offset == self._offset and not self._missing_room():
-            self._snapshot, self._is_writing = piece.copy, True
+            self._size = chunk.size
+        if chunk.offset == self._offset and not self._missing_room():
+            self._snapshot, self._is_writing = chunk.copy, True
             context.events["snapshot_parts_received"] += 1
-            context.store.take(piece, partial(context.dispatch, self._written, piece.index))
+            context.store.take(chunk, partial(context.dispatch, self._on_chunk_written, chunk.index))
 
-    def _written(self, index: int, next_offset: int | None) -> None:
+    def _on_chunk_written(self, index: int, next_offset: int | None) -> None:
         self._is_writing = False
         log = self._context.log
         if next_offset is not None:
@@ -156,5 +156,5 @@ class SnapshotReceiver:
             self._request()
         elif log.source is not None and index >= log.snapshot_index:
             self._install()
-        else:  # the log has moved on meanwhile, and may have acknowledged entries that the snapshot lacks
+        else:  # The log has moved on, and may have acknowledged entries that the snapshot lacks.
             self._discard()

@@ -86,7 +86,7 @@ class ServerStatus:
         bootstrap, member = self._bootstrap, self._context.member
         if self.etcd_problem is not None:
             return self.etcd_problem
-        silent = replica.peers.silent(now)
+        silent = replica.peers.silent_voters(now)
         if not silent:
             return N_("There is no leader yet: the servers are electing one.")
         if bootstrap.refusal is not None:

@@ -1,4 +1,4 @@
-"""A request in progress, and the steps that it can wait for: key derivation, a read or a proposal."""
+"""Defines a request in progress, and the steps that it can wait for: a key derivation, a read or a proposal."""
 
 from collections.abc import Callable, Coroutine, Generator
 from typing import Any, Final, Generic, TypeVar
@@ -21,7 +21,7 @@ T = TypeVar("T")
 
 
 class Step(Generic[T]):
-    """Something that a request waits for.  If it fails, the coroutine gets the refusal as an exception."""
+    """An operation that a request's coroutine can await. If it fails, the refusal is raised in the coroutine."""
 
     __slots__ = ()
 
@@ -31,7 +31,7 @@ class Step(Generic[T]):
 
 @attrs.frozen
 class Derive(Step[bytes]):
-    """The key of a password: see :mod:`bulletin.core.server.passwords`."""
+    """A step that derives the key of a password (see :mod:`bulletin.core.server.passwords`)."""
 
     password: str
     salt: bytes
@@ -39,9 +39,9 @@ class Derive(Step[bytes]):
 
 @attrs.frozen
 class Read(Step[Result]):
-    """The result of a query.
+    """A step that executes a query.
 
-    :param trusted: the server itself reads, so no user's rights are checked.
+    :param trusted: whether the server reads for itself, in which case no permissions are checked.
     """
 
     query: Query
@@ -50,30 +50,32 @@ class Read(Step[Result]):
 
 @attrs.frozen
 class Propose(Step[Result]):
-    """The result of a command, once it is applied."""
+    """A step that proposes a command and waits until it is applied."""
 
     command: bytes
 
 
 CATCH_UP: Final = Read(Query(ReadLevel.LINEARIZABLE), trusted=True)
-"""Reads nothing.  When it ends, this server has applied everything that was acknowledged before."""
+"""An empty read that waits until this server has applied every write acknowledged before it."""
 
 
 @attrs.define(eq=False)
 class Request:
-    """A request that this server works on.
+    """A request that this server is handling.
 
-    :param id: the id that the broker gave it.
-    :param attempt: 1, or more if the broker gave it to another server before.
-    :param deadline: when it has to be answered, in monotonic seconds.
-    :param asked: what is asked, or why the request is refused.
-    :param proof: how the user's name is proven.
-    :param broker: whether a broker waits for the reply; otherwise it is this server's own request, or an administrator's.
-    :param passed_by: the server that passed it on; empty: it came from the broker.
-    :param deliver: gets the reply for an administrator.
-    :param user: the user who asks, if the name is proven; else empty.
-    :param token: the id of the token that proves it; else empty.
-    :param steps: what is left to do, if that is more than one step.
+    :param id: the id that the broker assigned.
+    :param attempt: the broker's attempt number, starting at 1. Earlier attempts may have gone to other
+        servers.
+    :param deadline: when it must be answered, in monotonic seconds.
+    :param asked: the decoded operation, or the refusal if it could not be decoded.
+    :param proof: how the user is authenticated.
+    :param is_from_broker: whether a broker waits for the reply, rather than an administrator or the server
+        itself.
+    :param forwarded_by: the peer that forwarded it, or empty if it came directly from the broker.
+    :param deliver: receives the reply to an administrator's request.
+    :param user: the authenticated user, or empty.
+    :param token: the id of the token that authenticates the user, or empty.
+    :param steps: the coroutine of a request that needs several steps.
     """
 
     id: bytes
@@ -82,17 +84,18 @@ class Request:
     incoming: Incoming
     asked: Write | Query | Refusal
     proof: Proof = Proof.OPEN
-    broker: bool = False
-    passed_by: bytes = b""
+    is_from_broker: bool = False
+    forwarded_by: bytes = b""
     deliver: Callable[[bytes], object] | None = None
     user: str = ""
     token: str = ""
     steps: Coroutine[Step[Any], Any, Result] | None = None
 
-    def refusal(self, code: Code, *, harmless: bool = True) -> Refusal:
-        """A refusal for want of a leader, of time, or of room.
+    def refusal(self, code: Code, *, had_no_effect: bool = True) -> Refusal:
+        """Return a refusal for lack of a leader, time or space.
 
-        :param harmless: this attempt has had no effect and will have none.  An earlier attempt may have reached the log through another
-            server, so the refusal of a write is definite on the first one only.
+        :param had_no_effect: whether this attempt has had no effect and never will. An earlier attempt may
+            have reached the log through another server, so the refusal of a write is definite only on the
+            first attempt.
         """
-        return Refusal(code, definite=isinstance(self.asked, Query) or (harmless and self.attempt == 1))
+        return Refusal(code, definite=isinstance(self.asked, Query) or (had_no_effect and self.attempt == 1))

@@ -1,4 +1,4 @@
-"""Tests of whole boards in memory that have a user and a channel, and posts in it."""
+"""The base class for tests that need an in-memory board with a user and a channel."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -7,10 +7,10 @@ from tests.support.memory_cluster import Cluster
 
 class BoardTestCase(SynchronousTestCase):
     retained = 65_536
-    """Entries that the servers keep in their logs."""
+    """The number of entries that the servers keep in their logs."""
 
     def cluster(self, seed: int = 1, **arguments) -> Cluster:
-        """A board that is formed."""
+        """Return a running board with the user "ana" and the channel "geral"."""
         cluster = Cluster(seed, **{"retained": self.retained, **arguments})
         cluster.form()
         self.assertEqual(cluster.ask("login", user="ana")["status"], "sucesso")
@@ -18,7 +18,7 @@ class BoardTestCase(SynchronousTestCase):
         return cluster
 
     def publish(self, cluster: Cluster, count: int, tag: str) -> None:
-        """So many posts, each acknowledged."""
+        """Publish ``count`` posts, and check that each is acknowledged."""
         for number in range(count):
             answer = cluster.ask(
                 "publish", channel="geral", user="ana", message=f"{tag} {number}", id=f"{tag}{number}"

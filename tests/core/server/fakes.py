@@ -1,4 +1,4 @@
-"""A log and requests for the tests of single parts."""
+"""A fake log and a request factory for unit tests of the server's components."""
 
 from collections.abc import Callable
 from itertools import count
@@ -18,11 +18,13 @@ def at(seconds: float) -> Instant:
 
 def request(query: Query, *, attempt: int = 1, deadline: float = 3.0) -> Request:
     incoming = Incoming(HEADING, None, None, None, query)
-    return Request(next(_numbers).to_bytes(16, "big"), attempt, deadline, incoming, query, broker=True)
+    return Request(
+        next(_numbers).to_bytes(16, "big"), attempt, deadline, incoming, query, is_from_broker=True
+    )
 
 
-class Log:
-    """Keeps what it was asked."""
+class FakeLog:
+    """A log that records the barriers requested from it."""
 
     def __init__(self) -> None:
         self.leader: bytes | None = None

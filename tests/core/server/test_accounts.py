@@ -1,4 +1,4 @@
-"""Who is who, and who may do what: a whole board in memory."""
+"""Tests of authentication, permissions, moderation and retention on an in-memory board."""
 
 import json
 import unicodedata
@@ -49,7 +49,7 @@ class AccountsTestCase(SynchronousTestCase):
         return [post["message"] for post in self.done("history", **data)["messages"]]
 
     def administer(self, service, **data):
-        """As whoever can open a server's directory."""
+        """Send a request as an administrator with access to the leader's data directory."""
         replies = []
         body = json.dumps({"service": service, "data": data}).encode()
         server = self.cluster.leader
@@ -59,12 +59,12 @@ class AccountsTestCase(SynchronousTestCase):
 
 
 class PasswordTests(AccountsTestCase):
-    def test_a_name_with_a_password_is_its_owners(self):
+    def test_user_with_a_password_can_act_only_with_a_valid_token(self):
         token = self.token("ana")
         self.refused("nao_autorizado", "login", user="ana")
         self.refused("nao_autorizado", "publish", user="ana", channel="geral", message="eu não")
         self.refused("senha_errada", "login", user="ana", password="outra")
-        for channel in ("geral", "outro"):  # the token matters first
+        for channel in ("geral", "outro"):  # The token is checked before the channel.
             self.refused("nao_autorizado", "publish", user="bia", channel=channel, message="oi", token=token)
         self.refused(
             "nao_autorizado", "publish", user="ana", channel="geral", message="x", token=token[:-1] + "x"
@@ -74,7 +74,7 @@ class PasswordTests(AccountsTestCase):
         self.done("login", user="ana", token=token)
         self.assertEqual(self.texts(channel="geral"), ["sou eu", "sem senha"])
 
-    def test_a_new_password_takes_the_tokens_back(self):
+    def test_password_change_revokes_existing_tokens(self):
         old = self.token("ana")
         other = self.token("ana", device="celular")
         new = self.token("ana", new_password="nova")
@@ -84,11 +84,11 @@ class PasswordTests(AccountsTestCase):
         self.done("login", user="ana", token=new)
         self.refused("senha_errada", "login", user="ana", password="segredo")
         self.token("ana", "nova")
-        self.token("ana", new_password="nova")  # as if the first answer had been lost
+        self.token("ana", new_password="nova")  # This is a retry after a lost reply.
         self.done("login", user="ana", token=new)
         self.refused("senha_errada", "login", user="ana", password="segredo", new_password="outra")
 
-    def test_what_took_effect_before_the_token_ended_is_answered_so_again(self):
+    def test_retry_with_a_revoked_token_gets_the_original_result(self):
         token = self.token("ana")
         post = {"user": "ana", "channel": "geral", "message": "oi", "id": "1a:1", "token": token}
         first = self.done("publish", **post)
@@ -98,8 +98,7 @@ class PasswordTests(AccountsTestCase):
         self.refused("nao_autorizado", "publish", **post)
         self.assertEqual(self.texts(channel="geral"), ["oi"])
 
-    def test_accents_and_blanks_of_another_device(self):
-        """They are the same in a password, whichever device chose it."""
+    def test_password_matches_across_unicode_forms_and_space_characters(self):
         composed = "coração de leão"
         decomposed = unicodedata.normalize("NFD", composed)
         devices = (composed, decomposed, composed.replace(" ", "\xa0"), decomposed.replace(" ", "\u3000"))
@@ -110,8 +109,7 @@ class PasswordTests(AccountsTestCase):
                 self.token(user, typed, new_password=chosen)
             self.refused("senha_errada", "login", user=user, password="coracao de leao")
 
-    def test_passwords_of_earlier_versions(self):
-        """They were stored as the device had sent them."""
+    def test_unnormalized_passwords_from_earlier_versions_still_work(self):
         composed, decomposed = (unicodedata.normalize(form, "maçã") for form in ("NFC", "NFD"))
         devices = {"ana": composed, "bia": decomposed, "caio": "duas\xa0maçãs"}
         for user, chosen in devices.items():
@@ -124,8 +122,7 @@ class PasswordTests(AccountsTestCase):
         self.cluster.settle()
         self.token("bia", "nova")
 
-    def test_a_wrong_old_password_counts_once(self):
-        """Like any other one, also if it has accents, or a new one comes with it."""
+    def test_wrong_password_counts_as_one_failure_even_with_accents_or_a_new_password(self):
         cluster = Cluster(8, size=1)
         cluster.form()
         for user, wrong in (
@@ -137,7 +134,7 @@ class PasswordTests(AccountsTestCase):
             codes = [cluster.ask("login", user=user, password=f"é{n}", **wrong)["erro"] for n in range(6)]
             self.assertEqual(codes, ["senha_errada"] * 5 + ["muitas_tentativas"])
 
-    def test_a_token_can_be_taken_back(self):
+    def test_revoking_a_token_leaves_the_other_tokens_valid(self):
         lost = self.token("ana", device="celular")
         kept = self.token("ana")
         shown = self.done("settings", user="ana", token=kept)["settings"]["ficha"]
@@ -149,8 +146,8 @@ class PasswordTests(AccountsTestCase):
         self.refused("nao_autorizado", "login", user="ana", token=lost)
         self.done("login", user="ana", token=kept)
 
-    def test_a_login_that_is_sent_again(self):
-        """It is one device, whichever answer arrives, also if the first sending has set the password."""
+    def test_retried_login_returns_the_same_token(self):
+        """This also holds if the first attempt set the password."""
         tokens = [self.token("ana", id="entrada") for _ in range(3)]
         self.assertEqual(len(set(tokens)), 1)
         self.assertNotIn(self.token("ana", id="outra"), tokens)
@@ -159,15 +156,15 @@ class PasswordTests(AccountsTestCase):
         devices = self.done("settings", user="ana", token=tokens[0])["settings"]["ficha"]
         self.assertEqual(len(devices), 4)
 
-    def test_an_id_for_all_logins(self):
-        """It is another token for another device, and later: one that was ended stays so."""
+    def test_reused_login_id_gives_a_new_token_on_another_device_or_an_hour_later(self):
+        """Otherwise a login would revive a revoked token."""
         self.assertNotEqual(self.token("ana", id="1", device="celular"), self.token("ana", id="1"))
         key, login = bytes(range(64)), ("1", "celular", 90)
         self.assertEqual(token_of(key, *login, 7203.0), token_of(key, *login, 7200.0))
         self.assertNotEqual(token_of(key, *login, 7203.0), token_of(key, *login, 10_800.0))
 
-    def test_a_server_that_heard_too_late_that_a_token_ended(self):
-        """It lets the post through, and the log refuses it."""
+    def test_revoked_token_is_refused_even_by_a_server_with_stale_state(self):
+        """The server proposes the post, and the state machine refuses it."""
         lost, kept = self.token("ana"), self.token("ana")
         self.done("publish", user="ana", channel="geral", message="um", token=lost)
         self.cluster.settle()
@@ -184,8 +181,7 @@ class PasswordTests(AccountsTestCase):
         self.done("publish", user="ana", channel="geral", message="três", token=kept)
         self.assertEqual(self.texts(channel="geral"), ["um", "três"])
 
-    def test_a_token_that_nobody_knows(self):
-        """It is refused, and no list of all users is made for that."""
+    def test_unknown_token_is_refused_without_listing_all_users(self):
         self.patch(Board, "users", None)
         for service, data in (
             ("publish", {"channel": "geral", "message": "x"}),
@@ -193,8 +189,7 @@ class PasswordTests(AccountsTestCase):
         ):
             self.refused("nao_autorizado", service, user="ana", token="bib_ninguem", **data)
 
-    def test_many_devices(self):
-        """The oldest token goes for the 33rd, and no other."""
+    def test_token_beyond_the_limit_evicts_only_the_oldest(self):
         tokens = [self.token("ana") for _ in range(TOKENS_MAX)]
         self.done("login", user="ana", token=tokens[0])
         tokens.append(self.token("ana"))
@@ -202,8 +197,7 @@ class PasswordTests(AccountsTestCase):
         self.refused("nao_autorizado", "login", user="ana", token=tokens[0])
         self.done("login", user="ana", token=tokens[1])
 
-    def test_two_passwords_at_the_same_time(self):
-        """The first one counts, and its token stays good: a login that takes long is sent twice."""
+    def test_first_of_two_concurrent_passwords_wins_and_keeps_its_token(self):
         keys = []
         self.cluster.derive = lambda *arguments: keys.append(arguments)
         logins = [
@@ -220,7 +214,7 @@ class PasswordTests(AccountsTestCase):
         self.assertEqual(answers[0]["erro"], "senha_errada")
         self.done("login", user="ana", token=answers[1]["token"])
 
-    def test_too_many_wrong_passwords(self):
+    def test_too_many_wrong_passwords_lock_the_user_out_for_a_minute(self):
         self.token("ana")
         for _ in range(20):
             answer = self.ask("login", user="ana", password="x")
@@ -228,7 +222,7 @@ class PasswordTests(AccountsTestCase):
         self.cluster.run(61)
         self.token("ana")
 
-    def test_the_administrator_frees_a_name_and_sets_passwords(self):
+    def test_administrator_can_remove_and_set_passwords(self):
         token = self.token("ana")
         self.refused("sem_permissao", "set", user="bia", setting="senha", which="ana")
         self.assertEqual(self.administer("set", setting="senha", which="ana")["status"], "sucesso")
@@ -238,7 +232,7 @@ class PasswordTests(AccountsTestCase):
         self.assertEqual(self.administer("login", user="bia", new_password="provisoria")["status"], "sucesso")
         self.token("bia", "provisoria")
 
-    def test_the_next_owner_of_a_free_name_has_no_rights(self):
+    def test_next_owner_of_a_released_name_inherits_no_permissions(self):
         token = self.token("ana")
         self.done("channel", user="ana", channel="chefia", token=token)
         self.done("set", user="ana", channel="chefia", setting="privado", value=True, token=token)
@@ -252,7 +246,7 @@ class PasswordTests(AccountsTestCase):
         self.refused("sem_permissao", "set", user="ana", setting="politica", value="contas", token=token)
         self.refused("sem_permissao", "history", user="ana", channel="chefia", token=token)
 
-    def test_a_name_without_a_password_has_no_rights(self):
+    def test_user_without_a_password_cannot_be_given_a_role(self):
         answer = self.administer("set", setting="administrador", which="ana", value=True)
         self.assertEqual(answer["erro"], "sem_senha")
         answer = self.administer("set", channel="geral", setting="papel", which="ana", value="membro")
@@ -260,7 +254,7 @@ class PasswordTests(AccountsTestCase):
         token = self.token("ana")
         self.refused("sem_permissao", "set", user="ana", setting="politica", value="contas", token=token)
 
-    def test_administrators_see_who_has_a_password(self):
+    def test_only_administrators_see_who_has_a_password(self):
         self.assertNotIn("contas", self.administer("users"))
         ana, bia = self.token("ana"), self.token("bia")
         self.administer("set", setting="administrador", which="ana", value=True)
@@ -272,7 +266,7 @@ class PasswordTests(AccountsTestCase):
 
 
 class PolicyTests(AccountsTestCase):
-    def test_accounts(self):
+    def test_accounts_policy_requires_a_token_for_writes(self):
         answer = self.administer("set", setting="politica", value="contas", channel="geral", which="ana")
         self.assertEqual(answer["status"], "sucesso")
         self.refused("nao_autorizado", "publish", user="bia", channel="geral", message="x")
@@ -281,7 +275,7 @@ class PolicyTests(AccountsTestCase):
         self.done("publish", user="bia", channel="geral", message="agora", token=token)
         self.assertEqual(self.texts(channel="geral"), ["agora"])
 
-    def test_invitations(self):
+    def test_invite_policy_requires_an_invitation_to_read_or_register(self):
         self.administer("set", setting="politica", value="convite")
         self.administer("set", setting="convite", value="abacaxi")
         for service, data in (
@@ -299,7 +293,7 @@ class PolicyTests(AccountsTestCase):
         self.assertEqual(self.done("settings", user="bia", token=token)["settings"]["canais"], {"geral": 1})
         self.assertEqual(self.published(), [])
 
-    def test_an_invitation_with_accents(self):
+    def test_invitation_code_matches_across_unicode_forms(self):
         composed, decomposed = (unicodedata.normalize(form, "maçã") for form in ("NFC", "NFD"))
         self.administer("set", setting="politica", value="convite")
         for user, code, typed in (("bia", composed, decomposed), ("caio", decomposed, composed)):
@@ -307,7 +301,7 @@ class PolicyTests(AccountsTestCase):
             self.token(user, invite=typed)
 
     def published(self):
-        """Texts that everybody got."""
+        """Return the servers that have published the text of a post."""
         return [
             server
             for server in self.cluster.servers
@@ -316,7 +310,7 @@ class PolicyTests(AccountsTestCase):
 
 
 class PrivacyTests(AccountsTestCase):
-    def test_private_messages(self):
+    def test_private_messages_are_readable_only_by_sender_and_receiver(self):
         bia = self.token("bia")
         for server in self.cluster.servers:
             server.published.clear()
@@ -335,7 +329,7 @@ class PrivacyTests(AccountsTestCase):
         ana = self.token("ana")
         self.assertEqual(self.texts(user="ana", com="bia", token=ana), ["só para você", "resposta"])
 
-    def test_private_channels(self):
+    def test_private_channel_is_accessible_only_to_its_members(self):
         ana, bia, caio = (self.token(user) for user in ("ana", "bia", "caio"))
         self.done("channel", user="ana", channel="chefia", token=ana)
         self.refused(
@@ -366,8 +360,7 @@ class PrivacyTests(AccountsTestCase):
         self.refused("sem_permissao", "history", channel="chefia", token=bia)
         self.refused("sem_permissao", "edit", user="bia", channel="chefia", seq=1, message="x", token=bia)
 
-    def test_channels_that_are_new_to_somebody(self):
-        """Those that came after him, and private ones of which he is a member, until he has read something there."""
+    def test_newer_channels_and_own_private_channels_are_listed_as_new_until_read(self):
         ana, bia = self.token("ana"), self.token("bia")
         for channel, member in (("chefia", "bia"), ("turma", "caio")):
             self.done("channel", user="ana", channel=channel, token=ana)
@@ -395,7 +388,7 @@ class PostTests(AccountsTestCase):
         for text in ("um", "dois", "três"):
             self.done("publish", user="ana", channel="geral", message=text, token=self.ana)
 
-    def test_delete_and_edit(self):
+    def test_author_can_edit_and_delete_a_post_but_other_users_cannot(self):
         self.refused("sem_permissao", "delete", user="bia", channel="geral", seq=2, token=self.bia)
         self.refused("sem_permissao", "delete", user="caio", channel="geral", seq=2)
         self.refused("mensagem_inexistente", "delete", user="ana", channel="geral", seq=4, token=self.ana)
@@ -404,7 +397,7 @@ class PostTests(AccountsTestCase):
         self.refused(
             "mensagem_inexistente", "edit", user="ana", channel="geral", seq=2, message="x", token=self.ana
         )
-        for _ in range(2):  # the first answer may have been lost
+        for _ in range(2):  # The first reply may have been lost.
             self.done("delete", user="ana", channel="geral", seq=2, token=self.ana, id="apagar:1")
         one, two, three = self.done("history", channel="geral")["messages"]
         self.assertEqual((one["message"], "removida" in one), ("UM", False))
@@ -414,8 +407,7 @@ class PostTests(AccountsTestCase):
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
 
-    def test_an_edit_that_is_sent_again_has_the_first_answer(self):
-        """Also if the post was deleted meanwhile."""
+    def test_retried_edit_succeeds_even_after_the_post_was_deleted(self):
         ana = self.token("ana")
         self.done("publish", user="ana", channel="geral", message="um", token=ana)
         post = {"user": "ana", "channel": "geral", "seq": 1, "token": ana}
@@ -425,19 +417,19 @@ class PostTests(AccountsTestCase):
         self.refused("mensagem_inexistente", "edit", id="1a:2", message="dois", **post)
         self.assertEqual(self.texts(channel="geral")[0], "(mensagem apagada)")
 
-    def test_a_private_message(self):
+    def test_only_the_sender_can_delete_a_private_message(self):
         self.done("message", src="ana", dst="bia", message="ops", token=self.ana)
         self.refused("sem_permissao", "delete", src="bia", dst="bia", seq=1, token=self.bia)
         self.done("delete", src="ana", dst="bia", seq=1, token=self.ana)
         self.assertEqual(self.texts(user="bia", token=self.bia), ["(mensagem apagada)"])
 
-    def test_the_token_says_who_creates_a_channel(self):
+    def test_token_holder_becomes_the_owner_of_a_new_channel(self):
         ana = self.token("ana")
         self.done("channel", channel="dela", token=ana)
         self.done("set", channel="dela", setting="topico", value="Tudo dela", token=ana)
         self.assertEqual(self.done("settings", channel="dela")["settings"]["papel"], {"ana": "dono"})
 
-    def test_moderators(self):
+    def test_moderator_can_mute_and_delete_but_cannot_mute_owners_or_administrators(self):
         self.refused(
             "sem_permissao",
             "set",
@@ -462,26 +454,25 @@ class PostTests(AccountsTestCase):
         self.cluster.run(61)
         self.done("publish", user="ana", channel="geral", message="de volta", token=self.ana)
 
-    def test_a_full_board_can_still_be_administered(self):
+    def test_administrator_can_change_settings_when_the_settings_limit_is_reached(self):
         self.patch(changes, "SETTINGS_MAX", self.cluster.leader.replica.board.settings.size + 1)
         self.done("set", user="ana", setting="lido", which="geral", value=1, token=self.ana)
         self.refused("cheio", "set", user="ana", setting="lido", which="bia", value=1, token=self.ana)
         self.done("set", user="ana", setting="lido", which="geral", value=2, token=self.ana)
         self.assertEqual(self.administer("set", setting="politica", value="contas")["status"], "sucesso")
 
-    def test_changes_are_told(self):
-        """Once, and only those that took effect."""
+    def test_only_successful_channel_setting_changes_are_published(self):
         self.cluster.settle()
         for server in self.cluster.servers:
             server.published.clear()
         self.done("set", user="caio", channel="geral", setting="topico", value="Avisos")
         self.refused("sem_permissao", "set", user="caio", channel="geral", setting="privado", value=True)
         self.done("set", user="ana", setting="lido", which="geral", value=3, token=self.ana)
-        told = [read(*frames) for server in self.cluster.servers for frames in server.published]
-        changes = [(change.heads, change.settings) for change in told if isinstance(change, Changes)]
+        publications = [read(*frames) for server in self.cluster.servers for frames in server.published]
+        changes = [(change.heads, change.settings) for change in publications if isinstance(change, Changes)]
         self.assertEqual(changes, [((), ("geral",))])
 
-    def test_topics_and_what_was_read(self):
+    def test_topic_is_public_but_read_markers_are_private(self):
         self.done("set", user="caio", channel="geral", setting="topico", value="Avisos")
         self.assertEqual(self.done("settings", channel="geral")["settings"]["topico"], "Avisos")
         self.done("set", user="ana", setting="lido", which="geral", value=3, token=self.ana)
@@ -494,7 +485,7 @@ class SearchTests(AccountsTestCase):
     def found(self, text, **data):
         return [post["message"] for post in self.done("search", text=text, **data)["messages"]]
 
-    def test_each_finds_what_he_may_read(self):
+    def test_search_returns_only_posts_that_the_user_may_read(self):
         ana, bia = self.token("ana"), self.token("bia")
         self.done("publish", user="caio", channel="geral", message="Reunião às três")
         self.done("channel", user="ana", channel="chefia", token=ana)
@@ -515,7 +506,7 @@ class SearchTests(AccountsTestCase):
 
 
 class PresenceTests(AccountsTestCase):
-    def test_it_is_told_and_kept_nowhere(self):
+    def test_presence_is_published_without_a_log_entry(self):
         ana = self.token("ana")
         self.cluster.settle()
         for server in self.cluster.servers:
@@ -524,24 +515,22 @@ class PresenceTests(AccountsTestCase):
         self.refused("nao_autorizado", "present", user="ana")
         self.done("present", user="ana", token=ana)
         self.done("present", user="caio")
-        told = [frames for server in self.cluster.servers for frames in server.published]
-        self.assertEqual(sorted(read(*frames).user for frames in told), ["ana", "caio"])
+        publications = [frames for server in self.cluster.servers for frames in server.published]
+        self.assertEqual(sorted(read(*frames).user for frames in publications), ["ana", "caio"])
         self.assertEqual(self.cluster.leader.replica.applied, applied)
 
 
-class LogTests(AccountsTestCase):
-    """Who did what."""
-
+class AuditLogTests(AccountsTestCase):
     def setUp(self):
         super().setUp()
         self.ana, self.bia = self.token("ana"), self.token("bia")
 
     def acts(self, *fields):
-        """All acts; of each, these fields."""
+        """Return the given fields of every record in the audit log."""
         acts = self.administer("settings", log=True)["settings"]["registro"]
         return [tuple(act[field] for field in fields) for act in acts]
 
-    def test_what_is_in_it(self):
+    def test_audit_log_records_moderation_and_administration(self):
         self.administer("set", channel="geral", setting="papel", which="bia", value="moderador")
         self.done("set", user="bia", channel="geral", setting="topico", value="Avisos", token=self.bia)
         for text in ("um", "dois", "três"):
@@ -559,15 +548,14 @@ class LogTests(AccountsTestCase):
             ],
         )
 
-    def test_what_is_not_in_it(self):
-        """What people do with what is theirs, or under a name that anybody could claim."""
+    def test_audit_log_omits_actions_on_own_data_and_by_unauthenticated_users(self):
         self.done("publish", user="ana", channel="geral", message="um", token=self.ana)
         self.done("delete", user="ana", channel="geral", seq=1, token=self.ana)
         self.done("set", user="ana", setting="lido", which="geral", value=1, token=self.ana)
         self.done("set", user="caio", channel="geral", setting="topico", value="Avisos")
         self.assertEqual(self.acts("ajuste"), [])
 
-    def test_who_may_read_it(self):
+    def test_only_administrators_can_read_the_audit_log(self):
         self.refused("nao_autorizado", "settings", log=True)
         self.refused("sem_permissao", "settings", user="ana", log=True, token=self.ana)
         self.administer("set", setting="administrador", which="ana", value=True)
@@ -586,7 +574,7 @@ class RetentionTests(AccountsTestCase):
         answer = self.administer("set", channel="geral", setting=setting, value=value)
         self.assertEqual(answer["status"], "sucesso")
 
-    def test_so_many_posts(self):
+    def test_count_limit_removes_the_oldest_posts(self):
         self.keep("guardar_posts", 5)
         self.cluster.until(lambda: len(self.texts(channel="geral")) == 5)
         self.assertEqual(self.texts(channel="geral", desde=0), ["7", "8", "9", "10", "11"])
@@ -599,7 +587,7 @@ class RetentionTests(AccountsTestCase):
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
 
-    def test_so_many_days(self):
+    def test_age_limit_removes_expired_posts(self):
         self.keep("guardar_dias", 1)
         self.cluster.run(6)
         self.assertEqual(len(self.texts(channel="geral")), 12)
@@ -615,18 +603,17 @@ class RetentionTests(AccountsTestCase):
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
 
-    def test_many_channels(self):
-        """One round is enough for all of them."""
+    def test_one_retention_scan_covers_all_channels(self):
         names = [f"canal {number}" for number in range(40)]
         for name in names:
             self.done("channel", channel=name)
             self.done("publish", user="caio", channel=name, message="um")
             self.done("publish", user="caio", channel=name, message="dois")
             self.administer("set", channel=name, setting="guardar_posts", value=1)
-        self.cluster.run(2 * retention.LOOK_SECONDS)
+        self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
         self.assertEqual([self.texts(channel=name) for name in names], [["dois"]] * len(names))
 
-    def test_a_machine_whose_clock_is_a_year_ahead(self):
+    def test_leader_whose_clock_is_a_year_ahead_removes_no_posts(self):
         self.patch(
             self.cluster.leader.core,
             "_now",
@@ -636,8 +623,8 @@ class RetentionTests(AccountsTestCase):
         self.cluster.run(20)
         self.assertEqual(len(self.texts(channel="geral")), 12)
 
-    def test_a_clock_that_is_a_month_ahead_until_ntp_corrects_it(self):
-        """All run on one machine, so nothing contradicts its clock."""
+    def test_temporary_clock_jump_of_a_month_removes_no_posts(self):
+        """All processes run on one machine, so no other clock contradicts it."""
         self.patch(retention, "TRUSTED_AFTER", 20.0)
         self.keep("guardar_dias", 1)
         self.cluster.run(15)
@@ -650,6 +637,6 @@ class RetentionTests(AccountsTestCase):
         self.cluster.run(20)
         self.assertEqual(len(self.texts(channel="geral")), 13)
 
-    def test_nobody_removes_posts_past_the_log(self):
+    def test_administrator_cannot_set_the_retention_cutoff_directly(self):
         answer = self.administer("set", channel="geral", setting="apagado_ate", value=5)
         self.assertEqual(answer["erro"], "campo_invalido")

@@ -27,69 +27,76 @@ class AddressesTests(SynchronousTestCase):
     def make(self):
         self.notices = Notices()
         addresses = Addresses(ME, self.notices)
-        addresses.seat(Roster.of(DOCUMENT))
+        addresses.update_from_membership(Roster.of(DOCUMENT))
         return addresses
 
-    def test_at_first_all_fellows_are_where_the_document_has_them(self):
+    def test_initial_addresses_come_from_the_bootstrap_document(self):
         addresses = self.make()
         self.assertEqual(
-            addresses.take(), (Reach(BETA, "beta", "tcp://beta:1"), Reach(GAMMA, "gama", "tcp://gama:1"))
+            addresses.drain_changes(),
+            (Reach(BETA, "beta", "tcp://beta:1"), Reach(GAMMA, "gama", "tcp://gama:1")),
         )
-        self.assertEqual(addresses.take(), ())
+        self.assertEqual(addresses.drain_changes(), ())
 
-    def test_a_fellow_that_moved_is_reached_elsewhere(self):
+    def test_moved_peer_is_reported_once_with_its_new_address(self):
         addresses = self.make()
-        addresses.take()
+        addresses.drain_changes()
         for _ in range(2):
-            addresses.hear([listed(BETA, "beta", "tcp://b:2"), listed(GAMMA, "gama", "tcp://gama:1")])
-        self.assertEqual(addresses.take(), (Reach(BETA, "beta", "tcp://b:2"),))
-        self.assertEqual(len(self.notices.take()), 1)
+            addresses.update_from_reference(
+                [listed(BETA, "beta", "tcp://b:2"), listed(GAMMA, "gama", "tcp://gama:1")]
+            )
+        self.assertEqual(addresses.drain_changes(), (Reach(BETA, "beta", "tcp://b:2"),))
+        self.assertEqual(len(self.notices.drain()), 1)
 
-    def test_a_roster_tells_who_moved(self):
+    def test_membership_change_updates_only_the_addresses_that_it_changes(self):
         addresses = self.make()
-        addresses.take()
+        addresses.drain_changes()
         moved = Roster.of(DOCUMENT).with_server(Seat(BETA, "beta", "tcp://b:2", 2), votes=True)
-        addresses.seat(moved)
-        self.assertEqual(addresses.take(), (Reach(BETA, "beta", "tcp://b:2"),))
-        addresses.hear([listed(BETA, "beta", "tcp://b:3")])
-        addresses.seat(moved.with_server(NEW))
+        addresses.update_from_membership(moved)
+        self.assertEqual(addresses.drain_changes(), (Reach(BETA, "beta", "tcp://b:2"),))
+        addresses.update_from_reference([listed(BETA, "beta", "tcp://b:3")])
+        addresses.update_from_membership(moved.with_server(NEW))
         self.assertEqual(addresses.endpoint(BETA), "tcp://b:3", "the reference knows it better")
 
-    def test_two_that_change_places(self):
+    def test_two_peers_can_swap_addresses(self):
         addresses = self.make()
-        addresses.take()
-        addresses.hear([listed(BETA, "beta", "tcp://gama:1"), listed(GAMMA, "gama", "tcp://beta:1")])
-        self.assertEqual([reach.endpoint for reach in addresses.take()], ["tcp://gama:1", "tcp://beta:1"])
+        addresses.drain_changes()
+        addresses.update_from_reference(
+            [listed(BETA, "beta", "tcp://gama:1"), listed(GAMMA, "gama", "tcp://beta:1")]
+        )
+        self.assertEqual(
+            [address.endpoint for address in addresses.drain_changes()], ["tcp://gama:1", "tcp://beta:1"]
+        )
 
-    def test_its_own_address_is_where_its_fellows_learnt_that_it_is(self):
+    def test_own_address_is_updated_without_a_connection_or_a_notice(self):
         addresses = self.make()
         self.assertEqual(addresses.endpoint(ME), "tcp://alfa:1")
-        addresses.take()
-        addresses.hear([listed(ME, "alfa", "tcp://m:2")])
-        self.assertEqual((addresses.endpoint(ME), addresses.take()), ("tcp://m:2", ()))
-        self.assertEqual(self.notices.take(), ())
+        addresses.drain_changes()
+        addresses.update_from_reference([listed(ME, "alfa", "tcp://m:2")])
+        self.assertEqual((addresses.endpoint(ME), addresses.drain_changes()), ("tcp://m:2", ()))
+        self.assertEqual(self.notices.drain(), ())
 
-    def test_strangers_move_nobody(self):
+    def test_listing_with_a_wrong_id_or_name_or_no_endpoint_is_ignored(self):
         addresses = self.make()
-        addresses.take()
-        addresses.hear(
+        addresses.drain_changes()
+        addresses.update_from_reference(
             [
                 listed(None, "beta", "tcp://b:2"),
                 listed(BETA, "gama", "tcp://b:2"),
                 listed(BETA, "beta", ""),
             ]
         )
-        self.assertEqual(addresses.take(), ())
+        self.assertEqual(addresses.drain_changes(), ())
 
-    def test_who_joins_is_reached_and_who_is_gone_is_left(self):
+    def test_joining_peer_is_added_and_departed_peer_is_removed(self):
         addresses = self.make()
-        addresses.take()
-        founders = [listed(BETA, "beta", "tcp://beta:1")]
-        addresses.hear([*founders, listed(NEW.member, "nova", "tcp://nova:1")])
-        self.assertEqual(addresses.take(), (Reach(NEW.member, "nova", "tcp://nova:1"),))
-        addresses.seat(Roster.of(DOCUMENT).with_server(NEW))
-        addresses.hear(founders)
-        self.assertEqual(addresses.take(), ())
-        addresses.seat(Roster.of(DOCUMENT))
-        self.assertEqual(addresses.take(), (Reach(NEW.member, "nova", ""),))
+        addresses.drain_changes()
+        initial = [listed(BETA, "beta", "tcp://beta:1")]
+        addresses.update_from_reference([*initial, listed(NEW.member, "nova", "tcp://nova:1")])
+        self.assertEqual(addresses.drain_changes(), (Reach(NEW.member, "nova", "tcp://nova:1"),))
+        addresses.update_from_membership(Roster.of(DOCUMENT).with_server(NEW))
+        addresses.update_from_reference(initial)
+        self.assertEqual(addresses.drain_changes(), ())
+        addresses.update_from_membership(Roster.of(DOCUMENT))
+        self.assertEqual(addresses.drain_changes(), (Reach(NEW.member, "nova", ""),))
         self.assertEqual(addresses.endpoint(NEW.member), "")

@@ -1,4 +1,4 @@
-"""Servers that were away for longer than the log reaches back: whole boards in memory, with logs of a few entries."""
+"""Tests of log compaction, and of servers that need a snapshot because the log no longer has their next entry."""
 
 from bulletin.core.server import replica
 from bulletin.core.server.membership import Answer, ListServers
@@ -7,7 +7,7 @@ from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import Cluster, Server
 
 
-class BehindTests(BoardTestCase):
+class SnapshotRecoveryTests(BoardTestCase):
     retained = 8
 
     def setUp(self) -> None:
@@ -19,28 +19,28 @@ class BehindTests(BoardTestCase):
         for number in range(count):
             cluster.ask("message", src="ana", dst="ana", message=f"{tag} {number}", id=f"m{tag}{number}")
 
-    def down(self, cluster: Cluster) -> Server:
-        """A server that does not lead, stopped."""
+    def kill_follower(self, cluster: Cluster) -> Server:
+        """Kill a follower and return it."""
         victim = next(server for server in cluster.servers if not server.leads)
         victim.kill()
         return victim
 
-    def back(self, cluster: Cluster, victim: Server) -> None:
-        """It comes back, by taking over tables."""
+    def restart_with_snapshot(self, cluster: Cluster, victim: Server) -> None:
+        """Restart a server, and check that it catches up by installing a snapshot."""
         before = victim.installs
         victim.start()
         cluster.settle()
         self.assertEqual(len(cluster.digests()), 1)
         self.assertGreater(victim.installs, before)
 
-    def test_it_comes_back_by_tables_and_is_then_as_good_as_any(self) -> None:
-        """With one of the two that it came back from dead, it is half of the majority: nothing is lost, ids are known."""
+    def test_server_restored_from_a_snapshot_has_all_posts_and_deduplicates_retries(self) -> None:
+        """After the leader dies, the restored server is half of the quorum."""
         cluster = self.cluster()
-        victim = self.down(cluster)
+        victim = self.kill_follower(cluster)
         self.publish(cluster, 30, "away")
         cluster.run(1.0)
         self.assertGreater(cluster.leader.replica.log.status().first, 20)
-        self.back(cluster, victim)
+        self.restart_with_snapshot(cluster, victim)
         self.publish(cluster, 3, "after")
         cluster.leader.kill()
         cluster.until(lambda: cluster.leader is not None and not cluster.unready())
@@ -50,11 +50,11 @@ class BehindTests(BoardTestCase):
         again = cluster.ask("publish", channel="geral", user="ana", message="away 7", id="away7")
         self.assertEqual((again["status"], again["seq"]), ("OK", 8))
 
-    def test_it_arrives_while_texts_are_deleted(self) -> None:
-        """Deleted texts go soon from the log, but not what comes after a copy that is on its way."""
+    def test_snapshot_transfer_completes_while_posts_are_being_deleted(self) -> None:
+        """Deleted texts are trimmed from the log early, but not the entries that follow a snapshot in transfer."""
         self.patch(store, "PIECE_BYTES", 200)
         cluster = self.cluster()
-        victim = self.down(cluster)
+        victim = self.kill_follower(cluster)
         self.publish(cluster, 60, "away")
         cluster.run(1.0)
         victim.start()
@@ -65,9 +65,9 @@ class BehindTests(BoardTestCase):
         self.assertIsNone(victim.core.unready())
         self.assertEqual(victim.installs, 1)
 
-    def test_administrators_are_answered_while_tables_are_taken_over(self) -> None:
+    def test_administrators_get_answers_during_a_snapshot_transfer(self) -> None:
         cluster = self.cluster(seed=3)
-        victim = self.down(cluster)
+        victim = self.kill_follower(cluster)
         self.publish(cluster, 30, "away")
         cluster.run(1.0)
         victim.start()
@@ -79,7 +79,7 @@ class BehindTests(BoardTestCase):
         cluster.run(6.0)
         self.assertEqual(len(answers), 300)
 
-    def test_its_log_is_bounded(self) -> None:
+    def test_log_length_stays_bounded(self) -> None:
         cluster = self.cluster()
         self.publish(cluster, 100, "x")
         cluster.run(1.0)
@@ -87,14 +87,14 @@ class BehindTests(BoardTestCase):
             kept = server.replica.log.status().last - server.replica.log.status().first
             self.assertLess(kept, 60)
 
-    def test_the_sender_dies_on_the_way(self) -> None:
-        """Whoever leads next is asked for the rest."""
+    def test_follower_catches_up_when_the_snapshot_sender_dies(self) -> None:
+        """The follower requests a snapshot from the next leader."""
         for moment in (0.3, 0.6, 1.0):
             self.kill_the_sender(moment)
 
     def kill_the_sender(self, moment: float) -> None:
         cluster = self.cluster(seed=2, size=5)
-        victim = self.down(cluster)
+        victim = self.kill_follower(cluster)
         self.publish(cluster, 12, "away")
         victim.start(5)
         cluster.run(moment)
@@ -104,12 +104,11 @@ class BehindTests(BoardTestCase):
         cluster.settle()
         self.assertEqual(len(cluster.digests()), 1)
 
-    def test_the_receiver_dies_on_the_way(self) -> None:
-        """At one moment after the other: it starts from what its disk has, and goes on."""
+    def test_follower_catches_up_after_dying_at_any_point_of_a_snapshot_transfer(self) -> None:
         cluster = self.cluster(seed=3)
-        taken = 0
+        installs = 0
         for moment in range(12):
-            victim = self.down(cluster)
+            victim = self.kill_follower(cluster)
             self.publish(cluster, 12, f"away{moment}-")
             cluster.run(1.0)  # the others trim their logs
             victim.start()
@@ -118,12 +117,12 @@ class BehindTests(BoardTestCase):
             victim.start()
             cluster.settle()
             self.assertEqual(len(cluster.digests()), 1)
-            taken += victim.installs
-        self.assertGreater(taken, 6)
+            installs += victim.installs
+        self.assertGreater(installs, 6)
 
-    def test_requests_go_on_while_tables_are_taken_over(self) -> None:
+    def test_writes_succeed_during_a_snapshot_transfer(self) -> None:
         cluster = self.cluster(seed=4, loss=0.05)
-        victim = self.down(cluster)
+        victim = self.kill_follower(cluster)
         self.publish(cluster, 15, "away")
         victim.start()
         for number in range(15):
@@ -133,7 +132,7 @@ class BehindTests(BoardTestCase):
         page = cluster.through(victim, "history", canal="geral", limite=500)
         self.assertEqual([post["seq"] for post in page["messages"]], list(range(1, 31)))
 
-    def test_all_start_again_with_short_logs(self) -> None:
+    def test_data_survives_a_restart_of_all_servers_with_trimmed_logs(self) -> None:
         cluster = self.cluster(seed=5)
         self.publish(cluster, 30, "x")
         cluster.settle()
@@ -148,8 +147,8 @@ class BehindTests(BoardTestCase):
 
 
 class SlightlyBehindTests(BoardTestCase):
-    def test_a_leader_dies_after_texts_were_deleted(self) -> None:
-        """The next one's log has what the last server lacks.  Otherwise there would be no majority until that has copied all tables."""
+    def test_failover_after_deletions_needs_no_snapshot(self) -> None:
+        """The new leader's log must have what the other follower lacks, or there is no quorum until a snapshot is installed."""
         self.patch(replica, "TRIM_SECONDS", 1.0)
         for seed in (3, 6, 7, 8):
             cluster = self.cluster(seed)
@@ -172,7 +171,7 @@ class DeletedTextTests(BoardTestCase):
         disks = [server.disk.files for server in cluster.servers]
         return sum(any(text.encode() in disk.content(file) for file in disk.numbers()) for disk in disks)
 
-    def test_it_leaves_the_log_although_the_servers_restart(self) -> None:
+    def test_deleted_text_leaves_the_log_despite_restarts(self) -> None:
         cluster = self.cluster()
         self.delete_one(cluster, "a mistake")
         cluster.run(1.0)
@@ -184,7 +183,7 @@ class DeletedTextTests(BoardTestCase):
         cluster.run(31.0)
         self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
 
-    def test_it_leaves_the_log_while_more_texts_are_deleted(self) -> None:
+    def test_deleted_text_leaves_the_log_despite_further_deletions(self) -> None:
         cluster = self.cluster()
         self.delete_one(cluster, "a mistake")
         for _ in range(10):
@@ -192,8 +191,7 @@ class DeletedTextTests(BoardTestCase):
             self.delete_one(cluster, "another one")
         self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
 
-    def test_a_reaction_deletes_nothing(self) -> None:
-        """So the log keeps its entries for servers that are away."""
+    def test_reaction_does_not_trigger_early_compaction(self) -> None:
         cluster = self.cluster()
         self.publish(cluster, 1, "stays")
         self.assertEqual(cluster.ask("react", user="ana", canal="geral", seq=1, emoji="👍")["seq"], 1)

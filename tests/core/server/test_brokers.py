@@ -20,46 +20,44 @@ class BrokersTests(SynchronousTestCase):
     def now(self) -> Instant:
         return Instant(self.time, 5.0)
 
-    def take(self) -> list[tuple[int, ToBroker]]:
-        return self.brokers.take(self.stamp, self.now)
+    def drain(self) -> list[tuple[int, ToBroker]]:
+        return self.brokers.drain(self.stamp, self.now)
 
-    def test_heartbeats(self) -> None:
-        """Each broker gets them at an interval, and at once if something has changed."""
+    def test_heartbeats_are_sent_periodically_and_after_every_state_change(self) -> None:
         beats = [(broker, ServerHeartbeat("alfa", 1, False, 0, broker + 1, 5.0)) for broker in (0, 1)]
-        self.assertEqual(self.take(), beats)
-        self.assertEqual(self.take(), [])
+        self.assertEqual(self.drain(), beats)
+        self.assertEqual(self.drain(), [])
         self.time += 1.01 * BEAT
-        self.assertEqual(len(self.take()), 2)
-        self.brokers.accept(True, 7)
-        self.assertEqual(self.take()[0][1], ServerHeartbeat("alfa", 1, True, 7, 5, 5.0))
-        self.brokers.accept(True, 7)
-        self.assertEqual(self.take(), [])
-        self.brokers.renew()
-        self.assertEqual(self.take()[0][1], ServerHeartbeat("alfa", 2, True, 7, 7, 5.0))
+        self.assertEqual(len(self.drain()), 2)
+        self.brokers.advertise(True, 7)
+        self.assertEqual(self.drain()[0][1], ServerHeartbeat("alfa", 1, True, 7, 5, 5.0))
+        self.brokers.advertise(True, 7)
+        self.assertEqual(self.drain(), [])
+        self.brokers.renew_session()
+        self.assertEqual(self.drain()[0][1], ServerHeartbeat("alfa", 2, True, 7, 7, 5.0))
 
-    def test_replies_of_a_turn_are_one_message(self) -> None:
-        self.take()
-        self.brokers.heard(1, b"broker 2", self.now)
+    def test_replies_of_one_turn_are_batched_into_one_message(self) -> None:
+        self.drain()
+        self.brokers.record_heartbeat(1, b"broker 2", self.now)
         replies = tuple(Reply(b"broker 2" + bytes([n]) * 8, 1, SUCCESS, b"body") for n in range(3))
         for reply in replies:
             self.brokers.reply(reply)
         self.brokers.reply(Reply(bytes(16), 1, SUCCESS, b"for a broker that was started again"))
-        self.assertEqual(self.take(), [(1, Replies(replies, 3, 5.0))])
-        self.assertEqual(self.take(), [])
+        self.assertEqual(self.drain(), [(1, Replies(replies, 3, 5.0))])
+        self.assertEqual(self.drain(), [])
 
-    def test_replies_are_split_by_their_bytes(self) -> None:
-        self.take()
-        self.brokers.heard(1, bytes(8), self.now)
+    def test_reply_batches_are_split_at_the_size_limit(self) -> None:
+        self.drain()
+        self.brokers.record_heartbeat(1, bytes(8), self.now)
         big = b"x" * (BATCH_BYTES_MAX // 2)
         for body in (big, big, big, b"", big + big + big):
             self.brokers.reply(Reply(bytes(16), 1, SUCCESS, body))
-        messages = [message for _, message in self.take() if isinstance(message, Replies)]
+        messages = [message for _, message in self.drain() if isinstance(message, Replies)]
         self.assertEqual([len(message.replies) for message in messages], [2, 2, 1])
 
-    def test_connected(self) -> None:
-        """Brokers that were heard lately count."""
+    def test_broker_counts_as_connected_until_its_heartbeats_stop(self) -> None:
         self.assertEqual(self.brokers.connected(self.now), 0)
-        self.brokers.heard(0, bytes(8), self.now)
+        self.brokers.record_heartbeat(0, bytes(8), self.now)
         self.assertEqual(self.brokers.connected(self.now), 1)
         self.time += SILENCE
         self.assertEqual(self.brokers.connected(self.now), 0)

@@ -1,4 +1,4 @@
-"""What the log keeps for absent servers, and snapshot transfers that are slow or lack room."""
+"""Tests of the entries that the log retains for absent servers, and of snapshot transfers that are slow or lack disk space."""
 
 from bulletin.core.limits import MIB, RETAIN_SECONDS
 from bulletin.core.server import replica, snapshot_transfer
@@ -23,13 +23,13 @@ class CatchUpCase(BoardTestCase):
 
 
 class RetentionTests(CatchUpCase):
-    def test_ten_minutes_with_a_deletion_and_a_new_leader_need_no_snapshot(self):
+    def test_ten_minute_absence_needs_no_snapshot_despite_a_deletion_and_a_new_leader(self):
         cluster = self.cluster()
         absent = self.kill_follower(cluster)
         self.post_and_delete(cluster)
         cluster.run(300.0)
         leader = cluster.leader
-        leader.input(leader.core.measured, 10 * MIB, 0)  # it hands over
+        leader.input(leader.core.measured, 10 * MIB, 0)  # A full disk makes it transfer leadership.
         cluster.until(lambda: cluster.leader not in {None, leader})
         leader.input(leader.core.measured, 2**40, 0)
         cluster.run(300.0)
@@ -39,14 +39,14 @@ class RetentionTests(CatchUpCase):
         cluster.run(45.0)
         self.assertFalse([server.name for server in cluster.servers if b"a mistake" in self.log_of(server)])
 
-    def test_a_deleted_text_leaves_the_log_although_a_server_stays_away(self):
+    def test_deleted_text_leaves_the_log_even_if_a_server_stays_away(self):
         cluster = self.cluster()
         self.kill_follower(cluster)
         self.post_and_delete(cluster)
         cluster.run(RETAIN_SECONDS + 45.0)
         self.assertFalse([server.name for server in cluster.alive if b"a mistake" in self.log_of(server)])
 
-    def test_a_non_voter_that_left_the_roster_needs_no_snapshot(self):
+    def test_removed_learner_rejoins_without_a_snapshot(self):
         cluster = self.cluster()
         absent = cluster.add()
         cluster.settle()
@@ -59,7 +59,7 @@ class RetentionTests(CatchUpCase):
         cluster.settle()
         self.assertEqual(absent.installs, 0)
 
-    def test_the_log_stays_within_its_budget(self):
+    def test_log_stays_within_its_size_budget_while_a_server_is_away(self):
         self.patch(replica, "LOG_BUDGET_BYTES", 5000)
         cluster = self.cluster()
         absent = self.kill_follower(cluster)
@@ -71,7 +71,7 @@ class RetentionTests(CatchUpCase):
         cluster.settle()
         self.assertEqual(absent.installs, 1)
 
-    def test_deletions_during_an_absence_do_not_multiply_the_files(self):
+    def test_deletions_during_an_absence_do_not_multiply_the_log_files(self):
         cluster = self.cluster()
         for server in cluster.servers:
             server.disk.files.file_bytes = MIB
@@ -90,7 +90,7 @@ class TransferTests(CatchUpCase):
         self.post_and_delete(self.board)
         self.board.run(40.0)
 
-    def test_a_slow_receiver_needs_only_one_snapshot_and_reports_its_progress(self):
+    def test_slow_receiver_needs_only_one_snapshot_and_reports_its_progress(self):
         self.patch(store, "PIECE_BYTES", 1000)
         board, receiver, reasons = self.board, self.receiver, []
         receiver.start()
@@ -109,7 +109,7 @@ class TransferTests(CatchUpCase):
         self.assertEqual(receiver.core.counters.events["snapshots_abandoned"], 0)
         self.assertTrue(any(reason.startswith(snapshot_transfer.RECEIVING) for reason in reasons))
 
-    def test_a_receiver_without_room_says_so_and_holds_no_entries(self):
+    def test_snapshot_receiver_without_disk_space_reports_it_and_does_not_block_compaction(self):
         board, receiver = self.board, self.receiver
         receiver.start()
         receiver.core.measured(16 * MIB, 0)
@@ -125,7 +125,7 @@ class TransferTests(CatchUpCase):
     def assertStartsWith(self, text, start):
         self.assertEqual(text[: len(start)], start)
 
-    def test_a_sender_without_room_tells_its_operator_and_holds_no_entries(self):
+    def test_snapshot_sender_without_disk_space_reports_it_and_does_not_block_compaction(self):
         leader = self.board.leader
         patch = self.patch(
             leader.store, "copy", lambda _offset, done, _index: self.board.after(0, done, None)
@@ -140,7 +140,7 @@ class TransferTests(CatchUpCase):
         patch.restore()
         self.board.settle()
 
-    def test_the_leader_stays_while_its_only_follower_receives_a_snapshot(self):
+    def test_leader_stays_in_office_while_its_only_follower_receives_a_snapshot(self):
         self.patch(store, "PIECE_BYTES", 50)
         board, leader = self.board, self.board.leader
         term = leader.replica.log.term

@@ -1,4 +1,4 @@
-"""Three servers, a broker and a reference together, in bytes, on a simulated network, disk and clock."""
+"""Tests of three servers, a broker and a reference on a simulated network, disk and clock."""
 
 from itertools import pairwise
 from typing import Any
@@ -35,15 +35,15 @@ def seqs(page: dict[str, Any]) -> list[int]:
     return [post["seq"] for post in page["messages"]]
 
 
-class FormationTests(SynchronousTestCase):
-    def test_three_empty_servers_found_one_cluster_and_elect_a_leader(self) -> None:
+class BootstrapTests(SynchronousTestCase):
+    def test_three_empty_servers_bootstrap_one_board_and_elect_a_leader(self) -> None:
         cluster = Cluster(1)
         cluster.form()
         documents = {server.core.formation.document for server in cluster.servers}
         self.assertEqual(len(documents), 1)
         self.assertEqual(sum(server.leads for server in cluster.servers), 1)
 
-    def test_two_of_three_wait_and_say_so(self) -> None:
+    def test_two_of_three_expected_servers_wait_and_log_why(self) -> None:
         cluster = Cluster(2)
         cluster.start(*cluster.servers[:2])
         cluster.run(8.0)
@@ -53,7 +53,7 @@ class FormationTests(SynchronousTestCase):
         cluster.start(cluster.servers[2])
         cluster.until(lambda: not cluster.unready())
 
-    def test_with_data_the_reference_is_not_needed(self) -> None:
+    def test_servers_with_data_restart_without_the_reference(self) -> None:
         cluster = Cluster(4)
         cluster.form()
         cluster.ask("channel", canal="geral")
@@ -64,7 +64,7 @@ class FormationTests(SynchronousTestCase):
         cluster.until(lambda: not cluster.unready())
         self.assertEqual(cluster.ask("channels")["channels"], ["geral"])
 
-    def test_all_come_back_under_each_others_addresses(self) -> None:
+    def test_board_recovers_when_all_servers_restart_with_different_addresses(self) -> None:
         cluster = Cluster(6)
         cluster.form()
         cluster.ask("channel", canal="geral")
@@ -78,16 +78,16 @@ class FormationTests(SynchronousTestCase):
         self.assertEqual(cluster.ask("channels")["channels"], ["geral"])
 
         moved = {server.endpoint for server in cluster.servers}
-        cluster.until(lambda: {seat.endpoint for seat in cluster.leader.replica.roster.members} == moved)
+        cluster.until(lambda: {member.endpoint for member in cluster.leader.replica.roster.members} == moved)
         cluster.settle()
         cluster.reference_up = False
         for server in cluster.servers:
             server.kill()
         cluster.start()
-        cluster.until(lambda: not cluster.unready())  # the log has the addresses
+        cluster.until(lambda: not cluster.unready())  # The addresses are in the log now.
         self.assertEqual(cluster.ask("channels")["channels"], ["geral"])
 
-    def test_a_fellow_that_moves_while_the_others_run_is_found_again(self) -> None:
+    def test_peer_that_restarts_at_a_new_address_is_found_again(self) -> None:
         cluster = Cluster(7)
         cluster.form()
         victim = cluster.servers[1]
@@ -96,12 +96,12 @@ class FormationTests(SynchronousTestCase):
         victim.endpoint = "tcp://10.0.0.9:5561"
         cluster.start(victim)
         cluster.until(lambda: not cluster.unready())
-        told = [
+        notified = [
             server for server in cluster.servers if any(victim.endpoint in text for text in server.events)
         ]
-        self.assertEqual(told, [server for server in cluster.servers if server is not victim])
+        self.assertEqual(notified, [server for server in cluster.servers if server is not victim])
 
-    def test_one_server_alone(self) -> None:
+    def test_single_server_board_serves_requests(self) -> None:
         cluster = Cluster(5, size=1)
         cluster.form()
         self.assertEqual(cluster.ask("login", user="ana")["status"], "sucesso")
@@ -116,7 +116,7 @@ class RequestTests(SynchronousTestCase):
         self.cluster.ask("login", user="bia")
         self.cluster.ask("channel", canal="geral")
 
-    def test_every_operation_through_every_server(self) -> None:
+    def test_every_operation_works_through_every_server(self) -> None:
         for number, server in enumerate(self.cluster.servers, 1):
             posted = self.cluster.through(
                 server, "publish", user="ana", canal="geral", message=f"m{number}", id=f"x{number}"
@@ -134,7 +134,7 @@ class RequestTests(SynchronousTestCase):
             self.assertEqual(self.cluster.through(server, "channels")["channels"], ["geral"])
             self.assertTrue(self.cluster.through(server, "login", user="ana")["existente"])
 
-    def test_a_broker_that_the_leader_does_not_hear_gets_its_answers_from_the_server_that_it_asked(
+    def test_follower_relays_the_reply_to_a_broker_that_is_not_connected_to_the_leader(
         self,
     ) -> None:
         follower = next(server for server in self.cluster.servers if not server.leads)
@@ -156,7 +156,7 @@ class RequestTests(SynchronousTestCase):
         self.cluster.run(0.5)
         self.assertEqual(replies, [(follower, request.id, SUCCESS)])
 
-    def test_an_id_takes_effect_once_and_gets_its_first_answer(self) -> None:
+    def test_retried_write_takes_effect_once_and_gets_the_original_result(self) -> None:
         request = {"user": "ana", "canal": "geral", "message": "um", "id": "c0ffee:1"}
         answers = [self.cluster.through(server, "publish", **request) for server in self.cluster.servers]
         first = {name: answers[0][name] for name in ("id", "seq", "recibo")}
@@ -168,7 +168,7 @@ class RequestTests(SynchronousTestCase):
         posts = [frames for server in self.cluster.servers for frames in server.published]
         self.assertEqual(sum(topic == b"geral" for topic, _ in posts), 1, "published once")
 
-    def test_refusals_by_the_state(self) -> None:
+    def test_invalid_requests_get_definite_refusals(self) -> None:
         for service, data, code in (
             ("publish", {"user": "ana", "canal": "nada", "message": "x"}, "canal_inexistente"),
             ("message", {"src": "ana", "dst": "nada", "message": "x"}, "usuario_inexistente"),
@@ -182,12 +182,12 @@ class RequestTests(SynchronousTestCase):
             answer = self.cluster.ask(service, **data)
             self.assertEqual((answer["erro"], answer["definitivo"]), (code, True), service)
 
-    def test_a_read_sees_what_was_acknowledged_before_it_whichever_server_answers(self) -> None:
+    def test_read_from_any_server_reflects_all_acknowledged_writes(self) -> None:
         for number in range(1, 11):
             self.cluster.ask("publish", user="ana", canal="geral", message=str(number))
             self.assertEqual(seqs(self.cluster.ask("history", canal="geral", limite=1)), [number])
 
-    def test_the_leader_publishes_posts_and_heads(self) -> None:
+    def test_only_the_leader_publishes_posts_and_heads(self) -> None:
         for number in range(6):
             self.cluster.ask("publish", user="ana", canal="geral", message=str(number))
         self.cluster.run(1.5)
@@ -202,7 +202,7 @@ class RequestTests(SynchronousTestCase):
         heads = {(server.name, event.heads[0].seq) for server, event in heard if isinstance(event, Heads)}
         self.assertEqual(heads, {(self.cluster.leader.name, 6)})
 
-    def test_local_reads_do_not_ask_anybody(self) -> None:
+    def test_local_reads_work_without_a_quorum(self) -> None:
         (lonely, *others) = self.cluster.servers
         self.cluster.settle()
         for other in others:
@@ -213,7 +213,7 @@ class RequestTests(SynchronousTestCase):
         self.assertEqual(self.cluster.ask("channels", leitura="local")["channels"], ["geral"])
         self.assertIn("no leader", lonely.core.unready())
 
-    def test_clocks_rise_and_stay_equal_everywhere(self) -> None:
+    def test_lamport_clocks_of_posts_increase_and_match_on_all_servers(self) -> None:
         posts = [
             self.cluster.ask("publish", user="ana", canal="geral", message="x", clock=clock)
             for clock in (5, 1000, 7)
@@ -236,21 +236,21 @@ class FailureTests(SynchronousTestCase):
         return cluster
 
     def load(self, cluster: Cluster, seconds: float, *, answered: bool = True) -> list[Asked]:
-        """Post every 20 ms for a while."""
-        asked: list[Asked] = []
+        """Send a post every 20 ms for the given time, and return the calls."""
+        calls: list[Asked] = []
         end = cluster.time + seconds
         while cluster.time < end:
-            number = len(asked)
-            asked.append(
+            number = len(calls)
+            calls.append(
                 cluster.send("publish", user="ana", canal="geral", message=str(number), id=f"n{number}")
             )
             cluster.run(0.02)
         if answered:
-            cluster.until(lambda: all(one.answered_at is not None for one in asked), 6.0)
-        return asked
+            cluster.until(lambda: all(call.answered_at is not None for call in calls), 6.0)
+        return calls
 
-    def check_history(self, cluster: Cluster, asked: list[Asked]) -> None:
-        """Every acknowledged post is there once, at its number; there are no gaps."""
+    def check_history(self, cluster: Cluster, calls: list[Asked]) -> None:
+        """Check that every acknowledged post is stored once under its ``seq``, without gaps."""
         posts: list[dict[str, Any]] = []
         while True:
             page = cluster.ask("history", canal="geral", desde=len(posts), limite=500)
@@ -264,30 +264,30 @@ class FailureTests(SynchronousTestCase):
         received = [post["recebido"] for post in posts]
         self.assertEqual(received, sorted(received))
         by_id = {post["id"]: post["seq"] for post in posts}
-        for number, one in enumerate(asked):
-            if one.ok:
-                self.assertEqual(by_id[f"n{number}"], one.data["seq"])
+        for number, call in enumerate(calls):
+            if call.ok:
+                self.assertEqual(by_id[f"n{number}"], call.data["seq"])
 
-    def check_pause(self, asked: list[Asked], seconds: float) -> None:
-        times = sorted(one.answered_at for one in asked if one.answered_at is not None)
+    def check_pause(self, calls: list[Asked], seconds: float) -> None:
+        times = sorted(call.answered_at for call in calls if call.answered_at is not None)
         longest = max(later - earlier for earlier, later in pairwise(times))
         self.assertLess(longest, seconds)
 
-    def test_the_leader_is_killed_under_load_and_no_client_notices_but_by_waiting(self) -> None:
+    def test_no_request_fails_when_the_leader_is_killed_under_load(self) -> None:
         for seed in range(20, 23):
             cluster = self.form(seed)
             victim = cluster.leader
             assert victim is not None
             cluster.after(0.5, victim.kill)
-            asked = self.load(cluster, 1.5)
-            self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
-            self.check_pause(asked, 2.0)
-            self.check_history(cluster, asked)
+            calls = self.load(cluster, 1.5)
+            self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
+            self.check_pause(calls, 2.0)
+            self.check_history(cluster, calls)
             victim.start()
             cluster.settle()
             self.assertEqual(len(cluster.digests()), 1)
 
-    def test_the_reference_knows_the_logs_of_the_dead_and_of_the_living(self) -> None:
+    def test_reference_reports_the_log_state_of_dead_and_live_servers(self) -> None:
         cluster = self.form(25)
         cluster.run(1.5)
         before = self.members(cluster)
@@ -317,23 +317,23 @@ class FailureTests(SynchronousTestCase):
         assert isinstance(body, MembersReply)
         return body.members
 
-    def test_a_follower_is_killed(self) -> None:
+    def test_no_request_fails_when_a_follower_is_killed(self) -> None:
         cluster = self.form(30)
         victim = next(server for server in cluster.servers if not server.leads)
         cluster.after(0.5, victim.kill)
-        asked = self.load(cluster, 1.5)
-        self.assertTrue(all(one.ok for one in asked))
-        self.check_history(cluster, asked)
+        calls = self.load(cluster, 1.5)
+        self.assertTrue(all(call.ok for call in calls))
+        self.check_history(cluster, calls)
 
-    def test_frames_between_servers_are_lost(self) -> None:
+    def test_no_request_fails_when_frames_between_servers_are_lost(self) -> None:
         cluster = self.form(40)
         cluster.loss = 0.05
-        asked = self.load(cluster, 2.0)
-        self.assertTrue(all(one.ok for one in asked))
+        calls = self.load(cluster, 2.0)
+        self.assertTrue(all(call.ok for call in calls))
         cluster.loss = 0.0
-        self.check_history(cluster, asked)
+        self.check_history(cluster, calls)
 
-    def test_a_stopped_leader_begins_a_new_session_when_it_goes_on(self) -> None:
+    def test_paused_leader_starts_a_new_broker_session_when_it_resumes(self) -> None:
         for seed in (50, 51):
             cluster = self.form(seed)
             victim = cluster.leader
@@ -341,23 +341,23 @@ class FailureTests(SynchronousTestCase):
             before = victim.core.brokers.session
             cluster.after(0.4, victim.pause)
             cluster.after(2.4, victim.resume)
-            asked = self.load(cluster, 3.0)
-            self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
-            self.check_pause(asked, 2.0)
-            self.check_history(cluster, asked)
+            calls = self.load(cluster, 3.0)
+            self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
+            self.check_pause(calls, 2.0)
+            self.check_history(cluster, calls)
             self.assertGreater(victim.core.brokers.session, before)
             cluster.settle()
             self.assertEqual(len(cluster.digests()), 1)
 
-    def test_slow_disks_stop_no_read_and_cause_no_election(self) -> None:
-        """Each sync takes 0.2 s, as on an SD card.  Only a server that lacks an acknowledged entry waits for its disk before a read."""
+    def test_slow_disks_block_no_reads_and_cause_no_election(self) -> None:
+        """Each fsync takes 0.2 s, as on an SD card. Only a server that lacks an acknowledged entry waits for its disk before a read."""
         cluster = self.form(54)
         terms = [server.replica.log.term for server in cluster.servers]
-        asked = []
+        calls = []
         for number in range(30):
             for server in cluster.servers:
                 server.hang_disk()
-            asked.append(cluster.send("publish", user="ana", canal="geral", message="x", id=f"n{number}"))
+            calls.append(cluster.send("publish", user="ana", canal="geral", message="x", id=f"n{number}"))
             cluster.run(0.1)
             reads = [cluster.send("channels") for _ in cluster.servers]
             cluster.run(0.1)
@@ -366,18 +366,18 @@ class FailureTests(SynchronousTestCase):
                 server.free_disk()
             cluster.run(0.03)
             self.assertTrue(all(read.ok for read in reads))
-        cluster.until(lambda: all(one.ok for one in asked))
+        cluster.until(lambda: all(call.ok for call in calls))
         self.assertEqual([server.replica.log.term for server in cluster.servers], terms)
-        self.check_history(cluster, asked)
+        self.check_history(cluster, calls)
 
-    def test_a_server_whose_disk_hangs_gives_way_and_takes_no_requests(self) -> None:
+    def test_server_with_a_hung_disk_steps_down_and_accepts_no_requests(self) -> None:
         for seed, leads in ((55, True), (56, False)):
             cluster = self.form(seed)
             victim = next(server for server in cluster.servers if server.leads is leads)
             cluster.after(0.4, victim.hang_disk)
-            asked = self.load(cluster, 3.0)
-            self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
-            self.check_pause(asked, 2.5)
+            calls = self.load(cluster, 3.0)
+            self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
+            self.check_pause(calls, 2.5)
             self.assertFalse(victim.leads)
             self.assertIn("disk", victim.core.unready())
             reads = [cluster.send("history", canal="geral") for _ in range(6)]
@@ -385,11 +385,11 @@ class FailureTests(SynchronousTestCase):
             self.assertTrue(all(read.ok for read in reads))
             victim.free_disk()
             cluster.settle()
-            self.check_history(cluster, asked)
+            self.check_history(cluster, calls)
             self.assertEqual(len(cluster.digests()), 1)
 
-    def test_readers_hear_of_an_edit_although_the_leader_died_after_it(self) -> None:
-        """The next one gets the request again."""
+    def test_edit_is_published_even_if_the_leader_dies_after_applying_it(self) -> None:
+        """The broker resends the request to the next leader."""
         cluster = self.form(70)
         token = cluster.ask("login", user="ana", password="segredo")["token"]
         cluster.ask("publish", user="ana", canal="geral", message="oi", token=token)
@@ -398,55 +398,55 @@ class FailureTests(SynchronousTestCase):
         assert victim is not None
         self.patch(victim, "publish", lambda _: None)
         self.patch(victim, "to_brokers", lambda _: None)
-        asked = cluster.send("edit", **edit)
+        call = cluster.send("edit", **edit)
         cluster.run(0.1)
         victim.kill()
-        cluster.until(lambda: asked.ok)
+        cluster.until(lambda: call.ok)
         leader = cluster.leader
         assert leader is not None
-        told = [read(*frames) for frames in leader.published]
-        heads = [each.heads for each in told if isinstance(each, Changes)]
+        publications = [read(*frames) for frames in leader.published]
+        heads = [each.heads for each in publications if isinstance(each, Changes)]
         self.assertEqual(heads, [(Head(StreamKind.CHANNEL, "geral", 1),)])
 
-    def test_the_disk_of_the_leader_gets_full_and_no_write_is_refused(self) -> None:
+    def test_no_write_is_refused_when_the_disk_of_the_leader_fills_up(self) -> None:
         cluster = self.form(60)
         victim = cluster.leader
         assert victim is not None
         cluster.after(0.5, victim.input, victim.core.measured, 0, 0)
-        asked = self.load(cluster, 1.5)
-        self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
+        calls = self.load(cluster, 1.5)
+        self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
         self.assertFalse(victim.leads)
-        self.check_history(cluster, asked)
+        self.check_history(cluster, calls)
 
-    def test_what_a_server_has_when_its_disk_begins_to_hang_is_answered_by_others(self) -> None:
+    def test_requests_in_progress_on_a_server_with_a_hung_disk_are_answered_by_its_peers(self) -> None:
         for seed, leads in ((57, True), (58, False)):
             cluster = self.form(seed)
             victim = next(server for server in cluster.servers if server.leads is leads)
             victim.hang_disk()
-            asked = [
+            calls = [
                 cluster.send("publish", user="ana", canal="geral", message="x", id=f"h{n}") for n in range(9)
             ]
-            asked += [cluster.send("history", canal="geral") for _ in range(9)]
-            cluster.until(lambda asked=asked: all(one.answered_at is not None for one in asked), 2.5)
-            self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
+            calls += [cluster.send("history", canal="geral") for _ in range(9)]
+            cluster.until(lambda calls=calls: all(call.answered_at is not None for call in calls), 2.5)
+            self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
 
-    def test_all_are_killed_at_once(self) -> None:
+    def test_acknowledged_posts_survive_when_all_servers_are_killed_at_once(self) -> None:
         cluster = self.form(60)
-        asked = self.load(cluster, 0.5, answered=False)
+        calls = self.load(cluster, 0.5, answered=False)
         for server in cluster.servers:
             server.kill()
         cluster.start()
         cluster.until(lambda: not cluster.unready())
-        self.check_history(cluster, asked)
+        self.check_history(cluster, calls)
 
-    def test_without_a_majority_a_write_is_refused_in_time_and_works_again_after_a_return(self) -> None:
+    def test_write_is_refused_promptly_without_a_quorum_and_succeeds_once_it_returns(self) -> None:
         cluster = self.form(70)
         for server in cluster.servers[:2]:
             server.kill()
-        asked = cluster.send("publish", user="ana", canal="geral", message="x", id="n0")
-        cluster.until(lambda: asked.answered_at is not None, 5.0)
-        self.assertIn(asked.data["erro"], {"sem_lider", "tempo_esgotado"})
-        self.assertGreater(asked.data["tente_em"], 0)
+        call = cluster.send("publish", user="ana", canal="geral", message="x", id="n0")
+        cluster.until(lambda: call.answered_at is not None, 5.0)
+        self.assertIn(call.data["erro"], {"sem_lider", "tempo_esgotado"})
+        self.assertGreater(call.data["tente_em"], 0)
         again = cluster.send("publish", user="ana", canal="geral", message="x")
         cluster.until(lambda: again.answered_at is not None, 5.0)
         self.assertEqual(again.data["erro"], "sem_lider")
@@ -454,11 +454,11 @@ class FailureTests(SynchronousTestCase):
         cluster.until(lambda: read.answered_at is not None, 5.0)
         self.assertEqual((read.data["erro"], read.data["definitivo"]), ("sem_lider", True))
         cluster.servers[0].start()
-        asked = cluster.send("publish", user="ana", canal="geral", message="x", id="n0")
-        cluster.until(lambda: asked.answered_at is not None, 5.0)
-        self.assertTrue(asked.ok, asked.data)
+        call = cluster.send("publish", user="ana", canal="geral", message="x", id="n0")
+        cluster.until(lambda: call.answered_at is not None, 5.0)
+        self.assertTrue(call.ok, call.data)
 
-    def test_a_follower_passes_on_more_than_a_frame_may_have(self) -> None:
+    def test_forwarded_requests_are_split_to_fit_the_frame_size_limit(self) -> None:
         cluster = Cluster(9)
         cluster.form()
         sizes: list[int] = []
@@ -479,43 +479,43 @@ class FailureTests(SynchronousTestCase):
         self.assertGreater(sum(sizes), 12 * (MIB - 100))
         self.assertLess(max(sizes), FRAME_BYTES_MAX)
 
-    def test_a_server_cut_off_from_its_fellows_hands_its_requests_on(self) -> None:
+    def test_no_request_fails_when_a_server_is_partitioned_from_its_peers(self) -> None:
         cluster = self.form(80)
         for victim in cluster.servers:
             lines = {frozenset((victim.name, other.name)) for other in cluster.servers if other is not victim}
             cluster.cut |= lines
-            asked = self.load(cluster, 2.5)
-            self.assertTrue(all(one.ok for one in asked), [one.data for one in asked if not one.ok][:3])
+            calls = self.load(cluster, 2.5)
+            self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
             cluster.cut -= lines
             cluster.settle()
 
-    def test_a_server_that_is_told_to_stop_hands_over_and_answers_what_it_has(self) -> None:
+    def test_draining_leader_transfers_leadership_and_finishes_its_requests(self) -> None:
         for seed in (90, 91):
             cluster = self.form(seed)
             leaving = cluster.leader
             assert leaving is not None
             cluster.after(0.3, lambda leaving=leaving, cluster=cluster: leaving.core.drain())
-            asked = self.load(cluster, 1.0)
-            self.assertTrue(all(one.ok for one in asked))
-            self.check_pause(asked, 0.5)
+            calls = self.load(cluster, 1.0)
+            self.assertTrue(all(call.ok for call in calls))
+            self.check_pause(calls, 0.5)
             self.assertTrue(leaving.core.is_drained(cluster.now))
             self.assertFalse(leaving.leads)
             self.assertIn("stopping", leaving.core.unready())
             leaving.kill()
-            self.check_history(cluster, asked)
+            self.check_history(cluster, calls)
 
-    def test_a_server_that_was_away_catches_up_before_it_takes_requests(self) -> None:
+    def test_returning_server_catches_up_before_it_accepts_requests(self) -> None:
         cluster = self.form(100)
         away = cluster.servers[0]
         away.kill()
-        asked = self.load(cluster, 4.0)
+        calls = self.load(cluster, 4.0)
         away.start()
         cluster.until(lambda: away.core.unready() is None)
         self.assertEqual(away.replica.applied, cluster.leader.replica.applied)
         page = cluster.through(away, "history", canal="geral", leitura="local", limite=1)
-        self.assertEqual(seqs(page), [len(asked)])
+        self.assertEqual(seqs(page), [len(calls)])
 
-    def test_a_state_that_differs_from_the_majoritys_stops_its_server(self) -> None:
+    def test_server_stops_if_its_digest_differs_from_the_majority(self) -> None:
         self.patch(replica, "DIGEST_INTERVAL_ENTRIES", 16)
         cluster = self.form(110)
         victim = next(server for server in cluster.servers if not server.leads)
@@ -526,7 +526,7 @@ class FailureTests(SynchronousTestCase):
         self.assertIsNotNone(victim.fatal)
         self.assertEqual([server.fatal for server in cluster.alive], [None, None])
 
-    def test_a_new_leader_goes_on_with_the_beacons(self) -> None:
+    def test_new_leader_continues_to_publish_heads(self) -> None:
         cluster = self.form(120)
         self.load(cluster, 0.1)
         first = cluster.leader
@@ -537,7 +537,7 @@ class FailureTests(SynchronousTestCase):
         heads = [topic for topic, _ in cluster.leader.published if topic == HEADS_TOPIC]
         self.assertGreater(len(heads), 0)
 
-    def test_the_same_seed_gives_the_same_run(self) -> None:
+    def test_same_seed_gives_the_same_run(self) -> None:
         digests = []
         for _ in range(2):
             cluster = self.form(130)

@@ -1,4 +1,4 @@
-"""A server and the directory that it is started on."""
+"""Tests of the check that a data directory belongs to the server that opens it."""
 
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
@@ -17,16 +17,16 @@ OPENED = Opened(OWN, DOCUMENT, BOARD)
 
 
 class IdentityTests(SynchronousTestCase):
-    def test_its_own(self):
+    def test_server_may_open_its_own_directory(self):
         self.assertIsNone(identity_refusal(OPENED, "s1"))
 
-    def test_an_empty_one_is_anybodys(self):
+    def test_any_server_may_open_an_empty_directory(self):
         self.assertIsNone(identity_refusal(Opened(OWN, None, None), "s7"))
 
-    def test_another_servers(self):
+    def test_directory_of_another_server_is_refused(self):
         self.assertIn("'s1'", identity_refusal(OPENED, "s2"))
 
-    def test_of_a_server_that_joined(self):
+    def test_directory_of_a_server_that_joined_later_is_checked_too(self):
         joined = Roster.of(DOCUMENT).with_server(Seat(b"n" * 16, "s3", "tcp://127.0.0.1:3", 3))
         marks = attrs.evolve(BOARD.marks, roster=joined.encode())
         opened = Opened(b"n" * 16, DOCUMENT, attrs.evolve(BOARD, marks=marks))

@@ -1,6 +1,7 @@
-"""Somebody who knows the ids of the board and its servers, and says as one of them whatever can be said.
+"""Fuzzes the servers with arbitrary peer messages that carry valid board and member ids.
 
-The board promises nothing against that (docs/guarantees.md), but what comes is worked on, dropped, or stops a server with a sentence.
+The board guarantees nothing against forged messages (docs/guarantees.md). Still, each one must be handled, be
+dropped, or stop the server with an error message.
 """
 
 from hypothesis import HealthCheck, Phase, given, settings, strategies as st
@@ -29,7 +30,7 @@ STEPS = st.lists(
 )
 
 
-class Impostors(SynchronousTestCase):
+class ForgedPeerMessageTests(SynchronousTestCase):
     @settings(
         deadline=None,
         max_examples=25,
@@ -39,12 +40,12 @@ class Impostors(SynchronousTestCase):
         suppress_health_check=list(HealthCheck),
     )
     @given(STEPS, st.integers(0, 5))
-    def test_whatever_is_said_no_server_ends_without_a_sentence(self, steps, seed) -> None:
-        self.patch(Server, "malformed", lambda server, whose: None)
+    def test_forged_peer_messages_never_stop_a_server_without_an_error_message(self, steps, seed) -> None:
+        self.patch(Server, "malformed", lambda server, sender: None)
         cluster = Cluster(seed)
         cluster.form()
         document = cluster.servers[0].core.formation.document
-        ids = {seat.name: seat.member for seat in document.members}
+        ids = {member.name: member.member for member in document.members}
         for number, messages, waits in steps:
             server, other = cluster.servers[number], cluster.servers[(number + 1) % 3]
             frame = peers.Frame(

@@ -1,4 +1,4 @@
-"""What comes in from outside the core: bytes that cannot be read, and exceptions."""
+"""Tests of how a server handles malformed messages, unexpected exceptions and disk failures."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -14,10 +14,10 @@ class InputTests(SynchronousTestCase):
         self.cluster.form()
         (self.server,) = self.cluster.servers
         self.core = self.server.core
-        self.complaints: list[str] = []
-        self.patch(self.server, "malformed", self.complaints.append)
+        self.reports: list[str] = []
+        self.patch(self.server, "malformed", self.reports.append)
 
-    def test_what_cannot_be_read_is_counted_and_dropped(self) -> None:
+    def test_malformed_messages_are_counted_and_dropped(self) -> None:
         before = self.server.replica.applied
         for parts in (
             [],
@@ -32,12 +32,12 @@ class InputTests(SynchronousTestCase):
             self.core.from_reference(parts)
         self.core.unexpected([b"hello"])
         self.assertEqual(self.core.counters.malformed, {"brokers": 5, "peers": 5, "reference": 4})
-        self.assertEqual(len(self.complaints), 14)
+        self.assertEqual(len(self.reports), 14)
         self.cluster.run(0.5)
         self.assertEqual(self.server.replica.applied, before)
 
-    def break_it(self, owner: object, name: str) -> None:
-        """An invariant does not hold; the server stops, and says and stores nothing more."""
+    def check_exception_stops_server(self, owner: object, name: str) -> None:
+        """Make a method raise, and check that the server stops without answering."""
 
         def broken(*_arguments: object) -> None:
             raise AssertionError("an invariant")
@@ -45,22 +45,22 @@ class InputTests(SynchronousTestCase):
         reasons: list[str] = []
         self.patch(self.server, "broken", lambda: reasons.append("broken"))
         self.patch(owner, name, broken)
-        asked = self.cluster.send("login", user="ana")
+        call = self.cluster.send("login", user="ana")
         self.cluster.run(1.0)
         self.assertEqual((reasons, self.server.fatal), (["broken"], BROKEN))
-        self.assertIsNone(asked.answered_at)
+        self.assertIsNone(call.answered_at)
         self.assertTrue(self.core.is_stopped)
 
-    def test_an_exception_in_an_input_stops_the_server(self) -> None:
-        self.break_it(self.core.router, "accept")
+    def test_exception_in_an_input_handler_stops_the_server(self) -> None:
+        self.check_exception_stops_server(self.core.router, "accept")
 
-    def test_so_does_one_in_a_turn(self) -> None:
-        self.break_it(self.core, "_turn")
+    def test_exception_in_a_turn_stops_the_server(self) -> None:
+        self.check_exception_stops_server(self.core, "_turn")
 
-    def test_a_failure_of_the_disk_stops_it_before_its_next_turn(self) -> None:
-        asked = self.cluster.send("login", user="ana")
+    def test_disk_failure_stops_the_server_before_its_next_turn(self) -> None:
+        call = self.cluster.send("login", user="ana")
         self.core.disk_failed(StoreError("The disk is gone."))
         self.core.disk_failed(StoreError("Again."))
         self.cluster.run(1.0)
         self.assertEqual(self.server.fatal, "The disk is gone.")
-        self.assertIsNone(asked.answered_at)
+        self.assertIsNone(call.answered_at)

@@ -1,23 +1,23 @@
-"""Servers come and go while the board is used."""
+"""Tests of servers that join and leave a running board."""
 
-from bulletin.core.server.membership import GONE_SECONDS as GONE, ListServers, Outcome, Servers, SetVote
+from bulletin.core.server.membership import LEARNER_REMOVAL_SECONDS, ListServers, Outcome, Servers, SetVote
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import Server
 
 
-class Joining(BoardTestCase):
+class MembershipChangeTests(BoardTestCase):
     def setUp(self) -> None:
         self.board = self.cluster(11)
 
     def ask(self, server: Server, question):
-        """Ask as an administrator of a server, and wait for the answer."""
+        """Send an administrator's request to a server, and wait for the answer."""
         answers = []
         server.input(server.core.administer, question, answers.append)
         self.board.until(lambda: bool(answers))
         return answers[0]
 
     def set_vote(self, by: Server, member: bytes, votes: bool) -> Outcome:
-        """Ask until it is done, or refused for good."""
+        """Repeat a vote change until it is done or permanently refused, and return the outcome."""
         outcome = Outcome.WAIT
         until = self.board.now.monotonic + 60
         while outcome in {Outcome.WAIT, Outcome.BEHIND, Outcome.NO_LEADER}:
@@ -38,8 +38,7 @@ class Joining(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         return server
 
-    def test_one_more_joins_by_itself(self) -> None:
-        """It has everything, and answers, but has no vote."""
+    def test_new_server_joins_automatically_as_a_learner_and_serves_reads(self) -> None:
         self.publish(self.board, 3, "a")
         fourth = self.join()
         self.board.settle()
@@ -47,7 +46,7 @@ class Joining(BoardTestCase):
         self.assertEqual(self.voters(), {"s1", "s2", "s3"})
         self.assertEqual(self.board.through(fourth, "channels")["channels"], ["geral"])
 
-    def test_a_new_server_reports_no_changes_of_long_ago(self) -> None:
+    def test_new_server_does_not_log_old_membership_changes(self) -> None:
         fourth = self.join()
         self.assertEqual(self.set_vote(fourth, fourth.disk.member, True), Outcome.DONE)
         fifth = self.join()
@@ -55,7 +54,7 @@ class Joining(BoardTestCase):
         self.assertEqual([event for event in fifth.events if fourth.name in event], [])
         self.assertEqual(sum(f"add {fifth.name}" in event for event in fifth.events), 1)
 
-    def test_a_server_joins_by_tables_where_the_log_is_trimmed(self) -> None:
+    def test_new_server_gets_a_snapshot_if_the_log_is_trimmed(self) -> None:
         self.board = self.cluster(12, retained=8)
         self.publish(self.board, 40, "a")
         self.board.run(22)
@@ -64,8 +63,8 @@ class Joining(BoardTestCase):
         self.assertEqual(fourth.installs, 1)
         self.assertEqual(len(self.board.digests()), 1)
 
-    def test_no_vote_before_it_has_the_log(self) -> None:
-        """A server that has just joined may never answer: with a vote it would count for the majority all the same."""
+    def test_learner_is_not_promoted_before_it_has_caught_up(self) -> None:
+        """A new server may never answer, but as a voter it would still raise the quorum."""
         self.publish(self.board, 3, "a")
         fourth = self.board.add()
         self.board.blocked.add(fourth.name)
@@ -78,8 +77,8 @@ class Joining(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         self.assertEqual(self.set_vote(leader, member, True), Outcome.DONE)
 
-    def test_votes_change_by_command(self) -> None:
-        """Any server takes the command; with the new vote the board survives what it would not have survived before."""
+    def test_two_promoted_learners_let_the_board_survive_two_failures(self) -> None:
+        """The promotion is requested through a server that is not the leader."""
         fourth, fifth = self.join(), self.join()
         for server in (fourth, fifth):
             self.assertEqual(self.set_vote(fourth, server.disk.member, True), Outcome.DONE)
@@ -89,8 +88,8 @@ class Joining(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         self.assertEqual(self.board.ask("channel", channel="rust")["status"], "sucesso")
 
-    def test_all_servers_are_replaced(self) -> None:
-        """One after the other, the leader too; then the founders are gone, and a restart finds its way."""
+    def test_all_servers_can_be_replaced_one_by_one(self) -> None:
+        """The board also restarts without the reference after all of its initial servers are gone."""
         for number in range(3):
             old = self.board.servers[number]
             new = self.join()
@@ -108,7 +107,7 @@ class Joining(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         self.assertEqual(self.board.ask("channels")["channels"], ["geral"])
 
-    def test_a_lost_disk_is_replaced_under_the_same_name(self) -> None:
+    def test_server_with_a_lost_disk_can_be_replaced_under_the_same_name(self) -> None:
         lost = self.board.servers[1]
         lost.kill()
         new = self.join("s2")
@@ -117,12 +116,12 @@ class Joining(BoardTestCase):
         self.assertFalse(
             [text for text in advice if text.endswith("add s2")], "the lost one would keep its vote"
         )
-        for _ in range(5):  # so the next server gets the log in several messages
+        for _ in range(5):  # The next server then receives the log in several messages.
             self.board.ask("publish", channel="geral", user="ana", message="a" * 60_000)
         self.assertEqual(self.set_vote(new, new.disk.member, True), Outcome.DONE)
-        self.board.run(GONE)
+        self.board.run(LEARNER_REMOVAL_SECONDS)
         self.ask(new, SetVote(lost.disk.member, False))
-        self.board.run(0.5)  # without a vote it is dropped at once, before the administrator asks again
+        self.board.run(0.5)  # The demoted server is removed before the administrator retries.
         self.assertEqual(self.set_vote(new, lost.disk.member, False), Outcome.DONE)
         later = self.join()
         self.assertFalse(
@@ -133,7 +132,7 @@ class Joining(BoardTestCase):
         self.board.until(lambda: not self.board.unready())
         self.assertEqual(self.board.ask("channel", channel="rust")["status"], "sucesso")
 
-    def test_what_would_cost_the_majority_is_refused(self) -> None:
+    def test_vote_change_that_would_lose_the_quorum_is_refused(self) -> None:
         one, two, three = self.board.servers
         two.kill()
         self.board.run(3)
@@ -144,8 +143,8 @@ class Joining(BoardTestCase):
         self.board.run(3)
         self.assertEqual(self.set_vote(one, fourth.disk.member, True), Outcome.SILENT)
 
-    def test_an_old_copy_is_no_part_of_a_majority(self) -> None:
-        """It answers, but its answers don't count: the change would be under way for ever."""
+    def test_server_with_a_stale_data_directory_does_not_count_towards_the_quorum(self) -> None:
+        """It answers, but its acknowledgements don't count, so the change would never commit."""
         one, two, three = sorted(self.board.servers, key=lambda server: server.leads)
         two.kill()
         copy = two.disk.copy()
@@ -161,51 +160,51 @@ class Joining(BoardTestCase):
         self.assertEqual(self.set_vote(three, one.disk.member, False), Outcome.MAJORITY)
 
     def rows(self) -> list[tuple[str, bool]]:
-        """The names of the servers, and whether each votes, as one of them says."""
-        self.board.run(0.05)  # the leader answers at once: who asks again and again would stop the time
+        """Return the name of each member and whether it is a voter."""
+        self.board.run(0.05)  # The leader answers instantly, so polling would never advance time.
         answer = self.ask(self.board.servers[0], ListServers())
         assert isinstance(answer, Servers)
         return [(row.name, row.votes) for row in answer.rows]
 
-    def test_who_is_gone_is_dropped_and_may_come_back(self) -> None:
+    def test_dead_learner_is_removed_and_can_rejoin(self) -> None:
         fourth = self.join()
         fourth.kill()
-        founders = [(f"s{number}", True) for number in (1, 2, 3)]
-        self.board.run(GONE - 5)
+        voters = [(f"s{number}", True) for number in (1, 2, 3)]
+        self.board.run(LEARNER_REMOVAL_SECONDS - 5)
         self.assertEqual(len(self.rows()), 4)
-        self.board.until(lambda: sorted(self.rows()) == founders, 2 * GONE)
+        self.board.until(lambda: sorted(self.rows()) == voters, 2 * LEARNER_REMOVAL_SECONDS)
         self.board.run(10)
-        self.assertEqual(sorted(self.rows()), founders, "it was let in again, although it is gone")
+        self.assertEqual(sorted(self.rows()), voters, "it was let in again, although it is gone")
         fourth.start()
         self.board.until(lambda: not self.board.unready())
-        self.board.until(lambda: sorted(self.rows()) == [*founders, ("s4", False)])
+        self.board.until(lambda: sorted(self.rows()) == [*voters, ("s4", False)])
 
-    def test_former_servers_make_no_post_larger(self) -> None:
-        """Containers without a volume are a new server at each start."""
+    def test_former_members_do_not_increase_the_size_of_log_entries(self) -> None:
+        """A container without a volume is a new server at every start."""
 
         def bytes_of_a_post(tag: str) -> int:
             before = self.board.leader.replica.log.status().size
             self.publish(self.board, 1, tag)
             return self.board.leader.replica.log.status().size - before
 
-        self.board.run(5)  # until the clocks are synchronized, a post has no error bound
+        self.board.run(5)  # Posts have no error bound until the clocks are synchronized.
         first = bytes_of_a_post("a")
         for _ in range(5):
             self.join().kill()
-        self.board.until(lambda: len(self.rows()) == 3, 3 * GONE)
-        later = min(map(bytes_of_a_post, "bc"))  # one may begin a new file
-        self.assertLess(later, first + 10)  # the Lamport clock takes more bytes by now
+        self.board.until(lambda: len(self.rows()) == 3, 3 * LEARNER_REMOVAL_SECONDS)
+        later = min(map(bytes_of_a_post, "bc"))  # One of the posts may start a new log file.
+        self.assertLess(later, first + 10)  # The Lamport clock takes more bytes by now.
 
-    def test_who_is_alive_is_not_dropped(self) -> None:
-        """The leader can't reach it, but the reference hears it: it would join again at once, and so on for ever."""
+    def test_unreachable_learner_stays_a_member_while_the_reference_hears_it(self) -> None:
+        """Otherwise it would be removed and rejoin in an endless loop."""
         self.join()
         self.board.blocked.add("s4")
-        self.board.run(GONE + 5)
+        self.board.run(LEARNER_REMOVAL_SECONDS + 5)
         self.assertEqual(len(self.rows()), 4)
         self.assertFalse([text for text in self.board.servers[0].events if "has left" in text])
 
-    def test_no_vote_for_one_that_has_just_died(self):
-        """With a fourth vote, the two that are left would be no majority."""
+    def test_learner_that_has_just_died_is_not_promoted(self):
+        """With a fourth voter, the two remaining servers would not be a quorum."""
         fourth = self.join()
         leader = self.board.leader
         fourth.kill()

@@ -1,4 +1,4 @@
-"""Situations in which the replicated log must stay safe and live, on whole boards in memory."""
+"""Tests of the safety and liveness of the replicated log on in-memory boards."""
 
 from bulletin.core.raft.journal import JournalDamaged
 from tests.core.server.case import BoardTestCase
@@ -9,8 +9,8 @@ def followers_of(cluster):
     return [server for server in cluster.servers if not server.leads]
 
 
-class LogPromiseTests(BoardTestCase):
-    def test_a_follower_with_a_zeroed_sector_does_not_start_without_its_entries(self):
+class LogGuaranteeTests(BoardTestCase):
+    def test_follower_with_a_zeroed_log_sector_refuses_to_start(self):
         cluster = self.cluster()
         leader, (lagging, damaged) = cluster.leader, followers_of(cluster)
         lagging.kill()
@@ -26,7 +26,7 @@ class LogPromiseTests(BoardTestCase):
         cluster.settle()
         self.assertEqual(len(cluster.ask("history", canal="geral")["messages"]), 6)
 
-    def test_a_follower_votes_when_the_sender_of_its_snapshot_dies(self):
+    def test_follower_votes_when_the_sender_of_its_snapshot_dies(self):
         self.patch(Cluster, "retain_seconds", 5.0)
         cluster = self.cluster(retained=1)
         leader, (receiver, _) = cluster.leader, followers_of(cluster)
@@ -54,17 +54,17 @@ class LogPromiseTests(BoardTestCase):
             follower.start(size)
             cluster.until(lambda cluster=cluster: not cluster.unready(), 5.0)
 
-    def test_a_non_voter_forgets_a_dead_leader(self):
+    def test_learner_forgets_a_dead_leader(self):
         cluster = self.cluster()
-        non_voter = cluster.add()
+        learner = cluster.add()
         cluster.settle()
         for voter in cluster.servers[:3]:
             voter.kill()
         cluster.run(3.0)
-        self.assertIsNone(non_voter.core.leader)
+        self.assertIsNone(learner.core.leader)
         self.assertEqual(cluster.ask("publish", canal="geral", user="ana", message="x")["erro"], "sem_lider")
 
-    def test_an_old_copy_does_not_vote_after_a_restart(self):
+    def test_server_with_a_stale_data_directory_does_not_vote_after_a_restart(self):
         cluster = self.cluster()
         leader, (lagging, restored) = cluster.leader, followers_of(cluster)
         old_copy = restored.disk.copy()
@@ -86,24 +86,24 @@ class FailoverTests(BoardTestCase):
     def close_link(self, cluster, server, peer):
         cluster.after(0.002 * cluster.rng.random(), server.core.link_changed, peer.disk.member, False)
 
-    def test_closed_connections_elect_a_leader_without_a_timeout(self):
+    def test_closed_connections_trigger_an_election_without_waiting_for_a_timeout(self):
         for size in (3, 4, 5):
             for seed in range(12):
                 cluster = self.cluster(seed, size=size)
                 cluster.run(cluster.rng.random())
-                asked = [
+                calls = [
                     cluster.send("publish", canal="geral", user="ana", message="x") for _ in range(seed % 3)
                 ]
-                cluster.run(0.006 * cluster.rng.random())  # a follower may be in the middle of a sync
+                cluster.run(0.006 * cluster.rng.random())  # A follower may be in the middle of an fsync.
                 leader = cluster.leader
                 leader.kill()
                 for follower in cluster.alive:
                     self.close_link(cluster, follower, leader)
-                asked.append(cluster.send("publish", canal="geral", user="ana", message="y"))
+                calls.append(cluster.send("publish", canal="geral", user="ana", message="y"))
                 cluster.run(0.1)
-                self.assertTrue(all(each.ok for each in asked), (size, seed))
+                self.assertTrue(all(each.ok for each in calls), (size, seed))
 
-    def test_a_flapping_link_does_not_depose_the_leader(self):
+    def test_flapping_link_does_not_depose_the_leader(self):
         cluster = self.cluster()
         leader = cluster.leader
         term = leader.replica.log.term
@@ -116,7 +116,7 @@ class FailoverTests(BoardTestCase):
             cluster.run(0.3 * cluster.rng.random())
         self.assertEqual((cluster.leader, leader.replica.log.term), (leader, term))
 
-    def test_flaps_of_two_links_that_do_not_overlap_do_not_depose_the_leader(self):
+    def test_two_links_that_flap_alternately_do_not_depose_the_leader(self):
         cluster = self.cluster()
         leader = cluster.leader
         term = leader.replica.log.term

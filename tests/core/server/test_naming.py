@@ -1,25 +1,24 @@
-"""Which names a board makes, and which it proposes."""
+"""Tests of the refusal of lookalike names, and of the suggestions for misspelled ones."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.settings import MUTED, TOPIC
 from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.server.similar_names import misspelt
+from bulletin.core.server.similar_names import check_new_names
 from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send, Set
 from tests.core.board.scripts import Driver, create, login
 
 
-class NamingTests(SynchronousTestCase):
+class SimilarNameTests(SynchronousTestCase):
     def setUp(self):
         self.board = Board.empty(9, 9)
         Driver(self.board).entry(login("1", "josé"), login("2", "maria"), create("3", "geral"))
 
     def refused(self, request):
-        return misspelt(self.board, request)
+        return check_new_names(self.board, request)
 
-    def test_looks_the_same(self):
-        """No write makes such a name, whoever asks."""
+    def test_lookalike_of_an_existing_name_is_always_refused(self):
         for name, known in (("jose\u0301", "josé"), ("maria ", "maria")):
             refusal = Refusal(Code.SIMILAR_NAME, "user", similar=known)
             for request in (Login(name), Publish(name, "geral", "oi"), Send(name, "maria", "oi")):
@@ -29,27 +28,26 @@ class NamingTests(SynchronousTestCase):
             Refusal(Code.SIMILAR_NAME, "canal", similar="geral"),
         )
 
-    def test_capitals(self):
-        """Only who asks for it is told."""
-        for made, field, known in (
+    def test_name_that_differs_only_in_case_is_refused_only_for_careful_writes(self):
+        for make_request, field, known in (
             (lambda careful: Login("Maria", careful), "user", "maria"),
             (lambda careful: Publish("Maria", "geral", "oi", careful), "user", "maria"),
             (lambda careful: CreateChannel("", "Geral", careful), "canal", "geral"),
         ):
-            self.assertIsNone(self.refused(made(False)))
-            self.assertEqual(self.refused(made(True)), Refusal(Code.SIMILAR_NAME, field, similar=known))
+            self.assertIsNone(self.refused(make_request(False)))
+            self.assertEqual(
+                self.refused(make_request(True)), Refusal(Code.SIMILAR_NAME, field, similar=known)
+            )
 
-    def test_nothing(self):
+    def test_invisible_name_is_refused_as_empty(self):
         refusal = Refusal(Code.INVALID_FIELD, "canal", Reason.EMPTY)
         self.assertEqual(self.refused(CreateChannel("", "\u200b")), refusal)
 
-    def test_others(self):
-        """What exists is used, and what is new is made."""
+    def test_existing_and_clearly_new_names_are_accepted(self):
         for name in ("maria", "josé", "mario"):
             self.assertIsNone(self.refused(Login(name, careful=True)))
 
-    def test_a_missing_receiver(self):
-        """Who asks for it is told which one was probably meant."""
+    def test_careful_write_to_a_misspelled_target_gets_a_suggestion(self):
         for request, refusal in (
             (Publish("maria", "GERAL", "oi", True), Refusal(Code.NO_SUCH_CHANNEL, "canal", similar="geral")),
             (

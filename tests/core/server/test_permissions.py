@@ -1,4 +1,4 @@
-"""Every operation, by every kind of caller, in every state of a channel, against what docs/security.md and docs/protocol.md allow."""
+"""Checks every operation, kind of caller and channel state against docs/security.md and docs/protocol.md."""
 
 from collections.abc import Mapping
 from typing import Any, NamedTuple
@@ -15,12 +15,12 @@ CHANNEL = "sala"
 TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
 FILE, KEY, OTHER_KEY = "f" * 32, "bib_" + "k" * 32, "bib_" + "o" * 32
 
-# Callers. Each name is also that of its user.
+# The kinds of callers. Each kind is also the name of its user.
 
 STRANGER = {"stranger"}
-"""A name without a password."""
+"""A user without a password."""
 ADMINISTRATOR = {"administrator"}
-"""Has no role in the channel."""
+"""An administrator who has no role in the channel."""
 OWNERS = {"owner"} | ADMINISTRATOR
 MODERATORS = {"moderator"} | OWNERS
 SILENCED = {"muted", "banned", "muted_everywhere"}
@@ -29,9 +29,9 @@ MEMBERS = {"owner", "moderator", "member"} | SILENCED
 ACCOUNTS = MEMBERS | ADMINISTRATOR | {"outsider", "former_member"}
 PEOPLE = ACCOUNTS | STRANGER
 WEBHOOK, LEGACY = {"webhook"}, {"legacy_webhook"}
-"""The key of the channel's webhook; a member's token with the device ``webhook``."""
+"""Callers who use the key of the channel's webhook, or a member's token with the device ``webhook``."""
 IMPOSTORS = {"no_token", "made_up_token", "revoked_token"}
-"""They use the owner's name."""
+"""Callers who claim the owner's name without a valid token."""
 CALLERS = PEOPLE | WEBHOOK | LEGACY | IMPOSTORS
 NOBODY: set[str] = set()
 
@@ -43,7 +43,7 @@ STATES = {
     "accounts": ({"setting": "politica", "value": "contas"},),
     "invite": ({"setting": "politica", "value": "convite"},),
 }
-"""The settings that lead to each state.  The last two are a public channel on a board with that policy."""
+"""The settings that produce each state. "accounts" and "invite" are a public channel on a board with that policy."""
 STATES["private_archived"] = STATES["private"] + STATES["archived"]
 STATES["ownerless_archived"] = STATES["ownerless"] + STATES["archived"]
 STATES["deleted"] = (*STATES["private"], {"setting": "removido", "value": True, "channel": CHANNEL})
@@ -52,30 +52,30 @@ Allowed = Mapping[str, set[str]]
 
 
 def allow(usually: set[str], **exceptions: set[str]) -> Allowed:
-    """Who may do something, by state."""
+    """Return the allowed callers for each state: ``usually``, unless the state has an exception."""
     assert set(exceptions) <= set(STATES)
     return dict.fromkeys(STATES, usually) | exceptions
 
 
 def in_channel(usually: set[str], **exceptions: set[str]) -> Allowed:
-    """The same for an operation that needs the channel to exist."""
+    """Return the allowed callers for an operation that needs the channel to exist."""
     return allow(usually, deleted=NOBODY, **exceptions)
 
 
 def writing(usually: set[str], **exceptions: set[str]) -> Allowed:
-    """The same for an operation that an archived channel refuses."""
+    """Return the allowed callers for an operation that is refused in an archived channel."""
     return in_channel(
         usually, archived=NOBODY, private_archived=NOBODY, ownerless_archived=NOBODY, **exceptions
     )
 
 
 def named(callers: set[str]) -> Allowed:
-    """The same for a write outside the channel."""
+    """Return the allowed callers for a write that does not involve the channel."""
     return allow(callers, accounts=callers - STRANGER, invite=callers - STRANGER)
 
 
 ANONYMOUS = {"no_token"}
-"""Without a token, a read is a stranger's, whatever name it has."""
+"""A read without a token has a stranger's permissions, whatever name it claims."""
 READERS = PEOPLE | ANONYMOUS
 WRITERS = PEOPLE - SILENCED
 INSIDERS = (MEMBERS | ADMINISTRATOR) - SILENCED
@@ -90,10 +90,11 @@ ADMINISTER = allow(ADMINISTRATOR)
 
 
 class Row(NamedTuple):
-    """An attempt, and who may succeed in it.
+    """A request, and the callers for whom it must succeed.
 
-    :param fields: ``...`` stands for something of the caller's own: see `PermissionTests.own`.
-    :param shows: the attempt succeeds only if the reply has this text.
+    :param fields: the request's fields. ``...`` stands for a value that depends on the caller: see
+        `PermissionTests.own`.
+    :param shows: a text that the reply must contain to count as a success.
     """
 
     operation: str
@@ -181,17 +182,17 @@ REFUSALS = {"nao_autorizado", "sem_permissao", "silenciado", "canal_inexistente"
 
 
 class TableTests(SynchronousTestCase):
-    def test_every_operation_has_a_row(self):
+    def test_permission_table_covers_every_operation(self):
         operations = {operation.names[1] for operation in BY_NAME.values()}
         self.assertEqual({row.operation for row in TABLE}, operations)
 
-    def test_every_setting_has_a_row(self):
+    def test_permission_table_covers_every_setting(self):
         settings = {name for name, rule in RULES.items() if rule.level is not Level.SERVER}
         self.assertEqual({row.fields["setting"] for row in TABLE if row.operation == "set"}, settings)
 
 
 class PermissionTests(AccountsTestCase):
-    """Has one test for each caller and state."""
+    """Checks the whole table, in one generated test for each caller and state."""
 
     def setUp(self):
         self.cluster = Cluster(7, size=1)
@@ -223,7 +224,7 @@ class PermissionTests(AccountsTestCase):
             credentials = author = {"user": caller, "token": (tokens | {"webhook": KEY}).get(caller)}
         operation = "hook" if caller in WEBHOOK | LEGACY else "publish"
         self.own_seq = self.done(operation, message="meu", secret="s", **HERE, **author)["seq"]
-        self.done("history", **HERE)  # the tables have the posts now, but will lag behind the settings
+        self.done("history", **HERE)  # The tables now have the posts, but will lag behind the settings.
 
         member = {"setting": "papel", "which": caller, "value": "membro"} | HERE
         mute = {"setting": "silenciado", "which": caller, "value": 3600}
@@ -243,7 +244,7 @@ class PermissionTests(AccountsTestCase):
         return credentials
 
     def own(self, field):
-        """The caller's post, or a legacy token that no row needs."""
+        """Return the ``seq`` of the caller's own post, or the id of a spare legacy token."""
         return {"seq": self.own_seq, "webhook": token_id(self.spare_legacy_token)}[field]
 
     def check(self, caller, state):
@@ -268,6 +269,6 @@ for _caller in sorted(CALLERS):
     for _state in STATES:
         setattr(
             PermissionTests,
-            f"test_{_caller}_in_{_state}",
+            f"test_permissions_of_{_caller}_in_state_{_state}_match_the_table",
             lambda self, caller=_caller, state=_state: self.check(caller, state),
         )

@@ -1,9 +1,9 @@
-"""Private texts stay private while a server's tables lag behind its memory, and in the hints of refusals."""
+"""Tests that private texts leak neither from lagging tables nor through the hints in refusals."""
 
-from tests.core.server.test_conversing import PHOTO, ConversingCase
+from tests.core.server.test_conversing import PHOTO, AttachmentTestCase
 
 
-class PrivateChannelCase(ConversingCase):
+class PrivateChannelCase(AttachmentTestCase):
     def setUp(self):
         super().setUp()
         self.owner = {"user": "ana", "token": self.token("ana"), "channel": "chefia"}
@@ -22,10 +22,10 @@ class LaggingTablesTests(PrivateChannelCase):
         self.cluster.run(1)
 
     def assert_never_shown(self, **reader):
-        """Read locally from all servers, for longer than the tables lag."""
+        """Check that no local read from any server shows the text, for longer than the tables lag."""
         end = self.cluster.time + 0.6
         while self.cluster.time < end:
-            asked = [
+            calls = [
                 self.cluster.send(operation, leitura="local", **fields, **reader)
                 for operation, fields in (
                     ("search", {"text": "cofre"}),
@@ -35,26 +35,26 @@ class LaggingTablesTests(PrivateChannelCase):
                 )
                 for _ in self.cluster.servers
             ]
-            self.cluster.until(lambda asked=asked: all(one.reply for one in asked))
-            for one in asked:
-                self.assertNotIn("cofre", str(one.data.get("messages")))
-                self.assertNotIn("partes", one.data)
+            self.cluster.until(lambda calls=calls: all(call.reply for call in calls))
+            for call in calls:
+                self.assertNotIn("cofre", str(call.data.get("messages")))
+                self.assertNotIn("partes", call.data)
 
-    def test_a_deleted_channel(self):
+    def test_local_read_never_shows_posts_of_a_deleted_private_channel(self):
         self.set("removido", True)
         self.assert_never_shown()
 
-    def test_a_deleted_channel_that_is_created_again(self):
+    def test_local_read_never_shows_old_posts_of_a_recreated_channel(self):
         self.set("removido", True)
         self.done("channel", channel="chefia")
         self.assert_never_shown()
 
-    def test_a_post_that_was_deleted_before_the_channel_became_public(self):
+    def test_local_read_never_shows_a_post_deleted_before_its_channel_became_public(self):
         self.done("delete", seq=1, **self.owner)
         self.set("privado", None)
         self.assert_never_shown()
 
-    def test_a_text_that_was_replaced_before_somebody_joined(self):
+    def test_local_read_never_shows_a_new_member_the_text_before_an_edit(self):
         bia = self.token("bia")
         self.done("publish", message="cofre 0815", **self.owner)
         self.done("delete", seq=1, **self.owner)
@@ -63,10 +63,12 @@ class LaggingTablesTests(PrivateChannelCase):
         self.set("papel", "membro", which="bia")
         self.assert_never_shown(token=bia)
 
-    def test_a_channel_that_is_created_and_deleted_during_a_search(self):
+    def test_search_never_shows_a_private_channel_created_and_deleted_while_it_ran(self):
         held = []
         for server in self.cluster.servers:
-            self.patch(server.store, "search", lambda *asked, store=server.store: held.append((store, asked)))
+            self.patch(
+                server.store, "search", lambda *arguments, store=server.store: held.append((store, arguments))
+            )
         search = self.cluster.send("search", text="senha")
         self.cluster.until(lambda: held)
         store, (query, done) = held[0]
@@ -87,7 +89,7 @@ class LaggingTablesTests(PrivateChannelCase):
 
 
 class HintTests(PrivateChannelCase):
-    def test_only_members_see_the_title_and_whether_it_is_archived(self):
+    def test_only_members_see_the_title_and_archived_state_of_a_private_channel(self):
         self.set("titulo", "Demissões")
         self.set("arquivado", True)
         listed = self.done("channels", token=self.owner["token"])
@@ -97,7 +99,7 @@ class HintTests(PrivateChannelCase):
                 {"titulos", "titles", "arquivados", "archived"} & set(self.done("channels", token=token))
             )
 
-    def test_a_refusal_tells_only_members_that_it_is_archived(self):
+    def test_refusal_tells_only_members_that_a_private_channel_is_archived(self):
         self.done("publish", message="oi", **self.owner)
         self.set("arquivado", True)
         stranger = self.owner | {"user": "bia", "token": self.token("bia")}
@@ -106,7 +108,7 @@ class HintTests(PrivateChannelCase):
                 answer = self.ask(operation, message="x", seq=1, emoji="👍", **caller)
                 self.assertEqual((answer["erro"], answer.get("motivo")), ("sem_permissao", reason), operation)
 
-    def test_a_guessed_title_does_not_lead_to_the_channel(self):
+    def test_guessed_title_does_not_reveal_the_name_of_a_private_channel(self):
         self.set("titulo", "Demissões")
         guess = {"channel": "Demissões", "message": "oi", "text": "oi", "conferir": True}
         for operation in ("history", "search", "settings", "publish", "channel", "webhooks"):

@@ -4,7 +4,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.outcome import Post, StreamKind
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.limits import HEADS_PER_FRAME_MAX
-from bulletin.core.server.publisher import BEACON, HEADS_MAX, RECENT, Publisher
+from bulletin.core.server.publisher import BEACON_INTERVAL_SECONDS, HEADS_MAX, RECENT_HEAD_SECONDS, Publisher
 from bulletin.core.wire.publications import Election, Head, Heads, Publication, Published, read
 
 POST = Post(
@@ -29,12 +29,12 @@ class PublisherTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.publisher = Publisher(LamportClock())
 
-    def take(self) -> list[Publication]:
-        return [read(*frames) for frames in self.publisher.take()]
+    def drain(self) -> list[Publication]:
+        return [read(*frames) for frames in self.publisher.drain()]
 
-    def test_a_post_is_published_under_its_stream(self) -> None:
+    def test_post_is_published_with_its_stream_as_the_topic(self) -> None:
         self.publisher.publish(POST, Instant(1.0, 1.0))
-        ((topic, body),) = self.publisher.take()
+        ((topic, body),) = self.publisher.drain()
         self.assertEqual(topic, b"geral")
         published = read(topic, body)
         assert isinstance(published, Published)
@@ -42,68 +42,68 @@ class PublisherTests(SynchronousTestCase):
         self.assertIn(b"service", body)
         self.assertEqual(self.publisher.published, 1)
 
-    def test_of_what_not_everybody_may_read_only_the_number_is_published(self) -> None:
+    def test_only_the_seq_of_a_restricted_post_is_published(self) -> None:
         self.publisher.publish(POST, Instant(1.0, 1.0), secret=True)
-        (heads,) = self.take()
+        (heads,) = self.drain()
         assert isinstance(heads, Heads)
         self.assertEqual([(head.stream, head.seq) for head in heads.heads], [("geral", 3)])
 
-    def test_nothing_is_published_while_nobody_subscribes(self) -> None:
+    def test_nothing_is_published_without_subscribers(self) -> None:
         self.publisher.wanted = False
         self.publisher.publish(POST, Instant(1.0, 1.0))
-        self.publisher.changed(POST, Instant(10.0, 0.0))
+        self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.tick(Instant(10.0, 0.0), leads=True)
-        self.assertEqual(self.take(), [])
+        self.assertEqual(self.drain(), [])
         self.publisher.wanted = True
-        self.publisher.tick(Instant(10.0 + BEACON, 0.0), leads=True)
-        self.assertEqual([type(each) for each in self.take()], [Heads])
+        self.publisher.tick(Instant(10.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
+        self.assertEqual([type(each) for each in self.drain()], [Heads])
 
-    def test_flat(self) -> None:
+    def test_flat_publication_has_no_service_envelope(self) -> None:
         self.publisher = Publisher(LamportClock(), flat_only=True)
         self.publisher.publish(POST, Instant(1.0, 1.0))
-        ((_, body),) = self.publisher.take()
+        ((_, body),) = self.publisher.drain()
         self.assertNotIn(b"service", body)
 
-    def test_a_new_leader_announces_itself(self) -> None:
-        self.publisher.elected("alfa", Instant(0.0, 5.0))
-        self.assertEqual(self.take(), [Election("alfa", 1, 5.0)])
+    def test_new_leader_announces_itself(self) -> None:
+        self.publisher.publish_election("alfa", Instant(0.0, 5.0))
+        self.assertEqual(self.drain(), [Election("alfa", 1, 5.0)])
 
-    def test_a_new_leader_tells_once_what_changed_while_nobody_led(self) -> None:
-        """As after the crash of a leader whose lease in etcd lasts for long."""
-        self.publisher.changed(POST, Instant(10.0, 0.0))
+    def test_new_leader_publishes_once_the_heads_that_changed_during_the_failover(self) -> None:
+        """A failover is this slow if the crashed leader had a long lease in etcd."""
+        self.publisher.record_head(POST, Instant(10.0, 0.0))
         for seconds in (11.0, 15.0, 25.0):
             self.publisher.tick(Instant(seconds, 0.0), leads=False)
-        self.assertEqual(self.take(), [])
+        self.assertEqual(self.drain(), [])
         self.publisher.tick(Instant(30.0, 7.0), leads=True)
-        self.assertEqual(self.take(), [Heads((Head(StreamKind.CHANNEL, "geral", 3),), 1, 7.0)])
-        self.publisher.tick(Instant(30.0 + BEACON, 7.0), leads=True)
-        self.assertEqual(self.take(), [])
+        self.assertEqual(self.drain(), [Heads((Head(StreamKind.CHANNEL, "geral", 3),), 1, 7.0)])
+        self.publisher.tick(Instant(30.0 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
+        self.assertEqual(self.drain(), [])
 
-    def test_the_leader_tells_heads_that_changed_lately(self) -> None:
-        self.publisher.changed(POST, Instant(10.0, 0.0))
-        self.publisher.changed(attrs.evolve(POST, seq=4), Instant(10.5, 0.0))
+    def test_leader_repeats_recently_changed_heads_until_they_expire(self) -> None:
+        self.publisher.record_head(POST, Instant(10.0, 0.0))
+        self.publisher.record_head(attrs.evolve(POST, seq=4), Instant(10.5, 0.0))
         self.publisher.tick(Instant(10.5, 7.0), leads=True)
         heads = Heads((Head(StreamKind.CHANNEL, "geral", 4),), 1, 7.0)
-        self.assertEqual(self.take(), [heads])
-        self.publisher.tick(Instant(10.5 + BEACON / 2, 7.0), leads=True)
-        self.assertEqual(self.take(), [])
-        self.publisher.tick(Instant(10.5 + BEACON, 7.0), leads=True)
-        self.assertEqual(self.take(), [attrs.evolve(heads, clock=2)])
-        self.publisher.tick(Instant(10.5 + RECENT, 7.0), leads=True)
-        self.assertEqual(self.take(), [])
+        self.assertEqual(self.drain(), [heads])
+        self.publisher.tick(Instant(10.5 + BEACON_INTERVAL_SECONDS / 2, 7.0), leads=True)
+        self.assertEqual(self.drain(), [])
+        self.publisher.tick(Instant(10.5 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
+        self.assertEqual(self.drain(), [attrs.evolve(heads, clock=2)])
+        self.publisher.tick(Instant(10.5 + RECENT_HEAD_SECONDS, 7.0), leads=True)
+        self.assertEqual(self.drain(), [])
 
-    def test_others_keep_them_in_case_they_come_to_lead(self) -> None:
-        self.publisher.changed(POST, Instant(10.0, 0.0))
+    def test_follower_remembers_changed_heads_in_case_it_becomes_the_leader(self) -> None:
+        self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.tick(Instant(11.0, 0.0), leads=False)
-        self.assertEqual(self.take(), [])
-        self.publisher.tick(Instant(11.0 + BEACON, 0.0), leads=True)
-        self.assertEqual(len(self.take()), 1)
+        self.assertEqual(self.drain(), [])
+        self.publisher.tick(Instant(11.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
+        self.assertEqual(len(self.drain()), 1)
 
-    def test_many_heads_come_in_chunks_and_are_bounded(self) -> None:
+    def test_heads_are_limited_in_number_and_split_across_frames(self) -> None:
         for number in range(HEADS_MAX + 10):
-            self.publisher.changed(attrs.evolve(POST, stream=f"c{number}"), Instant(0.0, 0.0))
+            self.publisher.record_head(attrs.evolve(POST, stream=f"c{number}"), Instant(0.0, 0.0))
         self.publisher.tick(Instant(1.0, 0.0), leads=True)
-        frames = self.take()
+        frames = self.drain()
         self.assertEqual(len(frames), HEADS_MAX // HEADS_PER_FRAME_MAX)
-        told = [head.stream for frame in frames if isinstance(frame, Heads) for head in frame.heads]
-        self.assertEqual((len(told), told[0]), (HEADS_MAX, "c10"))
+        streams = [head.stream for frame in frames if isinstance(frame, Heads) for head in frame.heads]
+        self.assertEqual((len(streams), streams[0]), (HEADS_MAX, "c10"))

@@ -5,12 +5,12 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server import reads as module
-from bulletin.core.server.reads import ANSWERED_MAX, Reads
+from bulletin.core.server.reads import READ_BATCH_MAX, Reads
 from bulletin.core.server.steps import Read, Request
 from bulletin.core.wire.replies import ChannelNames, Result, UserNames
 from bulletin.core.wire.requests import History, ListChannels, ListUsers, Query, ReadLevel
 from tests.core.board.scripts import Driver, create, login
-from tests.core.server.fakes import Log, at, request
+from tests.core.server.fakes import FakeLog, at, request
 
 FRESH, LOCAL = ReadLevel.LINEARIZABLE, ReadLevel.LOCAL
 PAGE = Page((), more=False)
@@ -23,7 +23,7 @@ def history(stream: str, partner: str | None = None, level: ReadLevel = FRESH) -
 
 class ReadsTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.log = Log()
+        self.log = FakeLog()
         board = Board.empty(9, 9)
         Driver(board).entry(login("1", "ana"), login("2", "bia"), create("3", "#geral"))
         self.finished: list[tuple[Request, Result | Refusal]] = []
@@ -43,8 +43,8 @@ class ReadsTests(SynchronousTestCase):
 
     def test_all_reads_of_a_turn_share_a_barrier(self) -> None:
         self.begin(ListUsers(FRESH), ListChannels(FRESH), ListUsers(FRESH, "ana"))
-        self.reads.ask()
-        self.reads.ask()
+        self.reads.request_barrier()
+        self.reads.request_barrier()
         self.assertEqual(len(self.log.barriers), 1)
         self.reads.advance(9, 0)
         self.assertEqual(self.results(), [], "the barrier has not passed")
@@ -62,13 +62,13 @@ class ReadsTests(SynchronousTestCase):
         )
         self.assertEqual(len(self.reads), 0)
 
-    def test_later_reads_gather_for_the_next_barrier(self) -> None:
+    def test_reads_that_arrive_during_a_barrier_share_the_next_one(self) -> None:
         for _ in range(3):
             self.begin(ListUsers(FRESH))
-            self.reads.ask()
+            self.reads.request_barrier()
         self.assertEqual(len(self.log.barriers), 1)
         self.pass_barrier(1)
-        self.reads.ask()
+        self.reads.request_barrier()
         self.assertEqual(len(self.log.barriers), 2)
         self.reads.advance(1, 1)
         self.assertEqual(len(self.results()), 1)
@@ -76,10 +76,10 @@ class ReadsTests(SynchronousTestCase):
         self.reads.advance(1, 1)
         self.assertEqual(len(self.results()), 2)
 
-    def test_a_page_waits_for_the_tables_too(self) -> None:
-        """Otherwise it could lack posts of a name that the memory has."""
+    def test_page_read_waits_until_the_tables_have_caught_up(self) -> None:
+        """Otherwise the page could lack posts of a stream that is known in memory."""
         self.begin(history("#geral"), history("bia", "ana"))
-        self.reads.ask()
+        self.reads.request_barrier()
         self.pass_barrier(8)
         self.assertEqual(self.reads.advance(10, 9), [])
         self.assertTrue(self.reads.waits_for_tables)
@@ -91,9 +91,9 @@ class ReadsTests(SynchronousTestCase):
         self.assertEqual(self.results(), [PAGE])
         self.assertEqual(len(self.reads), 1)
 
-    def test_what_does_not_exist(self) -> None:
+    def test_unknown_stream_is_refused_only_after_the_barrier(self) -> None:
         self.begin(history("#nada"), history("nada"), history("ana", "nada"), history("Ana"))
-        self.reads.ask()
+        self.reads.request_barrier()
         self.assertEqual(self.results(), [], "it may exist by then")
         self.pass_barrier(1)
         self.reads.advance(1, 1)
@@ -107,70 +107,70 @@ class ReadsTests(SynchronousTestCase):
             ],
         )
 
-    def test_local_reads_wait_for_nothing(self) -> None:
+    def test_local_reads_need_no_barrier(self) -> None:
         self.begin(ListUsers(LOCAL), history("#geral", level=LOCAL), history("#nada", level=LOCAL))
         self.assertEqual(len(self.reads.advance(9, 0)), 1)
         self.assertEqual(len(self.results()), 2)
-        self.reads.ask()
+        self.reads.request_barrier()
         self.assertEqual(self.log.barriers, [])
 
-    def test_a_name_that_is_too_new_for_a_local_read_is_looked_up_after_a_barrier(self) -> None:
+    def test_local_read_of_an_unknown_name_is_retried_after_a_barrier(self) -> None:
         self.log.leader = b"leader"
         self.begin(history("#nada", level=LOCAL))
         self.reads.advance(9, 0)
-        self.assertEqual((self.results(), self.reads.more), ([], True))
-        self.reads.ask()
+        self.assertEqual((self.results(), self.reads.needs_turn), ([], True))
+        self.reads.request_barrier()
         self.pass_barrier(10)
         self.reads.advance(9, 0)
         self.assertEqual(self.results(), [])
         self.reads.advance(10, 0)
         self.assertEqual(self.results(), [Refusal(Code.NO_SUCH_CHANNEL, "canal")])
 
-    def test_only_so_many_pages_are_read_at_once(self) -> None:
-        self.begin(*[history("#geral", level=LOCAL)] * (ANSWERED_MAX + 2))
+    def test_concurrent_page_reads_are_limited(self) -> None:
+        self.begin(*[history("#geral", level=LOCAL)] * (READ_BATCH_MAX + 2))
         pages = self.reads.advance(0, 0)
-        self.assertEqual((len(pages), self.reads.advance(0, 0)), (ANSWERED_MAX, []))
+        self.assertEqual((len(pages), self.reads.advance(0, 0)), (READ_BATCH_MAX, []))
         self.reads.page_read(pages[0][0], PAGE)
         self.assertEqual(len(self.reads.advance(0, 0)), 1)
 
-    def test_a_turn_answers_its_share_of_long_lists(self) -> None:
-        self.patch(module, "ANSWERED_MAX", 3)
+    def test_lists_answered_per_turn_are_limited(self) -> None:
+        self.patch(module, "READ_BATCH_MAX", 3)
         self.begin(*[ListUsers(LOCAL)] * 5)
         counts = []
-        while not counts or self.reads.more:
+        while not counts or self.reads.needs_turn:
             self.reads.advance(0, 0)
             counts.append(len(self.results()))
         self.assertEqual(counts, [3, 2])
 
-    def test_bound(self) -> None:
+    def test_reads_beyond_the_limit_are_refused_as_overloaded(self) -> None:
         self.patch(module, "READS_MAX", 2)
         self.begin(ListUsers(FRESH), ListUsers(FRESH))
         self.begin(ListUsers(FRESH))
         self.assertEqual(self.results(), [Refusal(Code.OVERLOADED)])
 
-    def test_what_is_overdue_is_refused_wherever_it_waits_and_definitely(self) -> None:
+    def test_overdue_read_gets_a_definite_refusal_at_every_stage(self) -> None:
         self.begin(ListUsers(FRESH), deadline=1.0)
-        self.reads.ask()
+        self.reads.request_barrier()
         self.pass_barrier(5)
         self.begin(history("#geral"), deadline=1.0)
-        self.reads.ask()
+        self.reads.request_barrier()
         self.pass_barrier(1)
         self.reads.advance(1, 0)
         self.begin(ListUsers(FRESH), deadline=1.0)
-        self.reads.ask()
+        self.reads.request_barrier()
         self.begin(ListUsers(FRESH), deadline=1.0)
         self.begin(ListUsers(FRESH), deadline=2.0)
         self.reads.expire(at(1.0), leaderless=False)
         self.assertEqual(self.results(), [Refusal(Code.TIMED_OUT, definite=True)] * 4)
         self.assertEqual(len(self.reads), 1)
 
-    def test_a_late_barrier_counts_only_for_the_reads_that_asked_for_it(self) -> None:
+    def test_late_barrier_applies_only_to_the_reads_that_requested_it(self) -> None:
         self.begin(ListUsers(FRESH), deadline=1.0)
-        self.reads.ask()
+        self.reads.request_barrier()
         self.reads.expire(at(1.0), leaderless=False)
         self.results()
         self.begin(ListUsers(FRESH))
-        self.reads.ask()
+        self.reads.request_barrier()
         first, second = self.log.barriers
         first(1)
         self.reads.advance(1, 1)
@@ -179,9 +179,9 @@ class ReadsTests(SynchronousTestCase):
         self.reads.advance(2, 2)
         self.assertEqual(len(self.results()), 1)
 
-    def test_without_a_leader_for_long_what_waits_for_a_barrier_is_refused(self) -> None:
+    def test_reads_that_need_a_barrier_are_refused_after_a_long_time_without_a_leader(self) -> None:
         self.begin(ListUsers(FRESH))
-        self.reads.ask()
+        self.reads.request_barrier()
         self.begin(ListUsers(FRESH), history("#geral", level=LOCAL))
         self.reads.expire(at(0.1), leaderless=True)
         self.assertEqual(self.results(), [Refusal(Code.NO_LEADER, definite=True)] * 2)

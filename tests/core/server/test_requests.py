@@ -1,4 +1,4 @@
-"""What a server makes of a request: the steps are carried out by hand."""
+"""Tests of the steps that a server derives from a request. The tests run the steps themselves."""
 
 from random import Random
 from typing import Any
@@ -14,8 +14,8 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.passwords import derive_at_once
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.requests import (
-    REQUEST_SECONDS,
-    SALTS_AT_ONCE,
+    REQUEST_TIMEOUT_SECONDS,
+    SALTS_PER_BATCH,
     Requests,
 )
 from bulletin.core.server.steps import Derive, Propose, Read, Request
@@ -50,10 +50,10 @@ class RequestsTests(SynchronousTestCase):
         assert isinstance(step, Propose), step
         return decode(step.command)
 
-    def test_each_write_is_a_command(self) -> None:
-        entered = self.command("login", user="ana")
+    def test_each_plain_write_becomes_one_command(self) -> None:
+        logged_in = self.command("login", user="ana")
         self.assertEqual(
-            (entered.kind, entered.user, entered.target, entered.message), (Kind.LOGIN, "ana", "", "")
+            (logged_in.kind, logged_in.user, logged_in.target, logged_in.message), (Kind.LOGIN, "ana", "", "")
         )
         channel = self.command("channel", canal="turma", user="ana")
         self.assertEqual((channel.kind, channel.user, channel.target), (Kind.CREATE_CHANNEL, "ana", "turma"))
@@ -64,43 +64,42 @@ class RequestsTests(SynchronousTestCase):
         private = self.command("message", src="ana", dst="bia", message="psst")
         self.assertEqual((private.kind, private.user, private.target), (Kind.SEND, "ana", "bia"))
 
-    def test_queries_are_read(self) -> None:
+    def test_queries_become_read_steps(self) -> None:
         for service, data, kind in (("users", {}, ListUsers), ("history", {"canal": "geral"}, History)):
             step = self.first(service, **data)
             assert isinstance(step, Read)
             self.assertIsInstance(step.query, kind)
 
-    def test_a_login_with_a_password(self) -> None:
-        """The steps of a name that had none: its key is derived, and goes into the log."""
+    def test_first_password_login_derives_a_key_proposes_it_and_returns_a_token(self) -> None:
         request = self.open("login", user="ana", password="segredo")
         derive = self.requests.begin(request, NOW)
         assert isinstance(derive, Derive)
         keys: list[bytes | None] = []
         derive_at_once(derive.password.encode(), derive.salt, keys.append)
-        propose = self.requests.go_on(request, keys[0])
+        propose = self.requests.resume(request, keys[0])
         assert isinstance(propose, Propose)
         self.assertEqual(decode(propose.command).kind, Kind.LOGIN)
-        result = self.requests.go_on(request, LoggedIn(existing=True))
+        result = self.requests.resume(request, LoggedIn(existing=True))
         assert isinstance(result, LoggedIn)
         self.assertTrue(result.token)
 
-    def test_the_requests_own_id_counts_within_its_user_else_the_brokers_in_a_scope_of_its_own(self) -> None:
+    def test_operation_id_is_scoped_to_the_user_or_falls_back_to_the_broker_id(self) -> None:
         own = self.command("publish", user="ana", canal="geral", message="oi", id="x")
         self.assertEqual(own.operation, OperationId(Scope.USER, "ana", "x"))
         other = self.command("publish", user="ana", canal="geral", message="oi")
         self.assertEqual(other.operation, OperationId(Scope.BROKER, "", BROKER_ID.hex()))
 
-    def test_stamps(self) -> None:
+    def test_command_is_stamped_with_the_lamport_clock_and_the_synchronized_time(self) -> None:
         first = self.command("publish", user="ana", canal="geral", message="oi", clock=200)
         self.assertEqual((first.clock, first.time, first.bound), (201, NOW.wall + 5.0, None))
         second = self.command("publish", user="ana", canal="geral", message="oi", clock=None)
         self.assertEqual(second.clock, 202)
 
     def test_salts_are_never_used_twice(self) -> None:
-        salts = {self.command("login", user="ana").salt for _ in range(3 * SALTS_AT_ONCE)}
-        self.assertEqual(len(salts), 3 * SALTS_AT_ONCE)
+        salts = {self.command("login", user="ana").salt for _ in range(3 * SALTS_PER_BATCH)}
+        self.assertEqual(len(salts), 3 * SALTS_PER_BATCH)
 
-    def test_the_senders_time_or_the_boards(self) -> None:
+    def test_command_uses_the_client_timestamp_if_valid_and_the_board_time_otherwise(self) -> None:
         sent = self.command("login", user="ana", timestamp=12.5)
         self.assertEqual((sent.timestamp, sent.sent), (12.5, None))
         whole = self.command("login", user="ana", timestamp=12)
@@ -109,21 +108,21 @@ class RequestsTests(SynchronousTestCase):
             command = self.command("login", user="ana", timestamp=strange)
             self.assertEqual(command.timestamp, NOW.wall + 5.0)
 
-    def test_what_is_refused_moves_no_clock(self) -> None:
+    def test_refused_request_does_not_advance_the_lamport_clock(self) -> None:
         refused = self.first("publish", user="ana", canal="geral", message="oi", clock=-1)
         assert isinstance(refused, Refusal)
         self.assertEqual(refused.code, Code.INVALID_CLOCK)
         self.assertEqual(self.lamport.value, 100)
 
-    def test_deadlines(self) -> None:
-        self.assertEqual(self.open("users", left=4400).deadline, NOW.monotonic + REQUEST_SECONDS)
+    def test_deadline_is_the_earlier_of_the_server_timeout_and_the_broker_deadline(self) -> None:
+        self.assertEqual(self.open("users", left=4400).deadline, NOW.monotonic + REQUEST_TIMEOUT_SECONDS)
         self.assertAlmostEqual(self.open("users", left=1100).deadline, NOW.monotonic + 1.0)
         self.assertLessEqual(self.open("users", left=0).deadline, NOW.monotonic)
 
-    def test_a_refusal_is_definite_on_the_first_attempt_only(self) -> None:
+    def test_refusal_of_a_write_is_definite_only_on_the_first_attempt(self) -> None:
         first, second = self.open("login", user="ana"), self.open("login", attempt=2, user="ana")
         self.assertTrue(first.refusal(Code.NO_LEADER).definite)
-        self.assertFalse(first.refusal(Code.NO_LEADER, harmless=False).definite)
+        self.assertFalse(first.refusal(Code.NO_LEADER, had_no_effect=False).definite)
         self.assertFalse(second.refusal(Code.NO_LEADER).definite)
 
     @settings(deadline=None, max_examples=150, derandomize=True)
@@ -134,7 +133,7 @@ class RequestsTests(SynchronousTestCase):
             st.none() | st.integers(-(2**63), 2**64 - 1) | st.floats() | st.text(max_size=70) | st.booleans(),
         ),
     )
-    def test_what_is_proposed_can_be_read_from_the_log(self, service: str, data: dict[str, Any]) -> None:
+    def test_every_proposed_command_can_be_decoded(self, service: str, data: dict[str, Any]) -> None:
         step = self.first(service, **data)
         if isinstance(step, Propose):
             decode(step.command)

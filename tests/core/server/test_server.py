@@ -1,9 +1,9 @@
-"""One server alone, and what it does when it stands still, is congested, or drains."""
+"""Tests of a single server that is paused, congested or draining."""
 
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.server.brokers import PATIENCE
+from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS
 from bulletin.core.server.replica import BACKLOG_BYTES_MAX
 from bulletin.core.wire.broker import (
     LATER,
@@ -27,8 +27,8 @@ class ServerTests(SynchronousTestCase):
         self.cluster.form()
         (self.server,) = self.cluster.servers
         self.core = self.server.core
-        self.told: list[ToBroker] = []
-        self.patch(self.cluster, "to_broker", lambda server, frame: self.told.append(TO_BROKER.decode(frame)))
+        self.sent: list[ToBroker] = []
+        self.patch(self.cluster, "to_broker", lambda server, frame: self.sent.append(TO_BROKER.decode(frame)))
         self.number = 0
 
     def request(self, service: str = "login", attempt: int = 1, left: int = 4000, **data: object) -> Request:
@@ -41,84 +41,84 @@ class ServerTests(SynchronousTestCase):
         self.server.input(self.core.from_broker, 0, [TO_SERVER.encode(message)])
 
     def congest(self, waiting: int) -> None:
-        """So many bytes wait for the disk."""
+        """Set the number of bytes that are waiting to be written to disk."""
         self.server.store.backlog = waiting
 
     def replies(self) -> list[Reply]:
-        return [reply for message in self.told if isinstance(message, Replies) for reply in message.replies]
+        return [reply for message in self.sent if isinstance(message, Replies) for reply in message.replies]
 
     def accepts(self) -> list[bool]:
-        """Whether it took requests, by each heartbeat."""
-        return [message.accepts for message in self.told if isinstance(message, ServerHeartbeat)]
+        """Return for each heartbeat whether the server accepted requests."""
+        return [message.accepts for message in self.sent if isinstance(message, ServerHeartbeat)]
 
     def code(self, reply: Reply) -> tuple[str, bool]:
         data = msgpack.unpackb(reply.body)["data"]
         return data["erro"], data["definitivo"]
 
-    def test_a_full_disk_says_nothing_of_an_earlier_attempt(self) -> None:
-        """That one may have reached the log through another server."""
+    def test_disk_full_refusal_is_definite_only_on_the_first_attempt(self) -> None:
+        """An earlier attempt may have reached the log through another server."""
         self.core.measured(0, 0)
         self.deliver(self.request(attempt=1), self.request(attempt=2))
         self.cluster.run(0.1)
         self.assertEqual([*map(self.code, self.replies())], [("disco_cheio", True), ("disco_cheio", False)])
 
-    def test_an_earlier_attempt_that_comes_late_changes_nothing(self) -> None:
+    def test_reply_carries_the_latest_attempt_even_if_an_earlier_one_arrives_late(self) -> None:
         """The broker drops refusals of any attempt but the last."""
         request = self.request("publish", attempt=2, user="ana", channel="none", message="oi")
         self.deliver(request, request._replace(attempt=1))
         self.cluster.run(0.1)
         self.assertEqual([(reply.result, reply.attempt) for reply in self.replies()], [(REFUSAL, 2)])
 
-    def test_what_one_turn_brought_is_one_entry_and_one_message(self) -> None:
+    def test_requests_of_one_turn_share_one_log_entry_and_one_reply_message(self) -> None:
         before = self.server.replica.applied
         requests = [self.request(user=f"u{number}") for number in range(20)]
         self.deliver(*requests)
         self.cluster.run(0.5)
-        messages = [message for message in self.told if isinstance(message, Replies)]
+        messages = [message for message in self.sent if isinstance(message, Replies)]
         self.assertEqual([len(message.replies) for message in messages], [20])
         self.assertEqual([reply.id for reply in messages[0].replies], [request.id for request in requests])
         self.assertEqual(self.server.replica.applied, before + 1)
 
-    def test_many_lists_do_not_wait_for_the_clock(self) -> None:
+    def test_many_list_requests_are_answered_without_waiting_for_ticks(self) -> None:
         self.deliver(*[self.request("users", leitura="local") for _ in range(100)])
         self.cluster.run(0.1)
         self.assertEqual([reply.result for reply in self.replies()], [SUCCESS] * 100)
 
-    def test_a_claim_of_replication_is_refused_and_told_in_the_log(self) -> None:
+    def test_request_with_the_replicado_field_is_logged(self) -> None:
         body = msgpack.packb({"service": "login", "data": {"user": "ana"}, "replicado": True})
         self.deliver(Request(self.cluster.prefix + bytes(8), 1, 4000, body))
         self.cluster.run(0.1)
         self.assertIn("replicado", self.server.events[-1])
 
     def test_requests_of_an_earlier_session_are_dropped(self) -> None:
-        self.core.brokers.renew()
+        self.core.brokers.renew_session()
         self.deliver(self.request(), session=self.core.brokers.session - 1)
         self.cluster.run(0.5)
         self.assertEqual((self.replies(), self.core.counters.dropped["requests"]), ([], 1))
 
-    def test_standing_still_begins_a_new_session_before_anything_that_waited_is_looked_at(self) -> None:
+    def test_long_pause_starts_a_new_session_before_queued_requests_are_handled(self) -> None:
         session = self.core.brokers.session
         self.server.pause()
-        self.cluster.run(PATIENCE + 0.1)
+        self.cluster.run(PAUSE_TIMEOUT_SECONDS + 0.1)
         self.deliver(self.request())
         self.server.resume()
         self.cluster.run(0.5)
         self.assertEqual(self.replies(), [])
         self.assertEqual(self.core.brokers.session, session + 1)
-        first = self.told[0]
+        first = self.sent[0]
         assert isinstance(first, ServerHeartbeat)
         self.assertEqual((first.session, first.accepts), (session + 1, True))
         self.deliver(self.request())
         self.cluster.run(0.5)
         self.assertEqual([reply.result for reply in self.replies()], [SUCCESS])
 
-    def test_standing_still_while_it_takes_nothing_begins_a_new_session_too(self) -> None:
-        """What was on its way when the server turned away is somebody else's by the time that it takes requests again."""
+    def test_long_pause_starts_a_new_session_even_while_no_requests_are_accepted(self) -> None:
+        """The requests that were in transit have been reassigned by the time the server accepts requests again."""
         session = self.core.brokers.session
         self.congest(BACKLOG_BYTES_MAX + 1)
         self.cluster.run(0.2)
         self.server.pause()
-        self.cluster.run(PATIENCE + 0.1)
+        self.cluster.run(PAUSE_TIMEOUT_SECONDS + 0.1)
         self.congest(0)
         self.server.input(self.core.tick)
         self.deliver(self.request(), session=session)
@@ -127,27 +127,27 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.5)
         self.assertEqual((self.replies(), self.core.counters.dropped["requests"]), ([], 1))
 
-    def test_an_administrator_is_answered_after_a_pause_too(self) -> None:
-        """No other server has these requests."""
+    def test_administrator_requests_are_answered_after_a_long_pause(self) -> None:
+        """No other server could answer them."""
         replies: list[bytes] = []
         for service, data in (("users", {}), ("set", {"setting": "politica", "value": "aberto"})):
             body = msgpack.packb({"service": service, "data": data})
             self.server.input(self.core.ask, body, replies.append)
         self.server.pause()
-        self.cluster.run(PATIENCE + 0.1)
+        self.cluster.run(PAUSE_TIMEOUT_SECONDS + 0.1)
         self.server.resume()
         self.cluster.run(0.5)
         self.assertEqual(len(replies), 2)
 
-    def test_a_shorter_pause_does_not(self) -> None:
+    def test_short_pause_keeps_the_session(self) -> None:
         session = self.core.brokers.session
         self.server.pause()
-        self.cluster.run(PATIENCE - 0.1)
+        self.cluster.run(PAUSE_TIMEOUT_SECONDS - 0.1)
         self.server.resume()
         self.cluster.run(0.2)
         self.assertEqual(self.core.brokers.session, session)
 
-    def test_a_congested_disk_turns_requests_away_until_it_is_better(self) -> None:
+    def test_requests_are_handed_back_while_the_disk_is_congested(self) -> None:
         self.congest(BACKLOG_BYTES_MAX + 1)
         self.cluster.run(0.3)
         self.assertIn(False, self.accepts())
@@ -158,11 +158,11 @@ class ServerTests(SynchronousTestCase):
         self.assertEqual((second.result, self.code(second)), (LATER, ("sem_servidores", False)))
         self.assertIn("disk", self.core.unready() or "")
         self.congest(0)
-        self.told.clear()
+        self.sent.clear()
         self.cluster.run(0.3)
         self.assertIn(True, self.accepts())
 
-    def test_draining(self) -> None:
+    def test_draining_server_finishes_open_requests_and_hands_back_new_ones(self) -> None:
         self.deliver(self.request())
         self.server.input(self.core.drain)
         self.assertFalse(self.core.is_drained(self.cluster.now))
@@ -172,7 +172,7 @@ class ServerTests(SynchronousTestCase):
         self.assertFalse(self.accepts()[0])
         self.assertTrue(self.core.is_drained(self.cluster.now))
 
-    def test_what_has_no_time_left_is_handed_back(self) -> None:
+    def test_request_without_time_left_is_handed_back(self) -> None:
         self.deliver(self.request(left=50), self.request("users", left=50, leitura="local"))
         self.cluster.run(0.2)
         self.assertEqual(
@@ -180,7 +180,7 @@ class ServerTests(SynchronousTestCase):
             [(LATER, ("tempo_esgotado", True))] * 2,
         )
 
-    def test_a_refused_request_is_refused_for_good(self) -> None:
+    def test_invalid_request_gets_a_definite_refusal_on_any_attempt(self) -> None:
         self.deliver(self.request(attempt=3, user=""))
         self.cluster.run(0.2)
         (reply,) = self.replies()

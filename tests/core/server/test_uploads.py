@@ -1,14 +1,14 @@
-"""Cancelled and abandoned uploads give their space back, on a whole board in memory."""
+"""Tests that cancelled and abandoned uploads release their quota, on an in-memory board."""
 
 from bulletin.core.board import changes
-from tests.core.server.test_conversing import BYTES, ConversingCase
+from tests.core.server.test_conversing import BYTES, AttachmentTestCase
 
 FIRST, SECOND, THIRD, NEW = (digit * 32 for digit in "cba0")
 IDLE = 2.0
 
 
-class UploadTests(ConversingCase):
-    """The space is enough for three files."""
+class UploadTests(AttachmentTestCase):
+    """Each test has a quota that is enough for three files."""
 
     def setUp(self):
         super().setUp()
@@ -24,7 +24,7 @@ class UploadTests(ConversingCase):
     def resumes(self, file, **fields):
         return "erro" not in self.ask("upload", **self.piece(file, 2, **fields))
 
-    def test_cancelling_frees_the_space_at_once(self):
+    def test_cancelling_an_upload_frees_its_quota_immediately(self):
         self.begin(FIRST, SECOND)
         self.upload(THIRD)
         self.refused("sem_espaco", "upload", **self.piece(NEW, 1))
@@ -34,7 +34,7 @@ class UploadTests(ConversingCase):
         self.upload("1" * 32)
         self.assertEqual([self.resumes(file) for file in (FIRST, SECOND, THIRD)], [False, True, False])
 
-    def test_a_posted_file_and_that_of_another_account_cannot_be_cancelled(self):
+    def test_attached_file_and_upload_of_another_account_cannot_be_cancelled(self):
         bia = self.token("bia")
         self.upload(FIRST)
         self.post(FIRST)
@@ -44,7 +44,7 @@ class UploadTests(ConversingCase):
         self.done("download", file=FIRST)
         self.assertTrue(self.resumes(SECOND, user="bia", token=bia))
 
-    def test_the_longest_idle_upload_makes_room_and_the_others_resume(self):
+    def test_longest_idle_upload_is_evicted_and_the_others_can_resume(self):
         self.begin(FIRST, SECOND, THIRD)
         self.cluster.run(IDLE + 0.5)
         self.upload(NEW)
@@ -53,14 +53,14 @@ class UploadTests(ConversingCase):
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
 
-    def test_an_old_upload_that_still_gets_pieces_stays(self):
+    def test_old_upload_that_still_receives_pieces_is_not_evicted(self):
         large = BYTES * 3
         self.begin(FIRST, data=large)
         self.cluster.run(IDLE + 0.5)
         self.assertTrue(self.resumes(FIRST, data=large))
         self.refused("sem_espaco", "upload", **self.piece(NEW, 1))
 
-    def test_nothing_is_removed_if_that_is_not_enough(self):
+    def test_no_upload_is_evicted_if_that_would_not_free_enough_space(self):
         self.upload(FIRST)
         self.post(FIRST)
         self.begin(SECOND, THIRD)
@@ -68,7 +68,7 @@ class UploadTests(ConversingCase):
         self.refused("sem_espaco", "upload", **self.piece(NEW, 1, BYTES * 3))
         self.assertTrue(self.resumes(SECOND) and self.resumes(THIRD))
 
-    def test_a_complete_file_waits_longer_for_its_post_and_goes_last(self):
+    def test_complete_upload_is_evicted_later_than_an_incomplete_one(self):
         self.upload(FIRST)
         self.upload(SECOND)
         self.begin(THIRD)
@@ -78,7 +78,7 @@ class UploadTests(ConversingCase):
         self.begin(NEW, data=BYTES * 2)
         self.assertEqual([self.resumes(file) for file in (FIRST, SECOND, THIRD)], [False, True, False])
 
-    def test_the_uploads_of_other_accounts_stay(self):
+    def test_uploads_of_other_accounts_are_not_evicted(self):
         bia = self.token("bia")
         self.begin(FIRST, user="bia", token=bia)
         self.upload(SECOND, BYTES * 3)

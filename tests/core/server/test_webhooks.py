@@ -1,4 +1,4 @@
-"""The life of webhooks and legacy webhook tokens, on a whole board in memory.  Who may do what is in ``test_permissions``."""
+"""Tests of the lifecycle of webhooks and legacy webhook tokens. Their permissions are tested in ``test_permissions``."""
 
 from bulletin.core.board import changes
 from bulletin.core.board.commands import Proof, token_id
@@ -21,13 +21,13 @@ class WebhookTestCase(AccountsTestCase):
         return self.done("create_webhook", **self.owner | {"name": "alertas", "key": KEY} | fields)["webhook"]
 
     def post(self, **fields):
-        """The code of the refusal, or None."""
+        """Post through the webhook, and return the error code or None."""
         post = {"user": "alertas", "channel": "obras", "message": "caiu", "token": KEY}
         return self.ask("hook", **post | fields).get("erro")
 
 
 class WebhookTests(WebhookTestCase):
-    def test_it_posts_until_it_is_revoked(self):
+    def test_webhook_can_post_until_it_is_revoked(self):
         id_ = self.create()
         self.assertIsNone(self.post())
         (post,) = self.done("history", **self.owner)["messages"]
@@ -42,7 +42,7 @@ class WebhookTests(WebhookTestCase):
         self.assertEqual(self.done("webhooks", **self.owner)["webhooks"], [])
         self.refused("gancho_inexistente", "revoke_webhook", webhook=id_, **self.owner)
 
-    def test_whoever_takes_its_name_later_cannot_change_its_posts(self):
+    def test_user_who_takes_the_name_of_a_revoked_webhook_cannot_change_its_posts(self):
         self.done("set", setting="privado", value=None, **self.owner)
         id_ = self.create()
         self.post()
@@ -52,7 +52,7 @@ class WebhookTests(WebhookTestCase):
         self.refused("sem_permissao", "delete", **heir)
         self.done("delete", seq=1, **self.owner)
 
-    def test_its_posts_are_marked_and_its_name_is_no_user(self):
+    def test_webhook_posts_are_marked_and_create_no_user(self):
         self.create()
         self.post()
         self.done("history", **self.owner)
@@ -63,18 +63,18 @@ class WebhookTests(WebhookTestCase):
         ((_, post),) = read_posts(server.disk.database, [post_key(number, 1)])
         self.assertIs(post.proof, Proof.WEBHOOK)
 
-    def test_the_key_fits_only_its_name_and_channel(self):
+    def test_webhook_key_is_valid_only_for_its_name_and_channel(self):
         self.create()
         self.create(key=OTHER_KEY, name="builds")
         for fields in ({"user": "builds"}, {"user": "bia"}, {"user": "ana"}, {"channel": "geral"}):
             self.assertEqual(self.post(**fields), "nao_autorizado", fields)
 
-    def test_a_name_without_a_password_needs_a_valid_token_too(self):
+    def test_hook_needs_a_valid_token_even_for_a_user_without_a_password(self):
         for token in (None, "x", "bib_made_up"):
             self.assertEqual(self.post(user="bia", channel="geral", token=token), "nao_autorizado")
         self.assertEqual(self.texts(channel="geral"), [])
 
-    def test_it_ends_with_its_channel(self):
+    def test_webhook_is_deleted_with_its_channel(self):
         self.create()
         self.done("set", setting="removido", value=True, **self.owner)
         self.assertEqual(self.post(), "canal_inexistente")
@@ -82,7 +82,7 @@ class WebhookTests(WebhookTestCase):
         self.assertEqual(self.post(), "nao_autorizado")
         self.done("login", user="alertas")
 
-    def test_it_outlives_its_creators_account_and_a_restart(self):
+    def test_webhook_survives_the_removal_of_its_creator_and_a_restart(self):
         self.create()
         self.administer("set", setting="senha", which="ana")
         self.cluster.run(1)
@@ -95,7 +95,7 @@ class WebhookTests(WebhookTestCase):
         self.cluster.settle()
         self.assertEqual(len(self.cluster.digests()), 1)
 
-    def test_it_cannot_pose_as_an_account(self):
+    def test_webhook_cannot_impersonate_an_account(self):
         for name, code in (
             ("ana", "nome_em_uso"),
             ("ana\u200b", "nome_parecido"),
@@ -103,7 +103,7 @@ class WebhookTests(WebhookTestCase):
         ):
             self.refused(code, "create_webhook", name=name, key=KEY, **self.owner)
 
-    def test_nobody_takes_its_name_while_any_webhook_has_it(self):
+    def test_name_is_reserved_while_any_webhook_uses_it(self):
         first, second = self.create(), self.create(key=OTHER_KEY)
         self.done("revoke_webhook", webhook=first, **self.owner)
         self.refused("nome_em_uso", "login", user="alertas", password="minha")
@@ -111,13 +111,13 @@ class WebhookTests(WebhookTestCase):
         self.done("revoke_webhook", webhook=second, **self.owner)
         self.token("alertas")
 
-    def test_it_may_have_the_name_of_its_channel(self):
+    def test_webhook_may_have_the_name_of_its_channel(self):
         id_ = self.create(name="obras")
         self.assertIsNone(self.post(user="obras"))
         self.done("revoke_webhook", webhook=id_, **self.owner)
         self.assertEqual(self.post(user="obras"), "nao_autorizado")
 
-    def test_its_name_can_be_muted_and_unmuted(self):
+    def test_webhook_can_be_muted_and_unmuted(self):
         id_ = self.create()
         self.done("set", setting="silenciado", which="alertas", value=60, **self.owner)
         self.assertEqual(self.post(), "silenciado")
@@ -126,17 +126,17 @@ class WebhookTests(WebhookTestCase):
         self.create()
         self.assertIsNone(self.post())
 
-    def test_a_retry_does_not_bring_back_a_revoked_webhook(self):
+    def test_retried_creation_does_not_restore_a_revoked_webhook(self):
         id_ = self.create(id="1")
         self.done("revoke_webhook", webhook=id_, **self.owner)
         self.assertEqual(self.create(id="1"), id_)
         self.assertEqual(self.post(), "nao_autorizado")
 
-    def test_a_key_must_be_long_and_fit_into_an_address(self):
+    def test_webhook_key_must_be_long_and_url_safe(self):
         for key in ("bib_curta", "k" * 36, KEY + "/", KEY + "\n", 7):
             self.refused("campo_invalido", "create_webhook", name="alertas", key=key, **self.owner)
 
-    def test_limits(self):
+    def test_number_of_webhooks_and_length_of_their_list_are_limited(self):
         self.patch(changes, "WEBHOOKS_MAX", 2)
         self.patch(queries, "WEBHOOKS_LISTED_MAX", 1)
         first, _ = self.create(), self.create(key=OTHER_KEY)
@@ -146,7 +146,7 @@ class WebhookTests(WebhookTestCase):
 
 
 class LegacyTokenTests(WebhookTestCase):
-    def test_an_administrator_lists_and_revokes_it(self):
+    def test_administrator_can_list_and_revoke_a_legacy_webhook_token(self):
         token = self.token("alertas", device="webhook")
         self.assertIsNone(self.post(channel="geral", token=token))
         self.assertEqual(self.post(token=token), "sem_permissao")
@@ -155,7 +155,7 @@ class LegacyTokenTests(WebhookTestCase):
         self.administer("revoke_webhook", webhook=listed["id"])
         self.assertEqual(self.post(channel="geral", token=token), "nao_autorizado")
 
-    def test_an_ordinary_token_is_not_revoked_as_a_webhook(self):
+    def test_ordinary_token_cannot_be_revoked_as_a_webhook(self):
         answer = self.administer("revoke_webhook", webhook=token_id(self.owner["token"]))
         self.assertEqual(answer["erro"], "gancho_inexistente")
         self.done("history", **self.owner)
