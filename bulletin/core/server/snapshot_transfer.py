@@ -101,7 +101,7 @@ class SnapshotReceiver:
         self._is_writing = False
 
     def progress(self) -> str:
-        """Describe the transfer for an operator.  Figures follow the message in parentheses, so that it can be translated."""
+        """Describe the transfer for an operator. Figures follow the message in parentheses, so that it can be translated."""
         if self._missing_room():
             return f"{NO_ROOM} ({self._missing_room() // MIB + 1} MiB)"
         if not self._offset:

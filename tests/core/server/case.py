@@ -1,8 +1,16 @@
-"""The base class for tests that need an in-memory board with a user and a channel."""
+"""Base classes for tests that need an in-memory board with users and a channel."""
+
+import json
+from base64 import b64encode
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.core.board.state import pieces_in
+from bulletin.core.limits import PIECE_BYTES
 from tests.support.memory_cluster import Cluster
+
+PHOTO, PLAN = "a" * 32, "0123456789abcdef" * 2
+BYTES = bytes(range(256)) * 600  # This takes two pieces.
 
 
 class BoardTestCase(SynchronousTestCase):
@@ -24,3 +32,82 @@ class BoardTestCase(SynchronousTestCase):
                 "publish", channel="geral", user="ana", message=f"{tag} {number}", id=f"{tag}{number}"
             )
             self.assertEqual(answer["status"], "OK", answer)
+
+
+class CatchUpCase(BoardTestCase):
+    def kill_follower(self, cluster):
+        follower = next(server for server in cluster.alive if not server.leads)
+        follower.kill()
+        return follower
+
+    def post_and_delete(self, cluster, text="a mistake"):
+        seq = cluster.ask("publish", user="ana", canal="geral", message=text, segredo="s")["seq"]
+        self.assertEqual(cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")["seq"], seq)
+
+    def log_of(self, server):
+        files = server.disk.files
+        return b"".join(files.content(number) for number in files.numbers())
+
+
+class AccountsTestCase(SynchronousTestCase):
+    def setUp(self):
+        self.cluster = Cluster(7)
+        self.cluster.form()
+        for user in ("ana", "bia", "caio"):
+            self.ask("login", user=user)
+        self.ask("channel", channel="geral")
+
+    def ask(self, service, **data):
+        return self.cluster.ask(service, **data)
+
+    def token(self, user, password="segredo", **data):
+        answer = self.ask("login", user=user, password=password, **data)
+        self.assertEqual(answer["status"], "sucesso", answer)
+        return answer["token"]
+
+    def refused(self, code, service, **data):
+        answer = self.ask(service, **data)
+        self.assertEqual(answer.get("erro"), code, answer)
+
+    def done(self, service, **data):
+        answer = self.ask(service, **data)
+        self.assertIn(answer["status"], ("OK", "sucesso"), answer)
+        return answer
+
+    def texts(self, **data):
+        return [post["message"] for post in self.done("history", **data)["messages"]]
+
+    def administer(self, service, **data):
+        """Send a request as an administrator with access to the leader's data directory."""
+        replies = []
+        body = json.dumps({"service": service, "data": data}).encode()
+        server = self.cluster.leader
+        server.input(server.core.ask, body, replies.append)
+        self.cluster.until(lambda: replies)
+        return json.loads(replies[0])["data"]
+
+
+class AttachmentTestCase(AccountsTestCase):
+    def piece(self, file, number, data=BYTES, **fields):
+        part = data[(number - 1) * PIECE_BYTES : number * PIECE_BYTES]
+        return {
+            "user": "ana",
+            "file": file,
+            "size": len(data),
+            "part": number,
+            "data": b64encode(part).decode(),
+            **fields,
+        }
+
+    def upload(self, file, data=BYTES, **fields):
+        for number in range(1, pieces_in(len(data)) + 1):
+            reply = self.done("upload", **self.piece(file, number, data, **fields))
+            self.assertEqual(reply["partes"], number)
+
+    def post(self, *files, **fields):
+        named = [{"id": file, "name": f"{file[:4]}.jpg", "type": "image/jpeg"} for file in files]
+        fields = {"user": "ana", "channel": "geral", "message": "olhem", **fields}
+        return self.done("publish", **fields, files=named)["seq"]
+
+    def page(self, **fields):
+        return self.done("history", **{"channel": "geral", **fields})["messages"]

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.settings import RULES, Level
 from bulletin.core.wire.requests import BY_NAME
-from tests.core.server.test_accounts import AccountsTestCase
+from tests.core.server.case import AccountsTestCase
 from tests.support.memory_cluster import Cluster
 
 CHANNEL = "sala"

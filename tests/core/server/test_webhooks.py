@@ -5,7 +5,7 @@ from bulletin.core.board.commands import Proof, token_id
 from bulletin.core.server import queries
 from bulletin.core.store.records import post_key
 from bulletin.storage.tables import read_posts
-from tests.core.server.test_accounts import AccountsTestCase
+from tests.core.server.case import AccountsTestCase
 
 KEY, OTHER_KEY = "bib_" + "k" * 32, "bib_" + "o" * 32
 

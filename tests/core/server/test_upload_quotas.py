@@ -1,7 +1,7 @@
 """Tests that cancelled and abandoned uploads release their quota, on an in-memory board."""
 
 from bulletin.core.board import changes
-from tests.core.server.test_conversing import BYTES, AttachmentTestCase
+from tests.core.server.case import BYTES, AttachmentTestCase
 
 FIRST, SECOND, THIRD, NEW = (digit * 32 for digit in "cba0")
 IDLE = 2.0

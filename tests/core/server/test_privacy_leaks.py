@@ -1,6 +1,6 @@
 """Tests that private texts leak neither from lagging tables nor through the hints in refusals."""
 
-from tests.core.server.test_conversing import PHOTO, AttachmentTestCase
+from tests.core.server.case import PHOTO, AttachmentTestCase
 
 
 class PrivateChannelCase(AttachmentTestCase):

@@ -1,9 +1,10 @@
-"""Tests of log compaction, and of servers that need a snapshot because the log no longer has their next entry."""
+"""Tests of servers that need a snapshot because the log no longer has their next entry."""
 
-from bulletin.core.server import replica
+from bulletin.core.limits import MIB
+from bulletin.core.server import replica, snapshot_transfer
 from bulletin.core.server.membership import Answer, ListServers
 from bulletin.simulation import store
-from tests.core.server.case import BoardTestCase
+from tests.core.server.case import BoardTestCase, CatchUpCase
 from tests.support.memory_cluster import Cluster, Server
 
 
@@ -146,54 +147,71 @@ class SnapshotRecoveryTests(BoardTestCase):
         self.assertEqual(cluster.digests(), before)
 
 
-class SlightlyBehindTests(BoardTestCase):
-    def test_failover_after_deletions_needs_no_snapshot(self) -> None:
-        """The new leader's log must have what the other follower lacks, or there is no quorum until a snapshot is installed."""
-        self.patch(replica, "TRIM_SECONDS", 1.0)
-        for seed in (3, 6, 7, 8):
-            cluster = self.cluster(seed)
-            end, seq = cluster.time + 2.0 + cluster.rng.random(), 0
-            while cluster.time < end:
-                seq += 1
-                cluster.ask("publish", user="ana", canal="geral", message="x", segredo="s", id=f"x{seq}")
-                cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")
-            cluster.leader.kill()
-            cluster.until(lambda cluster=cluster: cluster.leader is not None and not cluster.unready())
-            self.assertEqual(sum(server.installs for server in cluster.servers), 0)
+class TransferTests(CatchUpCase):
+    def setUp(self):
+        self.patch(Cluster, "retain_seconds", 5.0)
+        self.board = self.cluster()
+        self.receiver = self.kill_follower(self.board)
+        self.post_and_delete(self.board)
+        self.board.run(40.0)
 
+    def test_slow_receiver_needs_only_one_snapshot_and_reports_its_progress(self):
+        self.patch(store, "PIECE_BYTES", 1000)
+        board, receiver, reasons = self.board, self.receiver, []
+        receiver.start()
+        begun = board.time
+        while not receiver.installs:
+            self.assertLess(board.time, begun + 600)
+            receiver.hang_disk()
+            self.post_and_delete(board)
+            board.run(2.0)
+            receiver.free_disk()
+            board.run(0.005)
+            reasons.append(receiver.core.unready() or "")
+        self.assertGreater(board.time, begun + 90)
+        board.settle()
+        self.assertEqual(receiver.installs, 1)
+        self.assertEqual(receiver.core.counters.events["snapshots_abandoned"], 0)
+        self.assertTrue(any(reason.startswith(snapshot_transfer.RECEIVING) for reason in reasons))
 
-class DeletedTextTests(BoardTestCase):
-    def delete_one(self, cluster: Cluster, text: str) -> None:
-        seq = cluster.ask("publish", user="ana", canal="geral", message=text, segredo="s")["seq"]
-        self.assertEqual(cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")["seq"], seq)
+    def test_snapshot_receiver_without_disk_space_reports_it_and_does_not_block_compaction(self):
+        board, receiver = self.board, self.receiver
+        receiver.start()
+        receiver.core.measured(16 * MIB, 0)
+        board.run(2.0)
+        self.post_and_delete(board, "a second mistake")
+        board.run(45.0)
+        self.assertStartsWith(receiver.core.unready(), snapshot_transfer.NO_ROOM)
+        self.assertNotIn(b"a second mistake", self.log_of(board.leader))
+        receiver.core.measured(2**40, 0)
+        board.settle()
+        self.assertEqual(len(board.digests()), 1)
 
-    def logs_with(self, cluster: Cluster, text: str) -> int:
-        disks = [server.disk.files for server in cluster.servers]
-        return sum(any(text.encode() in disk.content(file) for file in disk.numbers()) for disk in disks)
+    def assertStartsWith(self, text, start):
+        self.assertEqual(text[: len(start)], start)
 
-    def test_deleted_text_leaves_the_log_despite_restarts(self) -> None:
-        cluster = self.cluster()
-        self.delete_one(cluster, "a mistake")
-        cluster.run(1.0)
-        for server in cluster.servers:
-            server.disk.sync()
-            server.kill()
-            server.start()
-        self.assertEqual(self.logs_with(cluster, "a mistake"), 3)
-        cluster.run(31.0)
-        self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
+    def test_snapshot_sender_without_disk_space_reports_it_and_does_not_block_compaction(self):
+        leader = self.board.leader
+        patch = self.patch(
+            leader.store, "copy", lambda _offset, done, _index: self.board.after(0, done, None)
+        )
+        before = len(leader.events)
+        self.receiver.start()
+        self.board.run(1.0)
+        self.post_and_delete(self.board, "a second mistake")
+        self.board.run(45.0)
+        self.assertNotIn(b"a second mistake", self.log_of(leader))
+        self.assertEqual(sum("snapshot" in event for event in leader.events[before:]), 1)
+        patch.restore()
+        self.board.settle()
 
-    def test_deleted_text_leaves_the_log_despite_further_deletions(self) -> None:
-        cluster = self.cluster()
-        self.delete_one(cluster, "a mistake")
-        for _ in range(10):
-            cluster.run(3.0)
-            self.delete_one(cluster, "another one")
-        self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
-
-    def test_reaction_does_not_trigger_early_compaction(self) -> None:
-        cluster = self.cluster()
-        self.publish(cluster, 1, "stays")
-        self.assertEqual(cluster.ask("react", user="ana", canal="geral", seq=1, emoji="👍")["seq"], 1)
-        cluster.run(31.0)
-        self.assertEqual(self.logs_with(cluster, "stays"), 3)
+    def test_leader_stays_in_office_while_its_only_follower_receives_a_snapshot(self):
+        self.patch(store, "PIECE_BYTES", 50)
+        board, leader = self.board, self.board.leader
+        term = leader.replica.log.term
+        self.kill_follower(board)
+        self.receiver.start()
+        begun = board.time
+        board.until(lambda: self.receiver.installs, 60.0)
+        self.assertGreater(board.time, begun + 3.0)
+        self.assertEqual((board.leader, leader.replica.log.term), (leader, term))

@@ -1,0 +1,86 @@
+"""Tests of the removal of old posts."""
+
+import attrs
+
+from bulletin.core.server import retention
+from tests.core.server.case import (
+    AccountsTestCase,
+)
+
+
+class RetentionTests(AccountsTestCase):
+    def setUp(self):
+        super().setUp()
+        for number in range(12):
+            self.done("publish", user="caio", channel="geral", message=str(number))
+
+    def keep(self, setting, value):
+        answer = self.administer("set", channel="geral", setting=setting, value=value)
+        self.assertEqual(answer["status"], "sucesso")
+
+    def test_count_limit_removes_the_oldest_posts(self):
+        self.keep("guardar_posts", 5)
+        self.cluster.until(lambda: len(self.texts(channel="geral")) == 5)
+        self.assertEqual(self.texts(channel="geral", desde=0), ["7", "8", "9", "10", "11"])
+        self.assertEqual(self.texts(channel="geral", antes=9), ["7"])
+        self.refused(
+            "mensagem_inexistente", "delete", user="ana", channel="geral", seq=3, token=self.token("ana")
+        )
+        self.done("publish", user="caio", channel="geral", message="12")
+        self.cluster.until(lambda: self.texts(channel="geral")[0] == "8")
+        self.cluster.settle()
+        self.assertEqual(len(self.cluster.digests()), 1)
+
+    def test_age_limit_removes_expired_posts(self):
+        self.keep("guardar_dias", 1)
+        self.cluster.run(6)
+        self.assertEqual(len(self.texts(channel="geral")), 12)
+        self.patch(retention, "DAY", 20.0)
+        self.patch(retention, "TRUSTED_AFTER", 10.0)
+        self.cluster.run(20)
+        self.done("publish", user="caio", channel="geral", message="12")
+        self.cluster.until(lambda: self.texts(channel="geral") == ["12"])
+        self.cluster.until(lambda: self.texts(channel="geral") == [], 60)
+        self.assertEqual(self.done("history", channel="geral")["apagado_ate"], 13)
+        self.assertEqual(self.done("publish", user="caio", channel="geral", message="13")["seq"], 14)
+        self.assertEqual(self.texts(channel="geral"), ["13"])
+        self.cluster.settle()
+        self.assertEqual(len(self.cluster.digests()), 1)
+
+    def test_one_retention_scan_covers_all_channels(self):
+        names = [f"canal {number}" for number in range(40)]
+        for name in names:
+            self.done("channel", channel=name)
+            self.done("publish", user="caio", channel=name, message="um")
+            self.done("publish", user="caio", channel=name, message="dois")
+            self.administer("set", channel=name, setting="guardar_posts", value=1)
+        self.cluster.run(2 * retention.SCAN_INTERVAL_SECONDS)
+        self.assertEqual([self.texts(channel=name) for name in names], [["dois"]] * len(names))
+
+    def test_leader_whose_clock_is_a_year_ahead_removes_no_posts(self):
+        self.patch(
+            self.cluster.leader.core,
+            "_now",
+            lambda: attrs.evolve(self.cluster.now, wall=self.cluster.now.wall + 365 * retention.DAY),
+        )
+        self.keep("guardar_dias", 1)
+        self.cluster.run(20)
+        self.assertEqual(len(self.texts(channel="geral")), 12)
+
+    def test_temporary_clock_jump_of_a_month_removes_no_posts(self):
+        """All processes run on one machine, so no other clock contradicts it."""
+        self.patch(retention, "TRUSTED_AFTER", 20.0)
+        self.keep("guardar_dias", 1)
+        self.cluster.run(15)
+        self.cluster.ahead = 30 * retention.DAY
+        self.cluster.run(12)
+        self.done("publish", user="caio", channel="geral", message="12")
+        last = self.done("history", channel="geral")["messages"][-1]
+        self.assertLess(abs(last["recebido"] - self.cluster.now.wall), 2.0)
+        self.cluster.ahead = 0.0
+        self.cluster.run(20)
+        self.assertEqual(len(self.texts(channel="geral")), 13)
+
+    def test_administrator_cannot_set_the_retention_cutoff_directly(self):
+        answer = self.administer("set", channel="geral", setting="apagado_ate", value=5)
+        self.assertEqual(answer["erro"], "campo_invalido")
