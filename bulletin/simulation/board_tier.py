@@ -28,9 +28,11 @@ from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
-from bulletin.core.server import server as servers
-from bulletin.core.server.requests import Request
-from bulletin.core.server.server import Server as Core, ServerSettings
+from bulletin.core.server import replica as replicas
+from bulletin.core.server.replica import Replica
+from bulletin.core.server.server import Server as Core
+from bulletin.core.server.settings import ServerSettings
+from bulletin.core.server.steps import Request
 from bulletin.core.store.interface import Opened, StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.publications import HEADS_TOPIC, Published, topic_of
@@ -169,31 +171,45 @@ class WatchedCore(Core):
         """The same for a refusal after a page was read.  The next turn may apply more before it sends the answer."""
         self._watched = store
         super().__init__(arguments[0], store, *arguments[1:], **options)
+        self._send_answer = self.router._answer
+        self.router._answer = self._answer  # type: ignore[method-assign]
 
-    def _input(self, function: Callable[..., object], *arguments: Any) -> None:
-        if self.is_empty or function != self.reads.page_read:
-            super()._input(function, *arguments)
+    @property
+    def applied(self) -> int:
+        """The index of the last applied entry, or 0 while the server has no replica."""
+        return 0 if self.replica is None else self.replica.applied
+
+    def _dispatch(self, function: Callable[..., object], *arguments: Any) -> None:
+        if self.replica is None or function != self.replica.reads.page_read:
+            super()._dispatch(function, *arguments)
             return
         request = arguments[0].request
         self._read_at[request.id] = self._watched.read_at
-        super()._input(function, *arguments)
+        super()._dispatch(function, *arguments)
         if any(one is request and isinstance(result, Refusal) for one, result in self._finished):
             self._refused_at[request.id] = self.applied
 
-    def _apply_commands(self, entry: Entry) -> int:
-        self._world.applied(entry)
-        return super()._apply_commands(entry)
+    def _open_replica(self, opened: Opened) -> Replica:
+        replica = super()._open_replica(opened)
+        apply_commands = replica._apply_commands
 
-    def _installed(self, opened: Opened) -> None:
+        def check_and_apply(entry: Entry, now: Instant) -> int:
+            self._world.applied(entry)
+            return apply_commands(entry, now)
+
+        replica._apply_commands = check_and_apply  # type: ignore[method-assign]
+        return replica
+
+    def _on_snapshot_installed(self, opened: Opened) -> None:
         self._world.note("copied")
-        super()._installed(opened)
+        super()._on_snapshot_installed(opened)
 
-    def _answer(self, request: Request, result: Result | Refusal) -> None:
+    def _answer(self, request: Request, result: Result | Refusal, now: Instant) -> None:
         if isinstance(request.asked, Query):
             page_at = self._read_at.pop(request.id, self.applied)
             refused_at = self._refused_at.pop(request.id, self.applied)
             self._world.read_at[request.id] = refused_at if isinstance(result, Refusal) else page_at
-        super()._answer(request, result)
+        self._send_answer(request, result, now)
 
 
 class Server(ServerMachine):
@@ -249,6 +265,11 @@ class Server(ServerMachine):
         self.disk = SimulatedDisk(self._rng.randbytes(16))
 
     @property
+    def replica(self) -> Replica:
+        assert self.core.replica is not None
+        return self.core.replica
+
+    @property
     def log_files(self) -> SimulatedFiles:
         return self.disk.files
 
@@ -277,7 +298,7 @@ class Server(ServerMachine):
     @property
     def leads(self) -> bool:
         """Whether it is the leader, as far as it knows."""
-        return self.runs and not self.core.is_empty and self.core.log.leads
+        return self.runs and self.core.replica is not None and self.replica.log.leads
 
     def received(self, sender: Machine, *parts: bytes) -> None:
         """Handle a message."""
@@ -511,7 +532,7 @@ class Board(Run):
     def leader(self) -> Server | None:
         """The leader of the highest term."""
         return max(
-            (one for one in self.servers if one.leads), key=lambda one: one.core.log.term, default=None
+            (one for one in self.servers if one.leads), key=lambda one: one.replica.log.term, default=None
         )
 
     # Messages
@@ -538,8 +559,8 @@ class Board(Run):
     def turned(self, server: Server) -> None:
         """Check a server after its turn."""
         core = server.core
-        if not core.is_empty:
-            digest = core.board.marks().digest
+        if core.replica is not None:
+            digest = core.replica.board.marks().digest
             assert self._states.setdefault(core.applied, digest) == digest, (
                 f"S5: two states after {core.applied}"
             )
@@ -557,11 +578,12 @@ class Board(Run):
         for machine in self.machines:
             machine.start()
         self._wait(self._is_ready, 30.0, "L1: the board does not form")
-        document = self.servers[0].core.document
+        document = self.servers[0].core.formation.document
+        assert document is not None
         self.faults.begin()
         # If logs are short, a server that was away copies the tables.
         is_short = self.options.retained < 65_536
-        with patch.object(servers, "TRIM_SECONDS", 0.5 if is_short else servers.TRIM_SECONDS):
+        with patch.object(replicas, "TRIM_SECONDS", 0.5 if is_short else replicas.TRIM_SECONDS):
             self.time.run_until(self.time.now + self.options.seconds)
         self.faults.stop()
         self.network.heal()
@@ -650,10 +672,12 @@ class Board(Run):
         self._wait(self._have_read, 30.0, "S14: a reader has not read to the end")
 
     def _agree(self) -> bool:
-        return len({(server.core.applied, server.core.written) for server in self.servers}) == 1
+        if any(server.core.replica is None for server in self.servers):
+            return False
+        return len({(server.replica.applied, server.replica.written) for server in self.servers}) == 1
 
     def _heads(self) -> dict[str, int]:
-        board = self.servers[0].core.board
+        board = self.servers[0].replica.board
         return {
             head.name: head.seq
             for kind in (StreamKind.CHANNEL, StreamKind.INBOX)

@@ -24,7 +24,7 @@ from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
 from bulletin.core.server.reads import Reads
-from bulletin.core.server.requests import Read, Request
+from bulletin.core.server.steps import Read, Request
 from bulletin.simulation.campaign import attempt, pool_of
 from bulletin.simulation.command_line import Parser, carry_out, interrupts_held_back, whole
 from bulletin.simulation.tier import Tier

@@ -52,7 +52,7 @@ class EtcdServer(Server):
                     value
                 )  # nothing that a connection carries comes after something that is missing
             if life == self.life and not broken:
-                self.input(self.replica.from_etcd, ask, value)
+                self.input(self.core.from_etcd, ask, value)
 
         cluster.in_order((*line, "to"), 0.0005, 0.003, arrive)
 

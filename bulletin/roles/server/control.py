@@ -62,19 +62,19 @@ def state_of(server: Server, answer: Answer) -> State:
 def _known(server: Server) -> list[ServerRow]:
     """The servers of the board, as far as this one knows them without a leader."""
     core = server.core
-    if core is None or core.is_empty:
+    if core is None or core.replica is None:
         return []
     return [
         ServerRow(
             seat.member,
             seat.name,
             core.addresses.endpoint(seat.member),
-            core.roster.votes(seat.member),
+            core.replica.roster.votes(seat.member),
             leads=False,
             behind=0,
             silent=0.0,
         )
-        for seat in core.roster.members
+        for seat in core.replica.roster.members
     ]
 
 

@@ -8,6 +8,7 @@ import attrs
 
 from bulletin.core.clocks import State
 from bulletin.core.errors import Code
+from bulletin.core.server.replica import Replica
 from bulletin.core.server.server import Server
 from bulletin.core.store.interface import Store
 from bulletin.monitoring.metrics import Sample
@@ -41,21 +42,21 @@ def disk_full(*, full: bool) -> Sample:
 def samples_of(server: Server, store: Store) -> Iterator[Sample]:
     """All samples of a server."""
     now, clock, counts, counters = server.now, server.time, server.requests.counts, server.counters
-    is_empty, brokers = server.is_empty, server.brokers
+    replica, brokers = server.replica, server.brokers
     for row in (
         ("server_succeeded_total", counts.succeeded, "Requests answered with success."),
         ("server_published_total", server.publisher.published, "Posts published by this server."),
-        ("server_proposals", len(server.under_way), "Requests in progress."),
-        ("server_proposals_held", len(server.held), "Requests that wait for a leader."),
+        ("server_proposals", len(server.router.in_progress), "Requests in progress."),
+        ("server_proposals_held", len(server.router.held), "Requests that wait for a leader."),
         (
             "server_proposals_bytes",
             0,
             "Always 0. Earlier versions limited the bytes of requests in progress.",
         ),
-        ("server_queries", 0 if is_empty else len(server.reads), "Read requests in progress."),
+        ("server_queries", 0 if replica is None else len(replica.reads), "Read requests in progress."),
         (
             "server_empty",
-            is_empty,
+            replica is None,
             "1 while the server waits until its board is created, or installs a snapshot.",
         ),
         ("server_clock", server.lamport.value, "The server's Lamport clock."),
@@ -69,7 +70,7 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
         ("server_disk_rows_total", counters.rows, "Rows written to the tables."),
         (
             "server_snapshot_bytes_sent_total",
-            0 if is_empty else server.snapshot_sender.sent_bytes,
+            0 if replica is None else replica.snapshot_sender.sent_bytes,
             "Bytes copied to servers that were long away.",
         ),
         ("server_disk_backlog_bytes", store.backlog, "Bytes that wait to be written."),
@@ -107,13 +108,13 @@ def samples_of(server: Server, store: Store) -> Iterator[Sample]:
         ("clock_rounds_total", "what", rounds, "Clock checks by the reference, by result."),
     ):
         yield from _each(*each)
-    yield disk_full(full=server.is_full)
-    if not is_empty:
-        yield from _log(server)
+    yield disk_full(full=server.disk.is_full)
+    if replica is not None:
+        yield from _log(server, replica)
 
 
-def _log(server: Server) -> Iterator[Sample]:
-    log, status, marks = server.log, server.log.status(), server.board.marks()
+def _log(server: Server, replica: Replica) -> Iterator[Sample]:
+    log, status, marks = replica.log, replica.log.status(), replica.board.marks()
     for row in (
         ("log_term", log.term, "The current election term."),
         ("log_leader_known", log.leader is not None, "1 if the server knows a leader."),
@@ -123,26 +124,26 @@ def _log(server: Server) -> Iterator[Sample]:
         ("log_behind", log.source is not None, "1 while the server copies all data from another one."),
         ("log_synced", status.synced, "Index of the last log entry on the disk."),
         ("log_commit", status.commit, "Index of the last committed log entry."),
-        ("log_applied", server.applied, "Index of the last log entry applied in memory."),
-        ("log_written", server.written, "Index of the last log entry in the tables on the disk."),
-        ("log_lag", status.commit - server.applied, "Committed log entries that are not applied yet."),
+        ("log_applied", replica.applied, "Index of the last log entry applied in memory."),
+        ("log_written", replica.written, "Index of the last log entry in the tables on the disk."),
+        ("log_lag", status.commit - replica.applied, "Committed log entries that are not applied yet."),
         ("log_trusted", not log.has_lost, "0 if the disk lacks what the server had acknowledged."),
         ("log_greeted", 1, "Always 1. In earlier versions, the others had to accept a server at its start."),
         ("log_quarantined", log.has_lost, "1 if the data is an old copy and the server takes no part."),
         ("server_disk_writes_total", status.syncs, "Writes synced to the disk."),
-        ("server_disk_entries_total", server.applied, "Committed log entries that have reached the disk."),
+        ("server_disk_entries_total", replica.applied, "Committed log entries that have reached the disk."),
         ("server_disk_seconds_total", status.sync_seconds, "Total time of these writes."),
         ("log_stalled", status.stalled, "1 while the disk does not answer."),
         ("board_operations_total", marks.ordinal, "Write requests applied, without repetitions."),
         (
             "server_peers_dropped_total",
-            server.cluster.dropped,
+            replica.peers.dropped,
             "Messages of servers that do not belong here.",
         ),
     ):
         yield _sample(*row)
     roles = dict.fromkeys(_ROLES, 0.0) | {"leader" if log.leads else "follower": 1.0}
-    followers = {server.cluster.name(one.member) or "": one for one in log.followers()}
+    followers = {replica.peers.name_of(one.member) or "": one for one in log.followers()}
     behind = {name: one.behind for name, one in followers.items()}
     silent = {name: max(0.0, server.now.monotonic - one.heard) for name, one in followers.items()}
     for each in (
@@ -153,7 +154,7 @@ def _log(server: Server) -> Iterator[Sample]:
         (
             "board_digest",
             "digest",
-            {marks.digest.hex(): server.applied},
+            {marks.digest.hex(): replica.applied},
             "Index of the data with this digest.",
         ),
     ):

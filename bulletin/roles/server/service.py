@@ -19,7 +19,8 @@ from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server import server as core
 from bulletin.core.server.membership import Answer, Outcome, Question, VoteSet
 from bulletin.core.server.reference import identity_refusal
-from bulletin.core.server.server import BROKEN, ServerSettings
+from bulletin.core.server.server import BROKEN
+from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.interface import Opened, Store, StoreError, StoreFull
 from bulletin.core.wire.replies import refuse
 from bulletin.core.wire.requests import read
@@ -228,7 +229,8 @@ class Server(Role):
         why_not = self.core.unready()
         if why_not is not None:
             return Health(ready=False, reason=why_not)
-        return Health(True, f"Ready; {self.core.leader} leads.", leads=self.core.log.leads)
+        assert self.core.replica is not None
+        return Health(True, f"Ready; {self.core.leader} leads.", leads=self.core.replica.log.leads)
 
     def samples(self) -> Iterable[Sample]:
         now = self.now()

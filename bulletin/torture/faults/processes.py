@@ -6,7 +6,7 @@ from random import Random
 from threading import Event
 from typing import ClassVar, Final
 
-from bulletin.core.server.server import TRIM_SECONDS
+from bulletin.core.server.replica import TRIM_SECONDS
 from bulletin.torture.cluster import STOP_SECONDS, RoleProcess
 from bulletin.torture.faults.fault import Fault, Scene
 from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe

@@ -13,7 +13,7 @@ from bulletin.client.connection import NO_BOARD
 from bulletin.core.clocks import Standing, State
 from bulletin.core.limits import MIB
 from bulletin.core.server.reference import NAME_TAKEN
-from bulletin.core.server.server import DISK_BEHIND
+from bulletin.core.server.status import DISK_BEHIND
 from bulletin.core.wire.reference import NO_BROKER, ClockRow, ClocksReply, Condition, MemberRow, MembersReply
 from bulletin.language import Complaint, Language
 from bulletin.runtime.options import HostPort

@@ -31,7 +31,7 @@ class PeopleTests(SynchronousTestCase):
         """What the server's control socket does."""
         replies = []
         server = self.cluster.leader
-        server.input(server.replica.ask, body, replies.append)
+        server.input(server.core.ask, body, replies.append)
         self.cluster.until(lambda: replies)
         self.cluster.settle()
         yield replies[0].decode()

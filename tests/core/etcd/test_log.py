@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.etcd import backend, keys, node
 from bulletin.core.etcd.keys import LATE, TXN, Keys
 from bulletin.core.log.interface import EntryKind, encode_batch
-from bulletin.core.server import server as servers
+from bulletin.core.server import replica
 from tests.support.fake_etcd import Key
 from tests.support.memory_cluster import Asked, Cluster
 from tests.support.memory_etcd_cluster import MEMBERS, EtcdCluster
@@ -47,7 +47,7 @@ class LogCase(SynchronousTestCase):
             self.assertEqual([post["seq"] for post in page["messages"]], list(range(1, posts + 1)))
 
     def trim_often(self, late: int = 8) -> None:
-        self.patch(servers, "TRIM_SECONDS", 0.5)
+        self.patch(replica, "TRIM_SECONDS", 0.5)
         self.patch(keys, "LATE", late)
 
 
@@ -98,7 +98,7 @@ class FailureTests(LogCase):
         """Its disk is nearly full."""
         cluster = self.cluster()
         victim = cluster.leader
-        victim.input(victim.replica.measured, 1, 1)
+        victim.input(victim.core.measured, 1, 1)
         cluster.until(lambda: cluster.leader not in {None, victim})
         self.publish(cluster, 3, "x")
         cluster.run(0.5)
@@ -311,17 +311,17 @@ class TrimmingTests(LogCase):
         self.publish(cluster, 20, "a")
         cluster.run(30.0)
         newcomer = cluster.add()
-        newcomer.replica.measured(1, 0)
-        cluster.until(lambda: not newcomer.replica.is_empty and newcomer.replica.log.source)
+        newcomer.core.measured(1, 0)
+        cluster.until(lambda: newcomer.core.replica and newcomer.replica.log.source)
         self.publish(cluster, 50, "b")
         cluster.until(lambda: len(cluster.etcd.under(b"board/log/")) < 15, 60.0)
-        newcomer.replica.measured(2**40, 0)
+        newcomer.core.measured(2**40, 0)
         self.agree(cluster, 70)
 
     def test_large_posts(self) -> None:
         """Files would fill etcd long before as many entries have come as usually stay."""
         self.trim_often()
-        self.patch(servers, "RETAINED_BYTES", 2**19)
+        self.patch(replica, "RETAINED_BYTES", 2**19)
         cluster = self.cluster()
         for number in range(40):
             text = f"{number}" + "x" * 60_000
@@ -359,8 +359,8 @@ class TrimmingTests(LogCase):
         cluster.run(4.0)
         newcomer = cluster.add()
         cluster.run(4.0)
-        self.assertEqual(newcomer.replica.unready(), backend.NO_DATA)
-        self.assertFalse(newcomer.replica.brokers.accepting)
+        self.assertEqual(newcomer.core.unready(), backend.NO_DATA)
+        self.assertFalse(newcomer.core.brokers.accepting)
         old[0].start()
         self.agree(cluster, 60)
 
@@ -426,9 +426,9 @@ class WrongEtcdTests(LogCase):
         (first,) = cluster.servers
         second = cluster.add(first.name)
         cluster.run(4.0)
-        self.assertEqual(second.replica.unready(), backend.NAME_TAKEN)
+        self.assertEqual(second.core.unready(), backend.NAME_TAKEN)
         first.kill()
-        cluster.until(lambda: not second.replica.is_empty)
+        cluster.until(lambda: second.core.replica)
 
     def test_the_keys_are_deleted(self) -> None:
         cluster = self.cluster()
@@ -467,7 +467,7 @@ class WrongEtcdTests(LogCase):
         cluster.run(6.0)
         self.assertFalse(asked.ok)
         for server in cluster.servers:
-            self.assertIn("space exceeded", server.replica.unready())
+            self.assertIn("space exceeded", server.core.unready())
         cluster.etcd.refuses = ""
         cluster.until(lambda: not cluster.unready())
         self.publish(cluster, 1, "x")

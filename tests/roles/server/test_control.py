@@ -35,8 +35,7 @@ def server(name, *, led=True, refusal=None):
     """
     (seat,) = members = (Seat(b"m" * 16, name, "", 1),)
     core = SimpleNamespace(
-        is_empty=False,
-        roster=Roster(members),
+        replica=SimpleNamespace(roster=Roster(members)),
         addresses=SimpleNamespace(endpoint={seat.member: "tcp://10.0.0.1:5561"}.get),
     )
     rows = Servers((ServerRow(b"m" * 16, name, "tcp://10.0.0.1:5561", True, True, 0, 0.0),))

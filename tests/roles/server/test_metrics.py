@@ -13,7 +13,7 @@ class FollowerTests(SynchronousTestCase):
             fellows = {other.name for other in cluster.servers if other is not server}
             found = [
                 (sample.name, sample.labels["follower"])
-                for sample in samples_of(server.replica, server.store)
+                for sample in samples_of(server.core, server.store)
                 if "follower" in sample.labels
             ]
             names = "log_follower_behind_entries", "log_follower_silent_seconds"
@@ -30,7 +30,7 @@ class EventTests(SynchronousTestCase):
         cluster = Cluster(3)
         cluster.form()
         for server in cluster.servers:
-            samples = samples_of(server.replica, server.store)
+            samples = samples_of(server.core, server.store)
             events = {each.labels["event"]: each.value for each in samples if each.name == "log_events_total"}
             self.assertEqual((events["elected"], events["snapshots_installed"]), (server.leads, 0))
             self.assertGreaterEqual(events["campaigns"], events["elected"])
