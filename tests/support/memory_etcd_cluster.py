@@ -54,7 +54,7 @@ class EtcdServer(Server):
                 # A connection delivers nothing after a lost message.
                 broken.append(value)
             if life == self.life and not broken:
-                self.input(self.replica.from_etcd, request, value)
+                self.input(self.core.from_etcd, request, value)
 
         cluster.in_order((*connection, "to"), 0.0005, 0.003, arrive)
 

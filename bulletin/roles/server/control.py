@@ -64,19 +64,19 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
 def _local_members(server: ServerRole) -> list[ServerRow]:
     """Return the members from this server's own membership, for use when no leader answers."""
     core = server.core
-    if core is None or core.is_empty:
+    if core is None or core.replica is None:
         return []
     return [
         ServerRow(
             peer.member,
             peer.name,
             core.addresses.endpoint(peer.member),
-            core.roster.votes(peer.member),
+            core.replica.roster.votes(peer.member),
             leads=False,
             behind=0,
             silent=0.0,
         )
-        for peer in core.roster.members
+        for peer in core.replica.roster.members
     ]
 
 

@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.etcd import backend, keys, node
 from bulletin.core.etcd.keys import LATE_AFTER_ENTRIES, TXN, Keys
 from bulletin.core.log.interface import EntryKind, encode_batch
-from bulletin.core.server import server as servers
+from bulletin.core.server import replica
 from tests.support.fake_etcd import Key
 from tests.support.memory_cluster import Asked, Cluster
 from tests.support.memory_etcd_cluster import MEMBERS, EtcdCluster
@@ -49,7 +49,7 @@ class LogCase(SynchronousTestCase):
             self.assertEqual([post["seq"] for post in page["messages"]], list(range(1, posts + 1)))
 
     def trim_often(self, late: int = 8) -> None:
-        self.patch(servers, "TRIM_SECONDS", 0.5)
+        self.patch(replica, "TRIM_SECONDS", 0.5)
         self.patch(keys, "LATE_AFTER_ENTRIES", late)
 
 
@@ -97,7 +97,7 @@ class FailureTests(LogCase):
     def test_leader_with_a_nearly_full_disk_transfers_leadership(self) -> None:
         cluster = self.cluster()
         victim = cluster.leader
-        victim.input(victim.replica.measured, 1, 1)
+        victim.input(victim.core.measured, 1, 1)
         cluster.until(lambda: cluster.leader not in {None, victim})
         self.publish(cluster, 3, "x")
         cluster.run(0.5)
@@ -313,17 +313,17 @@ class TrimmingTests(LogCase):
         self.publish(cluster, 20, "a")
         cluster.run(30.0)
         newcomer = cluster.add()
-        newcomer.replica.measured(1, 0)
-        cluster.until(lambda: not newcomer.replica.is_empty and newcomer.replica.log.source)
+        newcomer.core.measured(1, 0)
+        cluster.until(lambda: newcomer.core.replica and newcomer.replica.log.source)
         self.publish(cluster, 50, "b")
         cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 15, 60.0)
-        newcomer.replica.measured(2**40, 0)
+        newcomer.core.measured(2**40, 0)
         self.assert_converged(cluster, 70)
 
     def test_large_posts_are_trimmed_by_size(self) -> None:
         """Attachments would fill etcd long before the usual number of retained entries is reached."""
         self.trim_often()
-        self.patch(servers, "RETAINED_BYTES", 2**19)
+        self.patch(replica, "RETAINED_BYTES", 2**19)
         cluster = self.cluster()
         for number in range(40):
             text = f"{number}" + "x" * 60_000
@@ -359,8 +359,8 @@ class TrimmingTests(LogCase):
         cluster.run(4.0)
         newcomer = cluster.add()
         cluster.run(4.0)
-        self.assertEqual(newcomer.replica.unready(), backend.NO_DATA_MESSAGE)
-        self.assertFalse(newcomer.replica.brokers.accepting)
+        self.assertEqual(newcomer.core.unready(), backend.NO_DATA_MESSAGE)
+        self.assertFalse(newcomer.core.brokers.accepting)
         old[0].start()
         self.assert_converged(cluster, 60)
 
@@ -426,9 +426,9 @@ class WrongEtcdTests(LogCase):
         (first,) = cluster.servers
         second = cluster.add(first.name)
         cluster.run(4.0)
-        self.assertEqual(second.replica.unready(), backend.NAME_TAKEN_MESSAGE)
+        self.assertEqual(second.core.unready(), backend.NAME_TAKEN_MESSAGE)
         first.kill()
-        cluster.until(lambda: not second.replica.is_empty)
+        cluster.until(lambda: second.core.replica)
 
     def test_servers_stop_if_their_keys_are_deleted(self) -> None:
         cluster = self.cluster()
@@ -466,7 +466,7 @@ class WrongEtcdTests(LogCase):
         cluster.run(6.0)
         self.assertFalse(call.ok)
         for server in cluster.servers:
-            self.assertIn("space exceeded", server.replica.unready())
+            self.assertIn("space exceeded", server.core.unready())
         cluster.etcd.write_error = ""
         cluster.until(lambda: not cluster.unready())
         self.publish(cluster, 1, "x")

@@ -13,7 +13,7 @@ class FollowerTests(SynchronousTestCase):
             peers = {other.name for other in cluster.servers if other is not server}
             found = [
                 (sample.name, sample.labels["follower"])
-                for sample in server_samples(server.replica, server.store)
+                for sample in server_samples(server.core, server.store)
                 if "follower" in sample.labels
             ]
             names = "log_follower_behind_entries", "log_follower_silent_seconds"
@@ -28,7 +28,7 @@ class EventTests(SynchronousTestCase):
         cluster = Cluster(3)
         cluster.form()
         for server in cluster.servers:
-            samples = server_samples(server.replica, server.store)
+            samples = server_samples(server.core, server.store)
             events = {
                 sample.labels["event"]: sample.value
                 for sample in samples

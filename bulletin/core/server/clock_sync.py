@@ -1,0 +1,150 @@
+"""Implements the server's side of clock synchronization with the reference."""
+
+from typing import Final
+
+import attrs
+
+from bulletin.core.clocks import FAR_OFF, SLEW, CorrectedClock, Instant, Measured, State
+from bulletin.core.server.notices import Notices
+from bulletin.core.wire.reference import (
+    Adjustment,
+    Probe,
+    ProbeAnswer,
+    RoundRequest,
+)
+
+MESSAGES_PER_ROUND: Final = 10
+"""A server requests a synchronization round after it has exchanged this many messages with clients."""
+
+ROUND_REQUEST_INTERVAL_SECONDS: Final = 1.0
+"""The minimum interval between two requests for a round."""
+
+NO_REFERENCE_TIMEOUT_SECONDS: Final = 2.0
+"""If the reference is silent for this long, a starting server uses its machine's time."""
+
+FIRST_ROUND_TIMEOUT_SECONDS: Final = 8.0
+"""How long a starting server waits for its first round while the reference answers. The reference may be waiting for other servers."""
+
+
+@attrs.define
+class ClockSyncCounters:
+    """Counts of synchronization events. The field names are labels of a metric.
+
+    :param answered: probes answered.
+    :param adjusted: adjustments applied.
+    :param kept: adjustments ignored because they were less precise than the previous one.
+    :param dropped: adjustments that matched no probe answer, or were out of range.
+    :param asked: rounds that this server requested.
+    """
+
+    answered: int = 0
+    adjusted: int = 0
+    kept: int = 0
+    dropped: int = 0
+    asked: int = 0
+
+
+class Timekeeping:
+    """Synchronizes a server's clock with the reference."""
+
+    def __init__(self, name: str, clock: CorrectedClock, notices: Notices, now: Instant) -> None:
+        self.counters = ClockSyncCounters()
+        self.settled = False
+        """Whether the clock has been synchronized, or the wait for that has timed out."""
+        self._name = name
+        self._clock = clock
+        self._notices = notices
+        self._waiting_since = now.monotonic
+        self._last_answer: tuple[float, float] | None = None
+        """The time reported in the latest probe answer, and when it was sent. At most one adjustment is applied relative to it."""
+        self._message_count = 0
+        self._requested_at = float("-inf")
+        self._state = State.NEVER
+
+    def probed(self, probe: Probe, now: Instant) -> ProbeAnswer:
+        """Return the answer to a probe. It must be sent immediately, because the reference measures the round trip."""
+        clock = self._clock
+        self._last_answer = clock.read(now), now.monotonic
+        self.counters.answered += 1
+        return ProbeAnswer(
+            self._name,
+            probe.round,
+            probe.number,
+            self._last_answer[0],
+            clock.bound(now),
+            clock.left(now),
+            ppm=0.0,  # Earlier versions measured the drift.
+            state=clock.state(now),
+            machine=now.wall,
+        )
+
+    def adjusted(self, adjustment: Adjustment, now: Instant) -> None:
+        if self._last_answer is None or self._last_answer[0] != adjustment.shown:
+            self.counters.dropped += 1
+            return
+        difference, at, steps = adjustment.difference, self._last_answer[1], self._clock.steps
+        self._last_answer = None
+        try:
+            measurement = Measured(at, adjustment.shown + difference, adjustment.error, adjustment.source)
+            used = self._clock.adjust(measurement, now)
+        except ValueError:
+            self.counters.dropped += 1
+            return
+        self.settled = True
+        self.counters.adjusted += used
+        self.counters.kept += not used
+        if self._clock.steps != steps and abs(difference) > FAR_OFF / 2:
+            direction = "forward" if difference > 0 else "back"
+            self._notices.add(
+                f"The clock was set {direction} by {abs(difference):.3f} s, to the board's time."
+            )
+        elif used and difference < -FAR_OFF / 2:
+            seconds = -difference / SLEW
+            duration = f"{seconds:.0f} s" if seconds < 100.0 else f"{seconds / 60:.0f} min"
+            self._notices.add_rate_limited(
+                "clock wrong",
+                f"The clock is {-difference:.3f} s ahead of the board's time. It runs slower until it is right, in {duration}."
+                " To correct it at once, restart this server.",
+                now,
+            )
+
+    def exchanged(self, messages: int) -> None:
+        """Count messages that were received from clients or sent to them."""
+        self._message_count += messages
+
+    def restart_timeout(self, now: Instant) -> None:
+        """Restart the timeout for the first round, because the server has just become part of a board."""
+        self._waiting_since = now.monotonic
+
+    def tick(self, now: Instant, *, heard_at: float, beats: bool) -> RoundRequest | None:
+        """Return a request for a round, if one is due.
+
+        :param heard_at: when the reference last answered, in monotonic seconds.
+        :param beats: whether the reference recognized this server's last heartbeat.
+        """
+        if not self.settled:
+            since = now.monotonic - self._waiting_since
+            self.settled = (
+                since >= FIRST_ROUND_TIMEOUT_SECONDS
+                or min(since, now.monotonic - heard_at) >= NO_REFERENCE_TIMEOUT_SECONDS
+            )
+        self._report_state_change(now)
+        needs_round = self._message_count >= MESSAGES_PER_ROUND or self._state is State.NEVER
+        if not (needs_round and beats) or now.monotonic - self._requested_at < ROUND_REQUEST_INTERVAL_SECONDS:
+            return None
+        self._message_count = 0
+        self._requested_at = now.monotonic
+        self.counters.asked += 1
+        return RoundRequest(self._name)
+
+    def _report_state_change(self, now: Instant) -> None:
+        before, self._state = self._state, self._clock.state(now)
+        if before is not State.FREE and self._state is State.FREE:
+            self._notices.add_rate_limited(
+                "clock free",
+                "The reference has not checked this server's clock for 10 s. The clock runs on, and its error grows slowly."
+                " Check that the reference runs.",
+                now,
+            )
+        elif before is State.FREE and self._state is not State.FREE:
+            self._notices.add_rate_limited("clock in step", "The reference checks the clock again.", now)

@@ -1,0 +1,126 @@
+"""Logs users in with a password, changes passwords and issues tokens."""
+
+from collections.abc import Callable
+from hashlib import blake2b
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.commands import (
+    Entrance,
+    Kind,
+    Proof,
+    invite_hash,
+    token_id,
+)
+from bulletin.core.board.settings import INVITE, PASSWORD
+from bulletin.core.board.state_machine import Board
+from bulletin.core.clocks import CorrectedClock, Instant
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.server.passwords import (
+    SALT_BYTES,
+    LoginThrottle,
+    fits,
+    normalize_secret,
+    salt_of,
+    stored_forms,
+    token_of,
+    verifier_of,
+)
+from bulletin.core.server.steps import Derive, Propose, Request
+from bulletin.core.wire.replies import LoggedIn, Result
+from bulletin.core.wire.requests import (
+    Enter,
+)
+
+DAY: Final = 86_400.0
+
+
+class PasswordLogins:
+    """Runs the steps of password logins.
+
+    :param now: returns the current time.
+    :param salt_key: a random secret from which the salts of new passwords are derived.
+    :param command: builds the step that proposes a command.
+    """
+
+    def __init__(
+        self,
+        time: CorrectedClock,
+        now: Callable[[], Instant],
+        salt_key: bytes,
+        command: Callable[..., Propose],
+    ) -> None:
+        self._time = time
+        self._now = now
+        self._salt_key = salt_key
+        self._command = command
+        self._throttle = LoginThrottle()
+
+    async def log_in(self, request: Request, login: Enter, board: Board) -> Result:
+        try:
+            return await self._try_log_in(request, login, board)
+        except Refusal as refusal:
+            if refusal.code is not Code.NOT_AUTHORIZED or login.password is None:
+                raise
+        return await self._try_log_in(request, login, board)  # The password was changed concurrently.
+
+    async def _try_log_in(self, request: Request, login: Enter, board: Board) -> Result:
+        settings, user = board.settings, login.user
+        verifier, known = settings.get(PASSWORD, user), settings.known_password(user)
+        new_password, key = login.new or login.password, b""
+        if request.proof is not Proof.ADMINISTRATOR:
+            if self._throttle.is_locked_out(user, self._now()):
+                raise Refusal(Code.TOO_MANY_TRIES)
+            if verifier is not None:
+                key, new_password = await self._check_password(request, login, verifier)
+        new_verifier = b""
+        if new_password is not None:
+            # A retried login gets the same salt, and therefore the key that is already cached.
+            salt = blake2b(user.encode() + known, key=self._salt_key, digest_size=SALT_BYTES).digest()
+            key = await Derive(normalize_secret(new_password), salt)
+            new_verifier = verifier_of(salt, key)
+        now = self._now()
+        time = self._time.read(now)
+        expires_at = time + login.days * DAY
+        id_ = request.incoming.heading.id or request.id.hex()
+        token = token_of(key, id_, login.device, login.days, time)
+        new_token = Entrance(
+            known,
+            new_verifier,
+            token_id(token),
+            login.device,
+            expires_at,
+            _invite_hash_for(login.invite, board),
+        )
+        # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.
+        result = await self._command(request, now, Kind.LOGIN, detail=new_token, deduplicate=False)
+        assert isinstance(result, LoggedIn)
+        return attrs.evolve(result, token=token)
+
+    async def _check_password(
+        self, request: Request, login: Enter, verifier: bytes
+    ) -> tuple[bytes, str | None]:
+        """Check the password, and return its key and the new password to set, if any."""
+        if login.password is None:
+            raise Refusal(Code.NOT_AUTHORIZED)
+        guesses: list[tuple[str, str | None]] = [(form, login.new) for form in stored_forms(login.password)]
+        if login.new not in (None, login.password):
+            # The new password may already be in effect if the reply to an earlier attempt was lost.
+            guesses += [(form, None) for form in stored_forms(login.new)]
+        for guess, new_password in guesses:
+            key = await Derive(guess, salt_of(verifier))
+            if fits(verifier, key):
+                self._throttle.record_success(login.user)
+                return key, new_password
+        self._throttle.record_failure(login.user, (request.incoming.heading.id, login.password), self._now())
+        raise Refusal(Code.WRONG_PASSWORD)
+
+
+def _invite_hash_for(code: str | None, board: Board) -> str:
+    """Return the hash of an invitation code, in the Unicode form that matches the stored one if any does."""
+    if code is None:
+        return invite_hash(None)
+    hashes = [invite_hash(form) for form in stored_forms(code)]
+    stored = board.settings.get(INVITE)
+    return stored if stored in hashes else hashes[0]

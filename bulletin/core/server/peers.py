@@ -1,0 +1,145 @@
+"""Exchanges frames with the other servers, and tracks which of them are unresponsive or unfit to lead."""
+
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from typing import Any, Final
+
+from bulletin.core.clocks import Instant
+from bulletin.core.log.interface import Log
+from bulletin.core.log.membership import Roster
+from bulletin.core.server.addresses import Addresses
+from bulletin.core.server.digests import Digests
+from bulletin.core.server.notices import Notices
+from bulletin.core.wire.peers import Frame, Message
+
+SILENT_SECONDS: Final = 3.0
+"""A peer counts as silent if nothing has arrived from it for this long."""
+
+SILENCE_WARNING_SECONDS: Final = 10.0
+"""The leader warns about a follower that has been silent for this long. A restart takes less."""
+
+UNFIT_ANNOUNCE_INTERVAL_SECONDS: Final = 1.0
+"""The interval at which a server announces that it is unfit to lead."""
+
+
+class Peers:
+    """A server's view of its peers, with the messages that are waiting to be sent to them.
+
+    :param board: the id of the board.
+    :param member: the id of this server.
+    """
+
+    def __init__(self, board: bytes, member: bytes, addresses: Addresses, notices: Notices) -> None:
+        self._board: Final = board
+        self._member: Final = member
+        self._addresses: Final = addresses
+        self._notices: Final = notices
+        self.roster = Roster(())
+        self._messages: defaultdict[bytes, list[Message]] = defaultdict(list)
+        self._heard_at: dict[bytes, float] = {}
+        self.dropped = 0
+        """The number of frames that came from another board or a copy of this server, or were meant for another server."""
+        self.digests: Final = Digests(member)
+        self._latest_digest = (0, b"")
+        self._announced_digest_index = 0
+        self.is_unfit = True
+        """Whether this server should avoid leading because its disk is nearly full, it is stopping, or no broker reaches it."""
+        self._unfit_at: dict[bytes, float] = {}
+        """When each peer last announced that it is unfit to lead."""
+        self._unfit_announced_at = float("-inf")
+        self._reported_silent: set[bytes] = set()
+        """The followers that have been reported to the operator as silent."""
+
+    def name_of(self, member: bytes | None) -> str | None:
+        peer = None if member is None else self.roster.find(member)
+        return None if peer is None else peer.name
+
+    def _peer_ids(self) -> list[bytes]:
+        return [peer.member for peer in self.roster.members if peer.member != self._member]
+
+    # Sending
+
+    def send(self, receiver: bytes, *message: Any) -> None:
+        """Queue a message for a peer. It is sent at the end of this turn."""
+        self._messages[receiver].append(message)
+
+    def drain_frames(self, clock: Callable[[], int], now: Instant) -> Iterator[Frame]:
+        """Yield this turn's frames, one for each peer that has something to receive."""
+        entry, digest = self._latest_digest
+        if entry == self._announced_digest_index:
+            entry, digest = 0, b""
+        if entry or (
+            self.is_unfit and now.monotonic - self._unfit_announced_at >= UNFIT_ANNOUNCE_INTERVAL_SECONDS
+        ):
+            self._announced_digest_index, self._unfit_announced_at = self._latest_digest[0], now.monotonic
+            for receiver in self._peer_ids():
+                self._messages[receiver] += ()  # Every peer gets a frame, even one without messages.
+        if self._messages:
+            messages, self._messages = self._messages, defaultdict(list)
+            for receiver, batch in messages.items():
+                yield Frame(self._board, self._member, receiver, clock(), self.is_unfit, entry, digest, batch)
+
+    # Receiving
+
+    def accept(self, frame: Frame, now: Instant) -> bool:
+        """Return whether a frame comes from this board and is meant for this server, and record its header if so.
+
+        The sender may be unknown, because a joining or long-absent server has an outdated membership.
+        """
+        if frame.cluster != self._board:
+            reason = "from another board. Check which servers connect here"
+        elif frame.receiver != self._member:
+            reason = "for another server at this address. That is normal after its disk was replaced"
+        elif frame.sender == self._member:
+            reason = "from a copy of this server. Stop the copy"
+        else:
+            self._heard_at[frame.sender] = now.monotonic
+            if frame.entry:
+                self.digests.record(frame.entry, frame.sender, frame.digest)
+            if frame.unfit:
+                self._unfit_at[frame.sender] = now.monotonic
+            elif self._unfit_at:
+                self._unfit_at.pop(frame.sender, None)
+            return True
+        self.dropped += 1
+        self._notices.add_rate_limited("foreign frame", f"Dropped a message {reason}.", now)
+        return False
+
+    def unfit_members(self, now: Instant) -> frozenset[bytes]:
+        cutoff = now.monotonic - 3 * UNFIT_ANNOUNCE_INTERVAL_SECONDS
+        return frozenset(member for member, announced_at in self._unfit_at.items() if announced_at >= cutoff)
+
+    def silent_voters(self, now: Instant) -> list[str]:
+        """Return the names of the other voters that have sent nothing for :data:`SILENT_SECONDS`."""
+        cutoff = now.monotonic - SILENT_SECONDS
+        voters = self.roster.voters or self.roster.members
+        return [
+            peer.name
+            for peer in voters
+            if peer.member != self._member and self._heard_at.get(peer.member, cutoff) <= cutoff
+        ]
+
+    def report_silence(self, log: Log, now: Instant) -> None:
+        """Tell the operator which followers have stopped answering, and which have recovered."""
+        silent = set()
+        for follower in log.followers():
+            name = self.name_of(follower.member)
+            silence = now.monotonic - max(follower.heard, self._heard_at.get(follower.member, 0.0))
+            if silence < SILENT_SECONDS and follower.member in self._reported_silent:
+                self._notices.add(f"Server {name} answers again.")
+            elif silence >= SILENT_SECONDS and (
+                silence >= SILENCE_WARNING_SECONDS or follower.member in self._reported_silent
+            ):
+                silent.add(follower.member)
+                if follower.member not in self._reported_silent:
+                    self._notices.add(
+                        f"Server {name} does not answer. Check that it is running, and that this machine can connect to"
+                        f" {self._addresses.endpoint(follower.member)}.",
+                        urgent=True,
+                    )
+        self._reported_silent = silent
+
+    def announce_digest(self, entry: int, digest: bytes) -> None:
+        """Record this server's digest at an entry, and send it to all peers at the end of the turn."""
+        self._latest_digest = entry, digest
+        self.digests.record(entry, self._member, digest)

@@ -1,0 +1,120 @@
+"""Publishes posts and other events to subscribers, through the proxies.
+
+Publications may be lost, but the history has all posts. Each post is published once by the server that
+proposed it, unless that server dies. Every :data:`BEACON_INTERVAL_SECONDS` seconds, the leader publishes the *head* (the last
+``seq``) of each stream that changed in the last :data:`RECENT_HEAD_SECONDS` seconds. A reader therefore notices a lost
+publication within two seconds, even if it was the last one in its stream. A new leader has applied the same
+posts, and continues to publish their heads.
+"""
+
+from typing import Final
+
+from bulletin.core.board.outcome import Amended, Post, StreamKind
+from bulletin.core.clocks import Instant, LamportClock
+from bulletin.core.wire.publications import (
+    Changes,
+    Election,
+    Frames,
+    Head,
+    Presence,
+    write,
+    write_heads,
+    write_post,
+)
+
+BEACON_INTERVAL_SECONDS: Final = 1.0
+"""The interval at which the leader publishes the heads of recently changed streams."""
+
+RECENT_HEAD_SECONDS: Final = 5.0
+"""How long the leader keeps publishing the head of a stream after it changed."""
+
+FOLLOWER_HEAD_RETENTION_SECONDS: Final = 60.0
+"""How long a follower remembers a changed head, so that it can publish it if it becomes the leader. A failover takes less, even with an etcd cluster whose members are far apart."""
+
+HEADS_MAX: Final = 16_384
+"""The maximum number of changed streams that are tracked. The least recently changed ones are evicted first."""
+
+
+class Publisher:
+    """Collects the publications of a turn.
+
+    :param lamport: the clock that stamps the publications.
+    :param flat_only: whether to publish posts without the ``service`` and ``data`` envelope.
+    """
+
+    def __init__(self, lamport: LamportClock, *, flat_only: bool = False) -> None:
+        self._lamport = lamport
+        self._flat_only = flat_only
+        self._heads: dict[str, tuple[StreamKind, int, float]] = {}
+        """The kind, last ``seq`` and change time of each stream, ordered from oldest to newest change."""
+        self._queue: list[Frames] = []
+        self._beacon_at = float("-inf")
+        self._was_leader = False
+        self.published = 0
+        """The number of posts that this server proposed, including those that had no subscribers."""
+        self.wanted = True
+        """Whether there are any subscribers. Publications are skipped if there are none."""
+
+    def record_head(self, post: Post, now: Instant) -> None:
+        """Record the new head of a stream. Every server calls this for every post that it applies."""
+        heads = self._heads
+        heads.pop(post.stream, None)
+        heads[post.stream] = (post.kind, post.seq, now.monotonic)
+        if len(heads) > HEADS_MAX:
+            del heads[next(iter(heads))]
+
+    def publish(self, post: Post, now: Instant, *, secret: bool = False) -> None:
+        """Publish a post that this server proposed.
+
+        :param secret: whether the post is restricted. Only its ``seq`` is published then, and authorized
+            readers fetch it.
+        """
+        self.published += 1
+        if not self.wanted:
+            return
+        if secret:
+            head = Head(post.kind, post.stream, post.seq)
+            self._queue.extend(write_heads([head], self._lamport.tick(), now.wall))
+        else:
+            self._queue.append(write_post(post, flat_only=self._flat_only))
+
+    def publish_presence(self, user: str, now: Instant) -> None:
+        if self.wanted:
+            self._queue.append(write(Presence(user, self._lamport.tick(), now.wall)))
+
+    def publish_post_change(self, change: Amended, now: Instant) -> None:
+        if self.wanted:
+            head = Head(change.kind, change.stream, change.seq)
+            self._queue.append(write(Changes((head,), self._lamport.tick(), now.wall)))
+
+    def publish_settings_change(self, channel: str, now: Instant) -> None:
+        if self.wanted:
+            self._queue.append(write(Changes((), self._lamport.tick(), now.wall, (channel,))))
+
+    def publish_election(self, name: str, now: Instant) -> None:
+        self._queue.append(write(Election(name, self._lamport.tick(), now.wall)))
+
+    def tick(self, now: Instant, *, leads: bool) -> None:
+        """Publish the recently changed heads if this server is the leader and a beacon is due."""
+        if now.monotonic - self._beacon_at < BEACON_INTERVAL_SECONDS:
+            return
+        self._beacon_at = now.monotonic
+        retention, self._was_leader = (
+            RECENT_HEAD_SECONDS if self._was_leader else FOLLOWER_HEAD_RETENTION_SECONDS,
+            leads,
+        )
+        while self._heads:
+            stream, (_, _, changed_at) = next(iter(self._heads.items()))
+            if now.monotonic - changed_at < retention:
+                break
+            del self._heads[stream]
+        if leads and self._heads and self.wanted:
+            heads = [Head(kind, stream, seq) for stream, (kind, seq, _) in self._heads.items()]
+            self._queue.extend(write_heads(heads, self._lamport.tick(), now.wall))
+
+    def drain(self) -> list[Frames]:
+        """Return and clear the queued publications. Their number is bounded by a turn's replies and :data:`HEADS_MAX`."""
+        if not self._queue:
+            return []
+        publications, self._queue = self._queue, []
+        return publications

@@ -1,0 +1,290 @@
+"""Checks the permissions of a query, and either answers it from memory or turns it into a query of the tables."""
+
+from typing import Final
+
+import attrs
+
+from bulletin.core.board.commands import Proof
+from bulletin.core.board.history import PageQuery, SearchQuery, conversation_sides
+from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.permissions import administers, may_manage_webhooks, may_read
+from bulletin.core.board.settings import (
+    ACT_FIELDS,
+    ACTS,
+    ADMINISTRATOR,
+    ARCHIVED,
+    ENTRIES_MAX,
+    INVITED,
+    KEEP_DAYS,
+    KEEP_POSTS,
+    LEGACY_WEBHOOK_DEVICE,
+    MUTED,
+    PAGE,
+    PASSWORD,
+    POLICY,
+    PRIVATE,
+    READ,
+    ROLE,
+    SPACES,
+    TITLE,
+    TOKEN,
+    TOPIC,
+    WEBHOOK,
+)
+from bulletin.core.board.state import stream_of
+from bulletin.core.board.state_machine import Board
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX
+from bulletin.core.server.similar_names import unknown_name_refusal
+from bulletin.core.server.steps import Request
+from bulletin.core.wire.envelope import Encoding
+from bulletin.core.wire.replies import (
+    ChannelNames,
+    Noted,
+    Result,
+    SettingsShown,
+    UserNames,
+    Webhook,
+    WebhookList,
+)
+from bulletin.core.wire.requests import (
+    Download,
+    History,
+    ListChannels,
+    ListUsers,
+    ListWebhooks,
+    Query,
+    Search,
+    ShowSettings,
+)
+
+WEBHOOKS_LISTED_MAX: Final = 2000
+"""The maximum number of webhooks in one listing, so that the reply fits into a frame."""
+
+TableQuery = PageQuery | SearchQuery
+"""A query that must be answered from the tables."""
+
+
+class QueryResolver:
+    """Resolves queries against the state in memory."""
+
+    def __init__(self, board: Board) -> None:
+        self._board = board
+
+    def resolve(self, request: Request, query: Query, *, trusted: bool) -> TableQuery | Result:
+        """Return the result of a query, or the table query that yields it. Raise a :class:`Refusal` if it is not allowed."""
+        settings = self._board.settings
+        if trusted:
+            return self._history_query(query.query) if isinstance(query, History) else Noted()
+        if request.token and settings.get(TOKEN, request.user, request.token) is None:
+            raise Refusal(Code.NOT_AUTHORIZED)  # It was revoked after the request arrived.
+        match query:
+            case History():
+                return self._restrict_to_readable(request, self._history_query(query.query))
+            case Search():
+                return self._search_query(request, query)
+            case Download():
+                return self._file_query(request, query)
+        return self._from_memory(request, query)
+
+    def _from_memory(self, request: Request, query: Query) -> Result:
+        if self._board.settings.policy == INVITED and request.proof is Proof.OPEN:
+            raise Refusal(Code.NOT_AUTHORIZED)
+        # JSON escapes some characters of a name as two bytes.
+        bytes_max = LIST_BYTES_MAX // (2 if request.incoming.heading.encoding is Encoding.JSON else 1)
+        match query:
+            case ListUsers():
+                return self._list_users(request, *self._board.users(query.after, bytes_max))
+            case ListChannels():
+                return self._list_channels(request, *self._board.channels(query.after, bytes_max))
+            case ListWebhooks():
+                return self._list_webhooks(request, query.channel)
+        assert isinstance(query, ShowSettings)
+        if query.acts:
+            return self._audit_log(request)
+        return (
+            self._channel_settings(request, query.channel)
+            if query.channel
+            else self._user_settings(request, query.user)
+        )
+
+    def _may_read(self, request: Request, kind: StreamKind, stream: str) -> bool:
+        return may_read(self._board.settings, request.user, request.proof, kind, stream)
+
+    def _check_channel(self, request: Request, channel: str) -> None:
+        """Raise a refusal if a channel does not exist or the user may not read it."""
+        if not self._board.has_channel(channel):
+            raise unknown_name_refusal(self._board, StreamKind.CHANNEL, channel, "canal")
+        if not self._may_read(request, StreamKind.CHANNEL, channel):
+            raise _forbidden(request)
+
+    def _history_query(self, query: PageQuery) -> PageQuery:
+        """Check that a history query's streams exist, and exclude the posts that retention has removed."""
+        board = self._board
+        if query.kind is StreamKind.CHANNEL:
+            if not board.has_channel(query.stream):
+                raise unknown_name_refusal(board, query.kind, query.stream, "canal")
+            gone = board.settings.gone(query.stream)
+            return attrs.evolve(query, gone=gone) if gone else query
+        for name, field in ((query.stream, "user"), (query.partner, "com")):
+            if name is not None and not board.has_user(name):
+                raise unknown_name_refusal(board, query.kind, name, field)
+        return query
+
+    def _restrict_to_readable(self, request: Request, query: PageQuery) -> PageQuery:
+        """Restrict a history query to the posts that the user may read."""
+        if not self._board.settings.restricts:
+            return query
+        if query.partner is None:
+            if not self._may_read(request, query.kind, query.stream):
+                raise _forbidden(request)
+            return query
+        sides = conversation_sides(query)
+        hidden = [
+            side.inbox
+            for side in sides
+            if not self._may_read(request, query.kind, side.inbox)
+            and (request.proof is Proof.OPEN or request.user != side.sender)
+        ]
+        if len(hidden) == len(sides):
+            raise _forbidden(request)
+        return attrs.evolve(query, hidden=hidden[0]) if hidden else query
+
+    def _search_query(self, request: Request, search: Search) -> SearchQuery:
+        """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
+        settings, channel = self._board.settings, search.channel
+        if channel is not None:
+            self._check_channel(request, channel)
+        elif settings.policy == INVITED and request.proof is Proof.OPEN:
+            raise _forbidden(request)
+        private = settings.places(PRIVATE)
+        hidden = frozenset(name for name in private if settings.get(ROLE, name, request.user) is None)
+        inbox = request.user if channel is None else ""
+        return SearchQuery(search.text, channel, hidden, inbox, search.before, search.limit)
+
+    def _file_query(self, request: Request, download: Download) -> PageQuery:
+        """Return the query for a file's pieces, if the user may read the post that it is attached to."""
+        stored = self._board.settings.file(download.file)
+        if stored is None or not stored.stream:
+            raise Refusal(Code.NO_SUCH_FILE, "arquivo")
+        kind = StreamKind.CHANNEL if self._board.has_channel(stored.stream) else StreamKind.INBOX
+        is_sender = (
+            kind is StreamKind.INBOX and request.proof is not Proof.OPEN and request.user == stored.owner
+        )
+        if not is_sender and not self._may_read(request, kind, stored.stream):
+            raise _forbidden(request)
+        stream = stream_of(download.file)
+        return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, PAGE_POSTS_MAX)
+
+    def _list_users(self, request: Request, names: tuple[str, ...], more: bool) -> UserNames:
+        settings = self._board.settings
+        if not administers(settings, request.user, request.proof):
+            return UserNames(names, more)
+        accounts = tuple(filter(settings.protected, names))
+        administrators = tuple(name for name in accounts if settings.get(ADMINISTRATOR, "", name))
+        return UserNames(names, more, accounts, administrators)
+
+    def _list_channels(self, request: Request, names: tuple[str, ...], more: bool) -> ChannelNames:
+        settings = self._board.settings
+        hidden = {
+            name for name in settings.places(PRIVATE) if not self._may_read(request, StreamKind.CHANNEL, name)
+        }
+        seqs = tuple(None if name in hidden else self._board.last(name) for name in names)
+        readable = [name for name in names if name not in hidden]
+        titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
+        return ChannelNames(names, more, seqs, titles, tuple(filter(settings.archived, readable)))
+
+    def _list_webhooks(self, request: Request, channel: str) -> WebhookList:
+        settings = self._board.settings
+        if channel and not self._board.has_channel(channel):
+            raise unknown_name_refusal(self._board, StreamKind.CHANNEL, channel, "canal")
+        if not may_manage_webhooks(settings, request.user, request.proof, channel):
+            raise _forbidden(request)
+        webhooks = [
+            Webhook(id_, place, *webhook)
+            for place in ([channel] if channel else settings.places(WEBHOOK))
+            for id_, webhook in settings.all_of(WEBHOOK, place).items()
+        ]
+        if not channel:
+            webhooks += [
+                Webhook(id_, "", user, "", since)
+                for user, tokens in settings.places(TOKEN).items()
+                for id_, (device, since, _) in tokens.items()
+                if device == LEGACY_WEBHOOK_DEVICE
+            ]
+        webhooks.sort(key=lambda webhook: (webhook.created, webhook.id))
+        return WebhookList(tuple(webhooks[:WEBHOOKS_LISTED_MAX]), len(webhooks) > WEBHOOKS_LISTED_MAX)
+
+    def _audit_log(self, request: Request) -> SettingsShown:
+        settings = self._board.settings
+        if not administers(settings, request.user, request.proof):
+            raise _forbidden(request)
+        acts = sorted(settings.all_of(ACTS).items())
+        return SettingsShown({ACTS: [dict(zip(ACT_FIELDS, act, strict=True)) for _, act in acts]})
+
+    def _channel_settings(self, request: Request, channel: str) -> SettingsShown:
+        self._check_channel(request, channel)
+        settings = self._board.settings
+        return SettingsShown(
+            {
+                TOPIC: settings.get(TOPIC, channel) or "",
+                PRIVATE: settings.get(PRIVATE, channel) is not None,
+                ROLE: dict(settings.all_of(ROLE, channel)),
+                MUTED: dict(settings.all_of(MUTED, channel)),
+                KEEP_DAYS: settings.get(KEEP_DAYS, channel),
+                KEEP_POSTS: settings.get(KEEP_POSTS, channel),
+                TITLE: settings.get(TITLE, channel) or "",
+                ARCHIVED: settings.archived(channel),
+            }
+        )
+
+    def _user_settings(self, request: Request, named_user: str) -> SettingsShown:
+        board, settings, user = self._board, self._board.settings, named_user or request.user
+        if request.proof is Proof.ADMINISTRATOR and user and not board.has_user(user):
+            raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
+        is_administrator = settings.get(ADMINISTRATOR, "", user) is not None
+        shown = {
+            POLICY: settings.policy,
+            PASSWORD: settings.protected(user),
+            ADMINISTRATOR: request.proof is not Proof.OPEN and is_administrator,
+            MUTED: dict(settings.all_of(MUTED)),
+            "privados": list(settings.places(PRIVATE)),
+            PAGE: settings.get(PAGE) or "",
+            **{what: settings.get(what) or most for what, most in SPACES.items()},
+        }
+        if request.user == user or not settings.protected(user):
+            shown[READ] = dict(settings.all_of(READ, user))
+            shown[TOKEN] = {
+                token: {"aparelho": device, "desde": since, "ate": until, "este": token == request.token}
+                for token, (device, since, until) in settings.all_of(TOKEN, user).items()
+            }
+        if request.user == user != "":
+            # Posts in restricted channels are not published, so the client needs their heads.
+            restricted = (
+                board.channels(None, LIST_BYTES_MAX)[0]
+                if settings.policy == INVITED
+                else settings.places(PRIVATE)
+            )
+            shown["canais"] = {
+                name: board.last(name)
+                for name in restricted
+                if self._may_read(request, StreamKind.CHANNEL, name)
+            }
+            shown["novos"] = self._unopened_channels(request)
+        return SettingsShown(shown)
+
+    def _unopened_channels(self, request: Request) -> list[str]:
+        """Return the channels that the user has never read and that are private or newer than the user."""
+        settings = self._board.settings
+        read = settings.all_of(READ, request.user)
+        names = [*settings.places(PRIVATE), *self._board.channels_since(request.user, ENTRIES_MAX)]
+        return [
+            name
+            for name in dict.fromkeys(names)
+            if name not in read and self._may_read(request, StreamKind.CHANNEL, name)
+        ]
+
+
+def _forbidden(request: Request) -> Refusal:
+    """Return the refusal for a read that is not allowed. For unauthenticated users, its code suggests logging in."""
+    return Refusal(Code.NOT_AUTHORIZED if request.proof is Proof.OPEN else Code.FORBIDDEN)

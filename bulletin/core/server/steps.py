@@ -1,0 +1,101 @@
+"""Defines a request in progress, and the steps that it can wait for: a key derivation, a read or a proposal."""
+
+from collections.abc import Callable, Coroutine, Generator
+from typing import Any, Final, Generic, TypeVar
+
+import attrs
+
+from bulletin.core.board.commands import (
+    Proof,
+)
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.replies import Result
+from bulletin.core.wire.requests import (
+    Incoming,
+    Query,
+    ReadLevel,
+    Write,
+)
+
+T = TypeVar("T")
+
+
+class Step(Generic[T]):
+    """An operation that a request's coroutine can await. If it fails, the refusal is raised in the coroutine."""
+
+    __slots__ = ()
+
+    def __await__(self) -> Generator["Step[T]", T, T]:
+        return (yield self)
+
+
+@attrs.frozen
+class Derive(Step[bytes]):
+    """A step that derives the key of a password (see :mod:`bulletin.core.server.passwords`)."""
+
+    password: str
+    salt: bytes
+
+
+@attrs.frozen
+class Read(Step[Result]):
+    """A step that executes a query.
+
+    :param trusted: whether the server reads for itself, in which case no permissions are checked.
+    """
+
+    query: Query
+    trusted: bool = False
+
+
+@attrs.frozen
+class Propose(Step[Result]):
+    """A step that proposes a command and waits until it is applied."""
+
+    command: bytes
+
+
+CATCH_UP: Final = Read(Query(ReadLevel.LINEARIZABLE), trusted=True)
+"""An empty read that waits until this server has applied every write acknowledged before it."""
+
+
+@attrs.define(eq=False)
+class Request:
+    """A request that this server is handling.
+
+    :param id: the id that the broker assigned.
+    :param attempt: the broker's attempt number, starting at 1. Earlier attempts may have gone to other
+        servers.
+    :param deadline: when it must be answered, in monotonic seconds.
+    :param asked: the decoded operation, or the refusal if it could not be decoded.
+    :param proof: how the user is authenticated.
+    :param is_from_broker: whether a broker waits for the reply, rather than an administrator or the server
+        itself.
+    :param forwarded_by: the peer that forwarded it, or empty if it came directly from the broker.
+    :param deliver: receives the reply to an administrator's request.
+    :param user: the authenticated user, or empty.
+    :param token: the id of the token that authenticates the user, or empty.
+    :param steps: the coroutine of a request that needs several steps.
+    """
+
+    id: bytes
+    attempt: int
+    deadline: float
+    incoming: Incoming
+    asked: Write | Query | Refusal
+    proof: Proof = Proof.OPEN
+    is_from_broker: bool = False
+    forwarded_by: bytes = b""
+    deliver: Callable[[bytes], object] | None = None
+    user: str = ""
+    token: str = ""
+    steps: Coroutine[Step[Any], Any, Result] | None = None
+
+    def refusal(self, code: Code, *, had_no_effect: bool = True) -> Refusal:
+        """Return a refusal for lack of a leader, time or space.
+
+        :param had_no_effect: whether this attempt has had no effect and never will. An earlier attempt may
+            have reached the log through another server, so the refusal of a write is definite only on the
+            first attempt.
+        """
+        return Refusal(code, definite=isinstance(self.asked, Query) or (had_no_effect and self.attempt == 1))
