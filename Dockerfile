@@ -1,8 +1,8 @@
-# One image for all roles; docker-compose.yml says which container is which.
+# One image for all roles; docker-compose.yml selects the role of each container.
 
 FROM python:3.11-slim AS build
 WORKDIR /src
-# Others' packages first: a new version of the board then needs only its own.
+# Install the dependencies first, so that their layer stays cached when the source changes.
 COPY pyproject.toml setup.cfg ./
 RUN touch README.md \
     && python -m venv --without-pip /opt/bulletin \
@@ -10,16 +10,16 @@ RUN touch README.md \
 COPY README.md ./
 COPY bulletin bulletin
 COPY twisted twisted
-# Twisted keeps a list of its commands beside them, where the image's user may not write.
+# Run twistd once to build Twisted's plugin cache, which the image's user can't write.
 RUN pip --python /opt/bulletin/bin/python install --no-cache-dir --no-deps --force-reinstall . \
     && /opt/bulletin/bin/twistd --help > /dev/null
 
 FROM python:3.11-slim
 LABEL org.opencontainers.image.title="BulletInBoard" \
       org.opencontainers.image.description="A distributed bulletin board: replicated by Raft, spoken to through any ZeroMQ socket" \
-      org.opencontainers.image.documentation="docs/running.md"
+      org.opencontainers.image.documentation="docs/operating/docker.md"
 COPY --from=build /opt/bulletin /opt/bulletin
-# The user owns nothing but the data. A new volume takes owner and mode from this directory.
+# The user owns only the data directory. A new volume inherits its owner and mode.
 RUN install -d -o 10001 -g 10001 -m 0700 /var/lib/bulletin
 ENV PATH=/opt/bulletin/bin:$PATH \
     LANG=C.UTF-8 \

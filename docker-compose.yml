@@ -1,11 +1,11 @@
-# The whole board: docker compose up -d --build --wait, then docker compose run --rm cliente.
-# docs/running.md, "Containers", says more.
+# Runs a whole board: docker compose up -d --build --wait, then docker compose run --rm cliente.
+# See docs/operating/docker.md.
 
 name: bulletin
 
 x-container: &container
   image: bulletinboard
-  pull_policy: never  # the broker's service builds it: one image, built once
+  pull_policy: never  # the broker service builds the one image that all services share
   user: "10001:10001"
   init: true
   read_only: true
@@ -19,7 +19,7 @@ x-role: &role
   <<: *container
   restart: unless-stopped
   stop_signal: SIGTERM
-  stop_grace_period: 15s  # a role ends within 5 s, and hands over what it leads before that
+  stop_grace_period: 15s  # a role exits within 5 s, including a leadership transfer
   healthcheck: &healthcheck
     test: [CMD, bulletin-health, "127.0.0.1:8080"]
     interval: 3s
@@ -48,7 +48,7 @@ services:
     volumes: ["referencia:/var/lib/bulletin"]
     networks: [servers]
 
-  # Each replica takes a free directory of the volume, and is the server of that name until it ends.
+  # Each replica claims a free directory in the volume, and runs the server of that name.
   servidor:
     <<: *role
     command:
@@ -62,11 +62,11 @@ services:
       - --reference=tcp://referencia:5560
       - --http=*:8080
     environment:
-      BULLETIN_PREFIX: docker compose exec servidor  # goes before the commands that the servers advise
+      BULLETIN_PREFIX: docker compose exec servidor  # prefix for the commands that messages suggest
     deploy: {replicas: 3}
     volumes: ["servidor:/var/lib/bulletin"]
     networks: [servers]
-    # While a container is down its name leads nowhere: to hear that must not take long.
+    # A stopped container's name doesn't resolve, so make DNS lookups fail fast.
     dns_opt: ["timeout:1", "attempts:1"]
     depends_on:
       broker: {condition: service_started}

@@ -1,15 +1,15 @@
-# Alerts for Prometheus, which scrapes every role as the job "bulletin".  docs/operations.md says what to do when one fires.
+# Prometheus alerts. They expect all roles in the job "bulletin". docs/operating/monitoring.md says what to do when one fires.
 groups:
   - name: bulletin
     rules:
       - alert: BulletinRoleDown
-        # One alert for each machine, however many roles it has.
+        # Fire once per machine, however many roles it runs.
         expr: |-
           count by (machine) (label_replace(up{job="bulletin"} == 0, "machine", "$1", "instance", "(.*):[0-9]+"))
         for: 1m
         annotations: {summary: "{{ $labels.machine }} does not answer; roles lost: {{ $value }}"}
       - alert: BulletinRoleNotReady
-        # While a machine is down, others may miss its roles: that is no alert of its own.
+        # Suppressed while a machine is down, because roles that depend on it are then not ready either.
         expr: 'bulletin_ready == 0 unless on() up{job="bulletin"} == 0'
         for: 1m
         annotations: {summary: a role does not do its work}
@@ -25,7 +25,7 @@ groups:
         for: 5m
         annotations: {summary: a server falls behind}
       - alert: BulletinFollowerCutOff
-        # Servers that do not reach each other may all reach Prometheus.
+        # Detects partitions between servers that Prometheus can still scrape.
         expr: 'max by (follower) (bulletin_log_follower_silent_seconds) > 10 unless on() up{job="bulletin"} == 0'
         for: 1m
         annotations: {summary: "{{ $labels.follower }} does not answer the leader"}
