@@ -1,7 +1,7 @@
 """Plots the clocks of a test run.
 
 python -m tests.processes.clocks --minutes 10 --csv run.csv
-python -m benchmarks.plot_clocks run.csv docs/clocks.png
+python -m benchmarks.plot_clocks run.csv docs/pictures/clocks.png
 
 Needs matplotlib: ``pip install '.[docs]'``.
 """

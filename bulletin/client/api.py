@@ -226,7 +226,7 @@ class Board:
         return not (await self.ask(request, replies.ChannelCreated)).existing
 
     async def settings(self, channel: str = "") -> dict[str, Any]:
-        """The settings of a channel; or, without one, those of the board and the user.  docs/protocol.md lists them."""
+        """The settings of a channel; or, without one, those of the board and the user.  docs/reference/protocol.md lists them."""
         request = requests.ShowSettings(ReadLevel.LINEARIZABLE, self.user, channel)
         return (await self.ask(request, replies.SettingsShown)).settings
 

@@ -93,7 +93,7 @@ class Cluster:
         self._reference = Reference(role, endpoint, clock, self._heard, 2 if waits else 0)
 
     async def state(self) -> dict[str, Any]:
-        """The answer to ``/api/cluster``; see ``docs/http.md``."""
+        """The answer to ``/api/cluster``; see ``docs/reference/http.md``."""
         clocks, members = await self.ask()
         rows = () if members is None else members.members
         term, leader = leader_of(rows)

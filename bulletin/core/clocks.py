@@ -1,6 +1,6 @@
 """Clocks.  None of them asks the operating system for the time: the shells pass it in, as an :class:`Instant`.
 
-``docs/clocks.md`` explains the arithmetic.  Nothing is ordered by physical time: the log gives the order.  Waiting is
+``docs/internals/clocks.md`` explains the arithmetic.  Nothing is ordered by physical time: the log gives the order.  Waiting is
 measured on ``Instant.monotonic``.
 """
 

@@ -1,4 +1,4 @@
-"""Passwords, roles and other settings as users are told that they work (docs/protocol.md): the model's own rules.
+"""Passwords, roles and other settings as users are told that they work (docs/reference/protocol.md): the model's own rules.
 
 A setting is a value under (what, whose, which).  Time is that of the commands.
 """

@@ -89,7 +89,7 @@ class SimulatedFiles:
     def corrupt_sector(self, rng: Random) -> None:
         """Zero or garble a sector with synced data.
 
-        Sectors that only the last sync wrote are spared: their loss can't be told from a torn write (docs/guarantees.md).
+        Sectors that only the last sync wrote are spared: their loss can't be told from a torn write (docs/reference/guarantees.md).
         """
         sectors = [
             (number, start)

@@ -1,6 +1,6 @@
 """The log tier: the replicated log alone, with a hash in place of a board.  So it is many times as fast as the board tier.
 
-The checks are called S1, S2, … as in docs/simulation.md.  They look at what servers send, and at what a disk would have after a power cut.
+The checks are called S1, S2, … as in docs/internals/testing.md.  They look at what servers send, and at what a disk would have after a power cut.
 """
 
 from collections.abc import Callable, Collection
@@ -415,7 +415,7 @@ class Faults(MachineFaults):
             if self._rng.random() < 0.5:  # the liveness check begins in this state
                 self.stop()
 
-    # A machine is restored from an old copy.  Only a leader that knew the server can notice that (docs/guarantees.md), so other faults
+    # A machine is restored from an old copy.  Only a leader that knew the server can notice that (docs/reference/guarantees.md), so other faults
     # pause until it has.  The server then stays among them, and must keep out of elections.
 
     def _old_copy(self) -> None:

@@ -13,7 +13,7 @@ CRASHED: Final = "crash"
 class Violation(AssertionError):
     """A run broke a promise.
 
-    :param name: which one, as ``docs/simulation.md`` lists them: S for safety, L for liveness; or :data:`UNNAMED`, or :data:`CRASHED`.
+    :param name: which one, as ``docs/internals/testing.md`` lists them: S for safety, L for liveness; or :data:`UNNAMED`, or :data:`CRASHED`.
     :param sentence: what was seen.
     """
 

@@ -1,4 +1,4 @@
-"""Tests a real board: real processes under load and faults, checked against the promises in docs/guarantees.md.
+"""Tests a real board: real processes under load and faults, checked against the promises in docs/reference/guarantees.md.
 
 ::
 

@@ -1,4 +1,4 @@
-"""A plain ZeroMQ client, as docs/protocol.md describes one: it shares nothing with the board but the wire."""
+"""A plain ZeroMQ client, as docs/reference/protocol.md describes one: it shares nothing with the board but the wire."""
 
 import secrets
 import time

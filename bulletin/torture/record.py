@@ -16,7 +16,7 @@ from bulletin.linearizability.streams import Post, Read
 UNANSWERED: Final = "no answer"
 
 ANSWERED_SECONDS: Final = 5.0
-"""Every request has to be answered within this time (docs/protocol.md)."""
+"""Every request has to be answered within this time (docs/reference/protocol.md)."""
 
 WRONG_MAX: Final = 100
 """Maximum number of reports about wrong pages that are kept."""

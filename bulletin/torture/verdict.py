@@ -32,7 +32,7 @@ MAY_BE_SEEN: Final = {
     "tempo_esgotado",
     UNANSWERED,
 }
-"""Codes of errors that clients may see if a fault excuses them (docs/protocol.md)."""
+"""Codes of errors that clients may see if a fault excuses them (docs/reference/protocol.md)."""
 
 KINDS: Final = {StreamKind.INBOX: "users", StreamKind.CHANNEL: "channels"}
 

@@ -18,7 +18,7 @@ MEMORY_MAX: Final = {
     "server": 2048 * MIB,
     "etcd": 2048 * MIB,
 }
-"""Maximum resident bytes of a role, by its name without a number (docs/operations.md, deploy/systemd)."""
+"""Maximum resident bytes of a role, by its name without a number (docs/operating/systemd.md, deploy/systemd)."""
 
 ALARMING: Final = re.compile(
     r"Traceback|Unhandled|AssertionError|could not be handled|Reading from a socket failed", re.IGNORECASE

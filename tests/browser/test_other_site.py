@@ -1,4 +1,4 @@
-"""The page that docs/http.md shows, on a site of its own."""
+"""The page that docs/reference/http.md shows, on a site of its own."""
 
 import re
 from contextlib import contextmanager
@@ -11,7 +11,7 @@ from selenium.webdriver.common.keys import Keys
 from tests.browser.people import PATIENCE
 from tests.browser.test_chat import BrowserCase
 
-MANUAL = Path(__file__).parents[2] / "docs/http.md"
+MANUAL = Path(__file__).parents[2] / "docs/reference/http.md"
 
 
 class Answer(BaseHTTPRequestHandler):

@@ -30,7 +30,7 @@ from bulletin.runtime.service import Role
 from tests.support.memory_transport import Network
 
 ENDPOINT = "tcp://127.0.0.1:5560"
-MANUAL = Path(__file__).parent.parent.parent / "docs/http.md"
+MANUAL = Path(__file__).parent.parent.parent / "docs/reference/http.md"
 MEMBERS = tuple(
     Seat(name.encode().ljust(16), name, f"tcp://{name}:1", rank) for rank, name in enumerate("abc", 1)
 )
@@ -150,7 +150,7 @@ class ClusterTests(SynchronousTestCase):
         self.received = received
         self.listen()
         real = self.state()
-        section = MANUAL.read_text().partition("\n## The cluster\n")[2].partition("\n## ")[0]
+        section = MANUAL.read_text().partition("\n## Cluster status\n")[2].partition("\n## ")[0]
         (example,) = re.findall(r"```json\n(.*?)```", section, re.DOTALL)
         documented = json.loads(example)
         self.assertEqual(list(documented), list(real))

@@ -10,7 +10,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.requests import History
 from tests.cli.test_foreground import Commands
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "running.md"
+DOCUMENT = Path(__file__).parents[2] / "docs/using/python-api.md"
 (BOT,) = re.findall(r"^```python\n(.*?)^```", DOCUMENT.read_text(), re.MULTILINE | re.DOTALL)
 
 

@@ -17,7 +17,7 @@ ROLES = [(FIRST, port) for port in (9101, 9102, 9103, 9104, 9111)] + [(SECOND, 9
 
 
 class AlertTests(SynchronousTestCase):
-    """Three machines as in docs/operations.md.  Something happens after five minutes, and is looked at half an hour later."""
+    """Three machines as in docs/operating/systemd.md.  Something happens after five minutes, and is looked at half an hour later."""
 
     def setUp(self):
         if PROMTOOL is None:

@@ -1,4 +1,4 @@
-"""The board in containers: docker-compose.yml and the commands of docs/running.md, with a real engine."""
+"""The board in containers: docker-compose.yml and the commands of docs/operating/docker.md, with a real engine."""
 
 import json
 import os
@@ -78,7 +78,7 @@ class BoardTests(ContainerCase):
 
     def documented(self, words):
         """Run the commands of a block in the docs."""
-        self.sh(documented("running.md", words).replace("bulletin_", f"{self.project}_"))
+        self.sh(documented("operating/docker.md", words).replace("bulletin_", f"{self.project}_"))
 
     def restarts(self):
         """How often the engine has started the first server again."""

@@ -1,4 +1,4 @@
-"""The units of deploy/systemd, installed as docs/operations.md says, on a machine that is a container with systemd."""
+"""The units of deploy/systemd, installed as docs/operating/systemd.md says, on a machine that is a container with systemd."""
 
 import re
 import subprocess
@@ -91,8 +91,8 @@ class UnitTests(SynchronousTestCase):
 
     def encrypt(self):
         """Give the page a certificate as the manual says; a browser of the machine opens it."""
-        self.sh(documented("operations.md", "twisted[tls]"))
-        drop_in = documented("operations.md", "LoadCredential")
+        self.sh(documented("operating/https.md", "twisted[tls]"))
+        drop_in = documented("operating/https.md", "LoadCredential")
         folder = re.search(r"/etc/letsencrypt/live/[^/]+", drop_in)[0]
         self.sh(
             "mount --make-rshared /"
@@ -109,7 +109,7 @@ class UnitTests(SynchronousTestCase):
 
     def test_a_board(self):
         self.sh("mkdir -p /etc/bulletin && echo BULLETIN_PENDING=1000 > /etc/bulletin/broker.env")
-        self.sh(documented("operations.md", "venv /opt/bulletin/venv"))
+        self.sh(documented("operating/systemd.md", "venv /opt/bulletin/venv"))
         self.assertEqual(self.sh("cat /etc/bulletin/broker.env"), "BULLETIN_PENDING=1000\n")
 
         services = " ".join(f"{unit}.service" for unit in UNITS)
@@ -122,7 +122,7 @@ class UnitTests(SynchronousTestCase):
         self.sh("systemctl start bulletin.target")
         self.sh(f"{CLIENT} create geral && {CLIENT} publish geral um")
         self.assertIn('"um"', self.sh(READ))
-        for line in documented("operations.md", "servers/two doctor").splitlines():
+        for line in documented("operating/monitoring.md", "servers/two doctor").splitlines():
             self.sh(patiently(line))  # the last heartbeats may be from before the election
 
         self.encrypt()

@@ -105,7 +105,7 @@ def main() -> int:
     finally:
         context.destroy(0)
     failures += try_the_rest()
-    print(f"\n{failures or 'Nothing'} differed from docs/protocol.md.")
+    print(f"\n{failures or 'Nothing'} differed from docs/reference/protocol.md.")
     return 1 if failures else 0
 
 

@@ -1,4 +1,4 @@
-"""What docs/protocol.md says of every reply, held against the bytes of one."""
+"""What docs/reference/protocol.md says of every reply, held against the bytes of one."""
 
 import math
 import re

@@ -11,7 +11,7 @@ from tests.interop.operations import page
 from tests.interop.plain import DELIMITED, JSON, MSGPACK, NATIVE, REQ, SERVICE, Asker, Way, fresh, reply_of
 from tests.interop.rules import check_envelope, check_error, check_success
 
-PAGE = Path(__file__).parents[2] / "docs/protocol.md"
+PAGE = Path(__file__).parents[2] / "docs/reference/protocol.md"
 
 NAN = float("nan")
 INFINITY = float("inf")
@@ -274,7 +274,7 @@ def shape(value):
 
 
 class DocumentedExamplesTests(BoardTestCase):
-    """What docs/protocol.md shows."""
+    """What docs/reference/protocol.md shows."""
 
     def test_each_request_in_json_has_a_reply_like_the_one_below_it(self):
         asker = self.asker(Way(REQ, JSON, SERVICE))

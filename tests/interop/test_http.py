@@ -1,4 +1,4 @@
-"""The examples of docs/http.md, as they stand there, against a real board."""
+"""The examples of docs/reference/http.md, as they stand there, against a real board."""
 
 import re
 import shutil
@@ -11,7 +11,7 @@ from tests.interop.base import BoardTestCase
 from tests.interop.plain import fresh
 from tests.interop.running import Running
 
-MANUAL = Path(__file__).parent.parent.parent / "docs/http.md"
+MANUAL = Path(__file__).parent.parent.parent / "docs/reference/http.md"
 EXAMPLES = re.compile(r"^```sh\n(.*?)^```\n\n```(?:json|text)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 VARYING = re.compile(r"\b(?:[0-9a-f]{16,}|\d+(?:\.\d+)?(?:e-\d+)?|null)\b")
 

@@ -1,4 +1,4 @@
-"""The client of docs/tutorial.md, as it stands there, against a real board."""
+"""The client of docs/teaching/lesson.md, as it stands there, against a real board."""
 
 import re
 import sys
@@ -9,7 +9,7 @@ from tests.interop.operations import page
 from tests.interop.plain import fresh
 from tests.interop.running import Running
 
-TUTORIAL = Path(__file__).parent.parent.parent / "docs/tutorial.md"
+TUTORIAL = Path(__file__).parent.parent.parent / "docs/teaching/lesson.md"
 
 
 class TutorialTests(BoardTestCase):

@@ -1,4 +1,4 @@
-"""Attack a board on every port, and hold it against what docs/guarantees.md says of bad input.
+"""Attack a board on every port, and hold it against what docs/reference/guarantees.md says of bad input.
 
     python -m tests.processes.hostile                   # each attack once
     python -m tests.processes.hostile --seconds 600     # at random, again and again

@@ -4,7 +4,7 @@ The attacks of `hostile_attacks` are scenes, each with an end of its own.  Here 
 *volley* is a few of one kind at one port.  Nothing of it waits for an answer, except floods, which read what they are told.
 
 Left out on purpose: a peer's own heartbeat requests (``PING``), with which libzmq 4.3.5 can be made to end the process
-(docs/guarantees.md).
+(docs/reference/guarantees.md).
 """
 
 import contextlib

@@ -14,7 +14,7 @@ from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.watch import ALARMING, memory
 
 GROWTH_MAX = 160 * MIB
-"""Resident memory that a role may have gained once an attack is over: its bounded queues (docs/protocol.md), and what the
+"""Resident memory that a role may have gained once an attack is over: its bounded queues (docs/reference/protocol.md), and what the
 allocator keeps of them.  After a message of a million frames that was between 0 and 121 MiB."""
 
 PEAK_MAX = 256 * MIB
@@ -98,7 +98,7 @@ class Watch:
 
 
 class Honest(threading.Thread):
-    """A client that posts, one post at a time, and asks again with the same id as docs/protocol.md advises."""
+    """A client that posts, one post at a time, and asks again with the same id as docs/reference/protocol.md advises."""
 
     def __init__(self, context: zmq.Context, endpoint: str) -> None:
         super().__init__(name="honest", daemon=True)

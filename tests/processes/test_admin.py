@@ -13,13 +13,15 @@ from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 
 PATIENCE = 60.0
-OPERATIONS = Path(__file__).parents[2] / "docs/operations.md"
+OPERATING_DOCS = Path(__file__).parents[2] / "docs/operating"
 
 
 def documented(section):
     """The commands in a section's table, and what one sees."""
-    text = OPERATIONS.read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
-    rows = re.findall(r"^\| .* \| `bulletin-admin (.*)` \| `(.*?)`.* \|$", text, re.MULTILINE)
+    pages = "\n".join((OPERATING_DOCS / name).read_text() for name in ("membership.md", "administration.md"))
+    text = pages.split(f"\n## {section}\n")[1].split("\n## ")[0]
+    text = re.sub(r"`bulletin user\b", "`bulletin users", text)  # the command's name in bulletin-admin
+    rows = re.findall(r"^\| .* \| `bulletin (.*)` \| `(.*?)`.* \|$", text, re.MULTILINE)
     assert len(rows) > 3
     return [(command, re.compile(".*".join(map(re.escape, seen.split("…"))))) for command, seen in rows]
 
@@ -132,7 +134,7 @@ class AdminTests(SynchronousTestCase):
         self.assertEqual({name for name in before if before[name] != after[name]}, {second.name})
 
     def test_the_documented_commands(self):
-        """Each row of the table in docs/operations.md: what it says that one sees is there."""
+        """Each row of the table in docs/operating/membership.md: what it says that one sees is there."""
         names = {"one": "server1", "two": "server2", "three": "server3", "four": "server4"}
         self.board.add_server().start()
         for command, pattern in documented("Add, replace and remove servers"):
@@ -147,7 +149,9 @@ class AdminTests(SynchronousTestCase):
     def test_the_documented_commands_for_people(self):
         for name in ("ana", "bia"):
             self.until_done("users", name, "token", "--yes")
-        for command, pattern in documented("People") + documented("Files and links"):
+        for command, pattern in documented("Users and access policy") + documented(
+            "Public URL and file quotas"
+        ):
             self.assertRegex(self.said(*command.split()), pattern)
 
     def until_seen(self, pattern, *words):

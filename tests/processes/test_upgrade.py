@@ -1,4 +1,4 @@
-"""A running board of an earlier version becomes one of this version, as docs/operations.md says."""
+"""A running board of an earlier version becomes one of this version, as docs/operating/upgrade.md says."""
 
 import subprocess
 import tempfile

@@ -1,6 +1,6 @@
 """The requests to the reference, and its replies.
 
-Servers of other teams use these messages, too (``docs/protocol.md``).  Requests may use both envelopes in both encodings, and
+Servers of other teams use these messages, too (``docs/reference/protocol.md``).  Requests may use both envelopes in both encodings, and
 the reply uses the same.  In JSON, bytes are hexadecimal.
 """
 

@@ -49,7 +49,7 @@ _ABOUT_BODIES: Final = {
     ),
 }
 _FIELDS: Final = {"canal": "channel", "receptor": "dst", "ajuste": "setting", "texto": "text"}
-"""Names of fields in ``docs/http.md``, where a refusal has another one."""
+"""Names of fields in ``docs/reference/http.md``, where a refusal has another one."""
 
 
 @attrs.frozen

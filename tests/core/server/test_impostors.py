@@ -1,6 +1,6 @@
 """Somebody who knows the ids of the board and its servers, and says as one of them whatever can be said.
 
-The board promises nothing against that (docs/guarantees.md), but what comes is worked on, dropped, or stops a server with a sentence.
+The board promises nothing against that (docs/reference/guarantees.md), but what comes is worked on, dropped, or stops a server with a sentence.
 """
 
 from hypothesis import HealthCheck, Phase, given, settings, strategies as st

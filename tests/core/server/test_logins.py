@@ -31,7 +31,7 @@ class Hasher:
 
 
 class Person:
-    """Tries again as docs/protocol.md says, until there is a final answer."""
+    """Tries again as docs/reference/protocol.md says, until there is a final answer."""
 
     def __init__(self, cluster, number, **login):
         self.cluster = cluster

@@ -1,4 +1,4 @@
-"""Every operation, by every kind of caller, in every state of a channel, against what docs/security.md and docs/protocol.md allow."""
+"""Every operation, by every kind of caller, in every state of a channel, against what docs/operating/security.md and docs/reference/protocol.md allow."""
 
 from collections.abc import Mapping
 from typing import Any, NamedTuple

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.wire.envelope import repeatable
 from bulletin.core.wire.requests import BY_NAME
 
-PROTOCOL = Path(__file__).parents[3] / "docs/protocol.md"
+PROTOCOL = Path(__file__).parents[3] / "docs/reference/protocol.md"
 
 
 class Table(SynchronousTestCase):

@@ -1,4 +1,4 @@
-// Requests to the board, see docs/http.md.
+// Requests to the board, see docs/reference/http.md.
 
 /** No answer, or one that says: send the same request again in `after` seconds. `code` is the board's reason, if it gave one. */
 export class Unavailable extends Error {

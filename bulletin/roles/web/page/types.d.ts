@@ -1,4 +1,4 @@
-// What the board sends to the page: see docs/protocol.md and docs/http.md.
+// What the board sends to the page: see docs/reference/protocol.md and docs/reference/http.md.
 
 interface Attachment {
   id: string;
