@@ -1,4 +1,4 @@
-"""Whether what the documents name is there: files, modules, commands, options, variables, headings."""
+"""Checks that the files, modules, commands, options, variables and headings named in the docs exist."""
 
 import re
 import shlex
@@ -11,11 +11,17 @@ from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.main import START, parted, program_of
-from bulletin.roles.supervisor.service import Options as Board
+from bulletin.roles.supervisor.service import Options as SupervisorOptions
 
 ROOT = Path(__file__).parent.parent
-DOCUMENTS = [*sorted(ROOT.glob("*.md")), *sorted((ROOT / "docs").rglob("*.md"))]
-TOPS = (
+DOCS = ROOT / "docs"
+DOCUMENTS = [
+    *sorted(ROOT.glob("*.md")),
+    *sorted(DOCS.rglob("*.md")),
+    ROOT / "benchmarks/README.md",
+    ROOT / "examples/README.md",
+]
+TOP_DIRECTORIES = (
     "bulletin",
     "tests",
     "twisted",
@@ -23,19 +29,23 @@ TOPS = (
     "deploy",
     "examples",
     "benchmarks",
+    "tools",
     "typings",
 )
 FILES = {
-    "/" + str(path.relative_to(ROOT)) for top in TOPS for path in (ROOT / top).rglob("*") if path.is_file()
+    "/" + str(path.relative_to(ROOT))
+    for top in TOP_DIRECTORIES
+    for path in (ROOT / top).rglob("*")
+    if path.is_file()
 }
 CODE = re.compile(r"`([^`\n]+)`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
-WHOLE_PATH = re.compile(rf"(?<![\w/.-])(?:{'|'.join(TOPS)})/[\w./-]*[\w/]")
-COMMAND = re.compile(r"\bbulletin-(?:board|broker|proxy|reference|server|client|bot|web)\b")
-SHORT = re.compile(r"(?:\S*/)?bulletin (\S.*)")
+WHOLE_PATH = re.compile(rf"(?<![\w/.-])(?:{'|'.join(TOP_DIRECTORIES)})/[\w./-]*[\w/]")
+TWISTD_COMMAND = re.compile(r"\bbulletin-(?:board|broker|proxy|reference|server|client|bot|web)\b")
+BULLETIN_COMMAND = re.compile(r"\s*(?:sudo )?(?:\S*/)?bulletin (\S.*)")
 OPTION = re.compile(r"(?<![\w-])--([a-z][a-z0-9-]*)")
 VARIABLE = re.compile(r"\bBULLETIN_[A-Z_]+\b")
-OTHERS = {
+FOREIGN_OPTIONS = {
     "auto-compaction-retention",
     "counts",
     "csv",
@@ -47,11 +57,11 @@ OTHERS = {
     "skip",
     "tier",
     "wait",
-}  # those of test commands, docker compose's, curl's and etcd's
-MODULE = re.compile(r"python3? -m ((?:tests|bulletin|benchmarks)[\w.]*)")
+}  # options of the test commands, docker compose, curl and etcd
+MODULE = re.compile(r"python3? -m ((?:tests|tools|bulletin|benchmarks)[\w.]*)")
 
 
-def commands():
+def twistd_commands():
     return {
         plugin.tapname: import_module(plugin.module).Options()
         for plugin in getPlugins(IServiceMaker)
@@ -59,36 +69,35 @@ def commands():
     }
 
 
-def names(options):
-    """The long options of a command and of the commands below it."""
+def option_names(options):
+    """Return the long options of a command and its subcommands."""
     commands = getattr(options, "commands", ())
     own = (option for command in commands for option in command.options)
     return {"help", "version", *(option.name for option in (*options.table, *own))}
 
 
 def anchors(text):
-    """The anchors of a document's headings."""
+    """Return the anchors of a document's headings."""
     headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def blocks(text):
-    """The command lines in a document, continued ones as one."""
-    fenced = re.findall(r"^```\w*\n(.*?)^```", text, re.MULTILINE | re.DOTALL)
+def command_lines(text):
+    """Yield each line of code in a document, with continuation lines joined."""
+    fenced = re.findall(r"^ *```\w*\n(.*?)^ *```", text, re.MULTILINE | re.DOTALL)
     indented = re.findall(r"^    \S.*$", text, re.MULTILINE)
     for block in (*fenced, *indented):
         yield from block.replace("\\\n", " ").splitlines()
     yield from CODE.findall(text)
 
 
-class Documents(SynchronousTestCase):
-    def each(self):
+class DocumentTests(SynchronousTestCase):
+    def documents(self):
         for path in DOCUMENTS:
             yield path, str(path.relative_to(ROOT)), path.read_text()
 
-    def test_links(self):
-        """Every relative link, and every heading that it names."""
-        for path, name, text in self.each():
+    def test_relative_links_and_their_anchors_exist(self):
+        for path, name, text in self.documents():
             for target in LINK.findall(text):
                 if re.match(r"[a-z]+:", target):
                     continue
@@ -98,6 +107,11 @@ class Documents(SynchronousTestCase):
                 if anchor:
                     self.assertIn(anchor, anchors(found.read_text()), f"{name}: {target}")
 
+    def test_index_links_to_every_page(self):
+        index = DOCS / "README.md"
+        linked = {DOCS / target for target in LINK.findall(index.read_text())}
+        self.assertEqual(set(DOCS.rglob("*.md")) - linked, {index})
+
     def test_both_readmes_have_the_same_commands(self):
         english, portuguese = (
             re.findall(r"^```sh\n(.*?)^```", (ROOT / name).read_text(), re.MULTILINE | re.DOTALL)
@@ -106,39 +120,40 @@ class Documents(SynchronousTestCase):
         self.assertNotEqual(english, [])
         self.assertEqual(english, portuguese)
 
-    def test_paths(self):
-        """Every path from the top, and every module that is named by the end of its path."""
-        for _, name, text in self.each():
+    def test_named_files_exist(self):
+        """A file is named by its path from the repository's root, or a module by the end of its path."""
+        for _, name, text in self.documents():
             for named in WHOLE_PATH.findall(text):
                 self.assertTrue((ROOT / named).exists(), f"{name}: {named}")
             for named in CODE.findall(text):
-                ours = "/" in named or name == "docs/architecture.md"  # else it may be the reader's
-                if ours and re.fullmatch(r"[\w/]+\.py", named):
+                # Outside the internals, a bare file name may be one that the reader creates.
+                is_project_file = "/" in named or name.startswith("docs/internals/")
+                if is_project_file and re.fullmatch(r"[\w/]+\.py", named):
                     self.assertTrue(any(file.endswith("/" + named) for file in FILES), f"{name}: {named}")
 
-    def test_modules_that_are_run(self):
-        for _, name, text in self.each():
+    def test_modules_run_with_python_m_exist(self):
+        for _, name, text in self.documents():
             for module in MODULE.findall(text):
                 self.assertIsNotNone(util.find_spec(module), f"{name}: {module}")
 
-    def test_commands_and_options(self):
-        """Every option beside a command is one of its own, every other one is some command's."""
-        known = {name: names(options) for name, options in commands().items()}
+    def test_documented_options_exist(self):
+        """An option after a command must belong to that command; an option on its own, to any command."""
+        known = {name: option_names(options) for name, options in twistd_commands().items()}
         twistd = {name.removesuffix("=") for name in ServerOptions().longOpt}
         checked = 0
-        for _, name, text in self.each():
-            for line in blocks(text):
-                found = COMMAND.search(line)
-                short = SHORT.match(line)
+        for _, name, text in self.documents():
+            for line in command_lines(text):
+                found = TWISTD_COMMAND.search(line)
+                short = BULLETIN_COMMAND.match(line)
                 if short is not None:
                     _, typed, _ = parted(shlex.split(short[1]))
-                    own = names((Board if typed == START else program_of(typed))())
+                    own = option_names((SupervisorOptions if typed == START else program_of(typed))())
                     options = OPTION.findall(line)
                 elif found is not None:
                     own = known[found.group()] | twistd
                     options = OPTION.findall(line[found.end() :])
                 elif line.startswith("--"):
-                    own = set().union(*known.values(), twistd, OTHERS)
+                    own = set().union(*known.values(), twistd, FOREIGN_OPTIONS)
                     options = OPTION.findall(line)
                 else:
                     continue
@@ -147,15 +162,15 @@ class Documents(SynchronousTestCase):
         self.assertGreater(checked, 20)
 
     def test_every_command_is_documented(self):
-        whole = "\n".join(text for _, _, text in self.each())
-        self.assertEqual({name for name in commands() if name not in whole}, set())
+        whole = "\n".join(text for _, _, text in self.documents())
+        self.assertEqual({name for name in twistd_commands() if name not in whole}, set())
 
-    def test_variables(self):
-        """Every variable is that of an option, or is read by name, or what a deployment is set up by."""
-        options = set().union(*(names(options) for options in commands().values()))
+    def test_documented_environment_variables_exist(self):
+        """A variable must belong to an option, or appear in the source or in a deployment file."""
+        options = set().union(*(option_names(options) for options in twistd_commands().values()))
         known = {"BULLETIN_" + name.upper().replace("-", "_") for name in options} | {"BULLETIN_NAME"}
         read = [*(ROOT / "bulletin").rglob("*.py"), *ROOT.glob("*.yml"), *(ROOT / "deploy").rglob("*.*")]
         code = set(VARIABLE.findall("\n".join(path.read_text() for path in read if path.is_file())))
-        for _, name, text in self.each():
+        for _, name, text in self.documents():
             for variable in VARIABLE.findall(text):
                 self.assertTrue(variable in known | code, f"{name}: {variable}")

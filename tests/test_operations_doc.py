@@ -1,4 +1,4 @@
-"""docs/operations.md and the alerts name only metrics that there are, and the page lists every alert."""
+"""Checks the operator's docs and the Prometheus alerts against each other, and against the metrics in the code."""
 
 import re
 from pathlib import Path
@@ -10,19 +10,22 @@ from bulletin.core.errors import Code
 
 ROOT = Path(__file__).parent.parent
 PACKAGE = ROOT / "bulletin"
-DOC = ROOT / "docs/operations.md"
+MONITORING_PAGE = ROOT / "docs/operating/monitoring.md"
+METRICS_PAGE = ROOT / "docs/reference/metrics.md"
 ALERTS = ROOT / "deploy/prometheus/alerts.yml"
 
 
 class OperationsTests(SynchronousTestCase):
-    def test_every_metric_that_is_named_is_there(self):
+    def test_metrics_named_in_docs_and_alerts_exist(self):
         code = "".join(path.read_text() for path in PACKAGE.rglob("*.py"))
-        made = {
+        defined = {
             f"bulletin_{name}"
             for name in re.findall(r'(?:gauge|counter|_sample|\n +)\(\s*f?"([a-z_{}]+)"', code)
         }
-        named = set(re.findall(r"\bbulletin_[a-z_]+\b", DOC.read_text() + ALERTS.read_text()))
-        patterns = [re.sub(r"\\{\w+\\}", "[a-z]+", re.escape(name)) for name in made]
+        defined |= {f"bulletin_{prefix}_{{name}}_total" for prefix in re.findall(r'counters\("(\w+)"', code)}
+        text = "".join(path.read_text() for path in (MONITORING_PAGE, METRICS_PAGE, ALERTS))
+        named = set(re.findall(r"\bbulletin_[a-z_]+\b", text))
+        patterns = [re.sub(r"\\{\w+\\}", "[a-z]+", re.escape(name)) for name in defined]
         unknown = {name for name in named if not any(re.fullmatch(one, name) for one in patterns)}
         self.assertEqual(unknown, set())
         self.assertGreater(len(named), 10)
@@ -31,12 +34,12 @@ class OperationsTests(SynchronousTestCase):
         (group,) = YAML(typ="safe").load(ALERTS.read_text())["groups"]
         return {rule["alert"]: rule["expr"] for rule in group["rules"]}
 
-    def test_every_alert_is_listed(self):
-        listed = re.findall(r"^\| `(Bulletin\w+)` \|", DOC.read_text(), re.MULTILINE)
+    def test_monitoring_page_lists_every_alert(self):
+        listed = re.findall(r"^\| `(Bulletin\w+)` \|", MONITORING_PAGE.read_text(), re.MULTILINE)
         self.assertEqual(listed, [*self.rules()])
 
-    def test_every_refusal_that_is_the_boards_fault_raises_an_alert(self):
-        """Those are the ones after which a client is to try again, but for wrong passwords; both metrics may count them."""
+    def test_every_retryable_error_raises_an_alert(self):
+        """Password lockouts are exempt. The broker's and the server's counter must both be covered."""
         expression = self.rules()["BulletinClientsRefused"]
         for codes in re.findall(r'code=~"([^"]*)"', expression):
             self.assertEqual(
