@@ -1,6 +1,6 @@
 """Logical and physical clocks. None of them reads the system time: callers pass in an :class:`Instant`.
 
-``docs/clocks.md`` explains the arithmetic. Nothing is ordered by physical time, because the log defines the
+``docs/internals/clocks.md`` explains the arithmetic. Nothing is ordered by physical time, because the log defines the
 order. Timeouts are measured on ``Instant.monotonic``.
 """
 

@@ -31,7 +31,7 @@ class Hasher:
 
 
 class LoginClient:
-    """A client that retries its login as docs/protocol.md prescribes, until it gets a final answer."""
+    """A client that retries its login as docs/reference/protocol.md prescribes, until it gets a final answer."""
 
     def __init__(self, cluster, number, **login):
         self.cluster = cluster

@@ -1,6 +1,6 @@
 """Fuzzes the servers with arbitrary peer messages that carry valid board and member ids.
 
-The board guarantees nothing against forged messages (docs/guarantees.md). Still, each one must be handled, be
+The board guarantees nothing against forged messages (docs/reference/guarantees.md). Still, each one must be handled, be
 dropped, or stop the server with an error message.
 """
 

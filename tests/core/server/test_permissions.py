@@ -1,4 +1,4 @@
-"""Checks every operation, kind of caller and channel state against docs/security.md and docs/protocol.md."""
+"""Checks every operation, kind of caller and channel state against docs/operating/security.md and docs/reference/protocol.md."""
 
 from collections.abc import Mapping
 from typing import Any, NamedTuple
