@@ -3,7 +3,7 @@
 ::
 
     log, board          the two tiers: the replicated log alone, and all roles; ``load``: the clients
-    machine, weather    faults of machines and of the network; ``strikes``: when they begin and end
+    machine, weather    faults of machines and of the network; ``injections``: when they begin and end
     network, time       messages and events
     disk, store         the files of a log, and a server's tables, in memory
     run, steps          the base class of both tiers' runs; the last steps of a run in words

@@ -1,4 +1,4 @@
-"""Campaigns: ``python -m bulletin.simulation --minutes 10 --jobs 2``; one seed again: ``--seed 17``."""
+"""Entry point of ``python -m bulletin.simulation``."""
 
 import sys
 
@@ -6,8 +6,8 @@ from bulletin.simulation.command_line import carry_out
 
 
 def main() -> int:
-    """Load the command, and run it."""
-    from bulletin.simulation.command import main as command  # noqa: PLC0415 - Ctrl-C may come meanwhile
+    """Import the command lazily and run it."""
+    from bulletin.simulation.command import main as command  # noqa: PLC0415 - Ctrl-C may arrive during this slow import
 
     return command()
 

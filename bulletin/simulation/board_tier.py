@@ -38,9 +38,9 @@ from bulletin.core.wire.replies import LoggedIn, Result
 from bulletin.core.wire.requests import ListChannels, Login, Query, ReadLevel, Set
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.simulation.load import CHANNELS, Call, Client
-from bulletin.simulation.machine import ROUND_TRIPS, Machine, MachineFaults, ServerMachine
-from bulletin.simulation.network import Letter, Network
+from bulletin.simulation.load import CHANNELS, Call, SimulatedClient
+from bulletin.simulation.machine import ROUND_TRIPS_SECONDS, Machine, MachineFaults, ServerMachine
+from bulletin.simulation.network import Network, Packet
 from bulletin.simulation.quorum import minimal_quorum
 from bulletin.simulation.run import Run
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
@@ -51,35 +51,38 @@ KINDS: Final = tuple(
     for kind in (*MachineFaults.KINDS, "restart", "full_disk", "outage")
     if kind not in {"duplication", "straggling"}
 )
-"""The other two can't happen: messages of a connection arrive once, and in order."""
+"""The fault kinds of this tier. Duplicates and stragglers are left out, since connections are ordered."""
 
-WALL: Final = 1_700_000_000.0
-"""The time of day at the beginning."""
+START_WALL_TIME: Final = 1_700_000_000.0
+"""The wall-clock time at the start of a run."""
 
 SNAPSHOTS_SHARE: Final = 0.2
-"""The share of runs with short logs and few faults besides "outage".  Under many faults, logs grow too slowly to be trimmed."""
+"""The share of runs that exercise snapshots: short logs, and few faults besides "outage".
 
-BROKER_TICK: Final = 0.05
-REFERENCE_TICK: Final = 1.0
+Under many faults, logs grow too slowly to be trimmed.
+"""
 
-_OUTAGES: Final = frozenset(
+BROKER_TICK_SECONDS: Final = 0.05
+REFERENCE_TICK_SECONDS: Final = 1.0
+
+_OUTAGE_CODES: Final = frozenset(
     (Code.NO_LEADER, Code.NO_SERVERS, Code.TIMED_OUT, Code.OVERLOADED, Code.DISK_FULL)
 )
 
 
 @attrs.frozen
-class Options:
-    """How a run is set up.
+class BoardOptions:
+    """The parameters of a board-tier run.
 
-    :param servers: how many found the board.
-    :param faults: kinds, with the mean seconds between two strikes of each.
-    :param seconds: how long the faults last.
-    :param clients: how many there are.
-    :param loops: maximum number of pending requests of each client.
-    :param pauses: maximum seconds between two of its requests; one of these is drawn.
-    :param retained: entries that a server keeps in its log.
-    :param round_trip: between two servers, in seconds.
-    :param skip: strikes that are left out, by their numbers.
+    :param servers: the number of initial members.
+    :param faults: the fault kinds, each with the mean seconds between two injections.
+    :param seconds: how long faults are injected.
+    :param clients: the number of clients.
+    :param loops: the maximum number of pending requests per client.
+    :param pauses: upper bounds for a client's think time, in seconds; each request picks one.
+    :param retained: the number of log entries that a server keeps.
+    :param round_trip: the round-trip time between two servers, in seconds.
+    :param skip: the sequence numbers of injections to leave out.
     """
 
     servers: int
@@ -94,8 +97,8 @@ class Options:
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
-    def draw(cls, seed: int) -> "Options":
-        """The options that a seed draws."""
+    def draw(cls, seed: int) -> "BoardOptions":
+        """Derive random options from a seed."""
         rng = Random(seed)
         share = rng.choice((0.1, 0.3, 0.6))
         pause = rng.choice((0.5, 1.0, 3.0))
@@ -106,7 +109,7 @@ class Options:
             clients=rng.choice((1, 3)),
             brokers=rng.choice((1, 2)),
             retained=rng.choice((1, 50, 65_536)),
-            round_trip=rng.choice(ROUND_TRIPS),
+            round_trip=rng.choice(ROUND_TRIPS_SECONDS),
         )
         if rng.random() < SNAPSHOTS_SHARE:
             return attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)
@@ -118,18 +121,18 @@ class Options:
 
 
 @attrs.frozen
-class Sent(Letter[int]):
+class Sent(Packet[int]):
     """A message between two processes.
 
-    :param life: of the recipient when the message was sent, since a connection ends with the process.
+    :param life: the recipient's incarnation at the time of sending, since a connection ends with its process.
     """
 
     parts: tuple[bytes, ...]
     life: int
 
 
-class Connections(Network[int, Sent]):
-    """A network in which the messages of a link arrive in order."""
+class OrderedNetwork(Network[int, Sent]):
+    """A network that delivers the messages of each link in order, like TCP."""
 
     def __init__(self, *arguments: Any) -> None:
         super().__init__(*arguments)
@@ -141,13 +144,12 @@ class Connections(Network[int, Sent]):
         return self._last[link] - now
 
 
-class Store(SimulatedStore):
-    """Notes the last entry that a page reflects."""
+class RecordingStore(SimulatedStore):
+    """A store that records the last log index that a page reflects."""
 
     read_at = 0
 
     def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
-        """See :class:`bulletin.core.store.interface.Store`, also for the following."""
         super().page(query, partial(self._read, self.written, done))
 
     def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
@@ -158,16 +160,19 @@ class Store(SimulatedStore):
         done(page)
 
 
-class WatchedCore(Core):
-    """The shipped server.  It also reports what it applies, and which entries its answers reflect."""
+class InstrumentedServer(Core):
+    """The production server, instrumented to report applied entries and the log index of each read."""
 
-    def __init__(self, world: "Board", store: Store, *arguments: Any, **options: Any) -> None:
+    def __init__(self, world: "BoardCluster", store: RecordingStore, *arguments: Any, **options: Any) -> None:
         self._world = world
         self._read_at: dict[bytes, int] = {}
-        """For each request, the last entry that its page reflects."""
+        """The last log index that each request's page reflects."""
         self._refused_at: dict[bytes, int] = {}
-        """The same for a refusal after a page was read.  The next turn may apply more before it sends the answer."""
-        self._watched = store
+        """The log index at which a request was refused after its page was read.
+
+        The next turn may apply more entries before it sends the reply.
+        """
+        self._recording_store = store
         super().__init__(arguments[0], store, *arguments[1:], **options)
 
     def _input(self, function: Callable[..., object], *arguments: Any) -> None:
@@ -175,7 +180,7 @@ class WatchedCore(Core):
             super()._input(function, *arguments)
             return
         request = arguments[0].request
-        self._read_at[request.id] = self._watched.read_at
+        self._read_at[request.id] = self._recording_store.read_at
         super()._input(function, *arguments)
         if any(one is request and isinstance(result, Refusal) for one, result in self._finished):
             self._refused_at[request.id] = self.applied
@@ -185,7 +190,7 @@ class WatchedCore(Core):
         return super()._apply_commands(entry)
 
     def _installed(self, opened: Opened) -> None:
-        self._world.note("copied")
+        self._world.count_event("copied")
         super()._installed(opened)
 
     def _answer(self, request: Request, result: Result | Refusal) -> None:
@@ -196,22 +201,22 @@ class WatchedCore(Core):
         super()._answer(request, result)
 
 
-class Server(ServerMachine):
-    """A server with its disk."""
+class SimulatedServer(ServerMachine):
+    """A simulated machine that runs a server."""
 
-    _world: "Board"
+    _world: "BoardCluster"
 
-    def __init__(self, world: "Board", number: int, rng: Random) -> None:
+    def __init__(self, world: "BoardCluster", number: int, rng: Random) -> None:
         super().__init__(world, number, rng)
         self.name = f"s{number}"
         self.endpoint = f"tcp://127.0.0.1:{number + 1}"
         self.disk = SimulatedDisk(rng.randbytes(16))
-        self.core: WatchedCore
+        self.core: InstrumentedServer
 
     def _begin(self) -> None:
         world = self._world
-        self._reached: dict[bytes, str] = {}
-        store = self._store = Store(self.disk, self.from_disk)
+        self._peer_endpoints: dict[bytes, str] = {}
+        store = self._store = RecordingStore(self.disk, self.after_disk)
         try:
             opened = store.open()
         except (JournalDamaged, StoreError) as error:
@@ -228,7 +233,7 @@ class Server(ServerMachine):
             retain_seconds=0.5 if options.retained < 65_536 else RETAIN_SECONDS,
             look_seconds=1.0,
         )
-        self.core = WatchedCore(
+        self.core = InstrumentedServer(
             world,
             store,
             settings,
@@ -243,16 +248,16 @@ class Server(ServerMachine):
         self._tick()
 
     def _replace_disk(self, reason: object) -> None:
-        """Continue as a new server without data, as the real store does after damage."""
-        assert self.log_files.is_corrupt, f"S15: a torn write is taken for damage: {reason}"
-        self._world.note("damage_found")
+        """Restart as a new, empty server, as the real store does after corruption."""
+        assert self.log_files.is_corrupt, f"S15: a torn write was mistaken for corruption: {reason}"
+        self._world.count_event("damage_found")
         self.disk = SimulatedDisk(self._rng.randbytes(16))
 
     @property
     def log_files(self) -> SimulatedFiles:
         return self.disk.files
 
-    def link_changed(self, peer: "Server", is_up: bool) -> None:
+    def link_changed(self, peer: "SimulatedServer", is_up: bool) -> None:
         self.core.link_changed(peer.disk.member, is_up)
 
     def _tick(self) -> None:
@@ -276,44 +281,43 @@ class Server(ServerMachine):
 
     @property
     def leads(self) -> bool:
-        """Whether it is the leader, as far as it knows."""
+        """Whether this server considers itself the leader."""
         return self.runs and not self.core.is_empty and self.core.log.leads
 
     def received(self, sender: Machine, *parts: bytes) -> None:
-        """Handle a message."""
         match sender:
-            case Server():
+            case SimulatedServer():
                 self.core.from_peer(list(parts))
-            case Broker():
+            case SimulatedBroker():
                 self.core.from_broker(self._world.brokers.index(sender), list(parts))
             case _:
                 self.core.from_reference(list(parts))
 
-    # What its operator hears
+    # Operator log
 
-    def say(self, text: str, *, urgent: bool) -> None:  # noqa: ARG002 - a log shows it
+    def say(self, text: str, *, urgent: bool) -> None:  # noqa: ARG002 - only real logs use it
         self._world.step(self.name, text)
 
     def malformed(self, whose: str) -> None:
-        assert self.log_files.is_corrupt, f"a message of {whose} can't be read"
+        assert self.log_files.is_corrupt, f"received a malformed message from {whose}"
 
     def broken(self) -> None:
         raise  # noqa: PLE0704 - called while the exception is being handled
 
-    def stop(self, sentence: str) -> None:
-        assert self._store.distrusted is not None, f"fail-stop: {self.name} stops: {sentence}"
+    def stop(self, reason: str) -> None:
+        assert self._store.distrusted is not None, f"fail-stop: {self.name} stopped: {reason}"
         self.crash(power=False)
-        self._replace_disk(sentence)
+        self._replace_disk(reason)
 
-    # What it sends
+    # Transport
 
-    def reach(self, fellows: Iterable[Any]) -> None:
-        for fellow in fellows:
-            self._reached[fellow.member] = fellow.endpoint
+    def reach(self, peers: Iterable[Any]) -> None:
+        for peer in peers:
+            self._peer_endpoints[peer.member] = peer.endpoint
 
     def to_peers(self, frames: Iterable[Any]) -> None:
         for frame in frames:
-            endpoint = self._reached.get(frame.receiver)
+            endpoint = self._peer_endpoints.get(frame.receiver)
             for server in self._world.servers:
                 if server.endpoint == endpoint:
                     self._world.send(self, server, peer_wire.encode(frame))
@@ -324,7 +328,7 @@ class Server(ServerMachine):
                 for reply in message.replies:
                     index = self._world.read_at.pop(reply.id, None)
                     if index is not None and reply.result != broker_wire.LATER:
-                        self._world.places[reply.body] = index
+                        self._world.reply_indexes[reply.body] = index
             self._world.send(self, self._world.brokers[number], broker_wire.TO_BROKER.encode(message))
 
     def to_reference(self, requests: Iterable[Any]) -> None:
@@ -338,10 +342,10 @@ class Server(ServerMachine):
                     self._world.send(self, client, topic, body)
 
 
-class Broker(Machine):
-    """A broker."""
+class SimulatedBroker(Machine):
+    """A simulated machine that runs a broker."""
 
-    _world: "Board"
+    _world: "BoardCluster"
 
     def _begin(self) -> None:
         self.core = Dispatcher(self._rng.randbytes(8), self._world.now(), self._to_server, self._to_client)
@@ -350,7 +354,7 @@ class Broker(Machine):
     def _tick(self) -> None:
         self.core.tick(self._world.now())
         self.core.turn_ended()
-        self.later(BROKER_TICK, self._tick)
+        self.later(BROKER_TICK_SECONDS, self._tick)
 
     def _ended(self) -> None:
         pass
@@ -359,36 +363,35 @@ class Broker(Machine):
         pass
 
     def received(self, sender: Machine, *parts: bytes) -> None:
-        """Handle a message."""
-        identity = f"{sender.number} {sender.life}".encode()
-        if isinstance(sender, Server):
+        identity = f"{sender.number} {sender.incarnation}".encode()
+        if isinstance(sender, SimulatedServer):
             self.core.server(identity, parts[0], self._world.now())
         else:
             self.core.client((identity,), parts, self._world.now())
         self.core.turn_ended()
 
-    def _dialler(self, identity: bytes) -> Machine | None:
-        """The machine at the other end of a connection, if its process still runs."""
-        number, life = map(int, identity.split())
+    def _connected_machine(self, identity: bytes) -> Machine | None:
+        """Return the machine at the other end of a connection, or None if its process has ended."""
+        number, incarnation = map(int, identity.split())
         machine = self._world.machines[number]
-        return machine if machine.life == life and machine.runs else None
+        return machine if machine.incarnation == incarnation and machine.runs else None
 
     def _to_server(self, identity: bytes, frame: bytes) -> bool:
-        server = self._dialler(identity)
+        server = self._connected_machine(identity)
         if server is not None:
             self._world.send(self, server, frame)
         return server is not None
 
     def _to_client(self, envelope: Envelope, body: bytes) -> None:
-        client = self._dialler(envelope[0])
+        client = self._connected_machine(envelope[0])
         if client is not None:
             self._world.send(self, client, body)
 
 
-class Reference(Machine):
-    """The reference, with its disk."""
+class SimulatedReference(Machine):
+    """A simulated machine that runs the reference."""
 
-    _world: "Board"
+    _world: "BoardCluster"
     _record = Record((), None, None)
 
     def _begin(self) -> None:
@@ -398,7 +401,7 @@ class Reference(Machine):
     def _tick(self) -> None:
         self.core.tick(self._world.now())
         self._turn()
-        self.later(REFERENCE_TICK, self._tick)
+        self.later(REFERENCE_TICK_SECONDS, self._tick)
 
     def _ended(self) -> None:
         pass
@@ -407,7 +410,6 @@ class Reference(Machine):
         pass
 
     def received(self, sender: Machine, *parts: bytes) -> None:
-        """Handle a server's request."""
         self.core.receive((str(sender.number).encode(),), list(parts), self._world.now())
         self._turn()
 
@@ -418,177 +420,172 @@ class Reference(Machine):
             self._world.send(self, self._world.machines[int(number)], frame)
 
 
-class Faults(MachineFaults):
-    """The faults of this tier."""
+class BoardFaults(MachineFaults):
+    """Injects the faults of the board tier."""
 
     slow_delays = (0.02, 0.2)
-    _world: "Board"
+    _world: "BoardCluster"
 
-    def __init__(self, board: "Board", rng: Random) -> None:
+    def __init__(self, board: "BoardCluster", rng: Random) -> None:
         super().__init__(board, rng, lambda _number: rng)
 
     def begin(self) -> None:
-        """Start the faults."""
         for kind, mean in self._world.options.faults:
             self._schedule(kind, mean)
 
-    def machines(self) -> Sequence[Server]:
+    def machines(self) -> Sequence[SimulatedServer]:
         return self._world.servers
 
-    def leader(self) -> Server | None:
+    def leader(self) -> SimulatedServer | None:
         return self._world.leader()
 
-    def _everybody(self) -> list[int]:
+    def _all_nodes(self) -> list[int]:
         return [machine.number for machine in self._world.machines]
 
     def _restart(self) -> None:
         """Kill a broker, the reference or a client."""
-        self._fail(self._rng.choice([one for one in self._world.machines if not isinstance(one, Server)]))
+        self._fail(
+            self._rng.choice([one for one in self._world.machines if not isinstance(one, SimulatedServer)])
+        )
 
     def _outage(self) -> None:
-        """Keep one server down for so long that it may need a snapshot."""
+        """Keep one server down long enough that it may need a snapshot."""
         if all(server.runs for server in self._world.servers):
             victim = self._victim()
             victim.crash(power=False)
-            self._world.time.after(2.0, partial(self._ending, victim.start))
+            self._world.time.after(2.0, partial(self._undo_later, victim.start))
 
     def _full_disk(self) -> None:
         victim = self._rng.choice(self._world.servers)
         if victim.runs:
             victim.core.measured(0, 0)
-            self._ending(lambda: victim.core.measured(2**40, 0))
+            self._undo_later(lambda: victim.core.measured(2**40, 0))
 
 
-class Board(Run):
-    """One run.
+class BoardCluster(Run):
+    """One run of the board tier: servers, brokers, the reference and clients.
 
-    :param seed: decides all that happens.
-    :param options: in place of what the seed draws.
+    :param seed: determines every random choice.
+    :param options: overrides the options derived from the seed.
     """
 
-    faults: Faults
+    faults: BoardFaults
 
-    def __init__(self, seed: int, options: Options | None = None, *, trace: bool = False) -> None:
+    def __init__(self, seed: int, options: BoardOptions | None = None, *, trace: bool = False) -> None:
         super().__init__(trace=trace)
         draw = Random(seed)
-        self.options = options = options or Options.draw(seed)
-        self.network = Connections(self.time, Random(draw.random()), self._deliver)
+        self.options = options = options or BoardOptions.draw(seed)
+        self.network = OrderedNetwork(self.time, Random(draw.random()), self._deliver)
         self.machines: list[Machine] = []
 
         def make(kind: Callable[..., Any], count: int, *arguments: Any) -> list[Any]:
-            made = [
+            created = [
                 kind(self, len(self.machines) + place, Random(draw.random()), *arguments)
                 for place in range(count)
             ]
-            self.machines += made
-            return made
+            self.machines += created
+            return created
 
-        self.servers: list[Server] = make(Server, options.servers)
-        self.brokers: list[Broker] = make(Broker, options.brokers)
-        (self.reference,) = make(Reference, 1)
-        self.clients: list[Client] = make(Client, options.clients, options.loops)
-        (self.auditor,) = make(Client, 1, 0)
-        """A client for the checks at the end."""
+        self.servers: list[SimulatedServer] = make(SimulatedServer, options.servers)
+        self.brokers: list[SimulatedBroker] = make(SimulatedBroker, options.brokers)
+        (self.reference,) = make(SimulatedReference, 1)
+        self.clients: list[SimulatedClient] = make(SimulatedClient, options.clients, options.loops)
+        (self.auditor,) = make(SimulatedClient, 1, 0)
+        """The client that the liveness checks use."""
         self.clients.append(self.auditor)
-        self.has_load = True
+        self.is_load_running = True
         self.calls: list[Call] = []
         self.read_at: dict[bytes, int] = {}
-        """For each broker's request, the last entry that the answer reflects."""
-        self.places: dict[bytes, int] = {}
-        """The same for each answer's bytes."""
+        """The last log index that the reply to each broker request reflects."""
+        self.reply_indexes: dict[bytes, int] = {}
+        """The last log index that each reply reflects, keyed by the reply's bytes."""
         self._entries: dict[int, Entry] = {}
-        self._states: dict[int, bytes] = {}
-        """The digest of the board after each entry."""
-        self._shown: dict[tuple[Stream, int], str] = {}
-        self.faults = Faults(self, Random(draw.random()))
+        self._digests: dict[int, bytes] = {}
+        """The digest of the state machine after each log index."""
+        self._delivered_ids: dict[tuple[Stream, int], str] = {}
+        self.faults = BoardFaults(self, Random(draw.random()))
         self._rng = Random(draw.random())
         self.network.latency = lambda link: options.round_trip / 2 * (max(link) < options.servers)
 
     def now(self) -> Instant:
-        """The time on all machines; :mod:`bulletin.simulation.clocks` has clocks that are wrong."""
-        return Instant(1000.0 + self.time.now, WALL + self.time.now)
+        """Return the time, which all machines share. :mod:`bulletin.simulation.clocks` simulates skew."""
+        return Instant(1000.0 + self.time.now, START_WALL_TIME + self.time.now)
 
-    def leader(self) -> Server | None:
-        """The leader of the highest term."""
+    def leader(self) -> SimulatedServer | None:
+        """Return the leader with the highest term, if any."""
         return max(
             (one for one in self.servers if one.leads), key=lambda one: one.core.log.term, default=None
         )
 
-    # Messages
-
     def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None:
-        """Send a message."""
-        self.network.dispatch(Sent(sender.number, recipient.number, parts, recipient.life))
+        self.network.dispatch(Sent(sender.number, recipient.number, parts, recipient.incarnation))
 
     def _deliver(self, sent: Sent) -> None:
         if self._digest is not None:
             self._digest.update(repr((self.time.now, sent)).encode())
         sender, recipient = self.machines[sent.sender], self.machines[sent.recipient]
-        if recipient.runs and recipient.life == sent.life:
+        if recipient.runs and recipient.incarnation == sent.life:
             recipient.later(0, recipient.received, sender, *sent.parts)  # type: ignore[attr-defined]
 
-    # What servers do
-
     def applied(self, entry: Entry) -> None:
-        """Check an entry that a server applies."""
         known = self._entries.setdefault(entry.index, entry)
         same = (known.term, known.kind, known.body) == (entry.term, entry.kind, entry.body)
-        assert same, f"S4: two entries {entry.index}"
+        assert same, f"S4: servers applied different entries at index {entry.index}"
 
-    def turned(self, server: Server) -> None:
-        """Check a server after its turn."""
+    def turned(self, server: SimulatedServer) -> None:
         core = server.core
         if not core.is_empty:
             digest = core.board.marks().digest
-            assert self._states.setdefault(core.applied, digest) == digest, (
-                f"S5: two states after {core.applied}"
+            assert self._digests.setdefault(core.applied, digest) == digest, (
+                f"S5: servers have different states at index {core.applied}"
             )
 
     def shown(self, stream: Stream, post: Published) -> None:
-        """Check a post that a reader was shown."""
-        assert self._shown.setdefault((stream, post.seq), post.id) == post.id, (
-            "S14: readers were shown two posts"
+        """Check that all readers get the same post for a sequence number."""
+        assert self._delivered_ids.setdefault((stream, post.seq), post.id) == post.id, (
+            "S14: readers got different posts for one sequence number"
         )
-        self.note("delivered")
-
-    # Phases
+        self.count_event("delivered")
 
     def _run(self) -> None:
         for machine in self.machines:
             machine.start()
-        self._wait(self._is_ready, 30.0, "L1: the board does not form")
+        self._wait(self._is_ready, 30.0, "L1: the cluster did not bootstrap")
         document = self.servers[0].core.document
         self.faults.begin()
-        # If logs are short, a server that was away copies the tables.
+        # Trim short logs often, so that a server that was down needs a snapshot.
         is_short = self.options.retained < 65_536
         with patch.object(servers, "TRIM_SECONDS", 0.5 if is_short else servers.TRIM_SECONDS):
             self.time.run_until(self.time.now + self.options.seconds)
         self.faults.stop()
         self.network.heal()
-        has_quorum = self._check_quorum(Roster.of(document))
+        has_quorum = self.check_quorum(Roster.of(document))
         for server in self.servers:
-            if server.log_files.is_corrupt:  # a start reads the whole log
+            if server.log_files.is_corrupt:  # a restart reads the whole log, and finds the corruption
                 server.crash(power=False)
         self._repair(self.machines)
         if has_quorum:
-            self._end()
+            self.check_recovery()
         else:
-            self.note("quorum_lost")
-            self.time.run_until(self.time.now + 6.0)  # it may stop, but must lose nothing
-        self._judge(document)
+            self.count_event("quorum_lost")
+            self.time.run_until(self.time.now + 6.0)  # the cluster may be unavailable, but must lose nothing
+        self.check_history(document)
 
     def _repair(self, machines: Iterable[Machine]) -> None:
         for machine in machines:
             machine.repair()
-            if isinstance(machine, Server):
+            if isinstance(machine, SimulatedServer):
                 machine.core.measured(2**40, 0)
 
-    def _check_quorum(self, founders: Roster) -> bool:
-        """Check that a bare quorum of undamaged servers serves clients while the rest stay down.  False: there is no such quorum."""
+    def check_quorum(self, initial_members: Roster) -> bool:
+        """Check that a minimal quorum of intact servers serves clients while the rest stay down.
+
+        Return False if there is no such quorum.
+        """
         intact = [server for server in self.servers if not server.log_files.is_corrupt]
         running = [server.disk.member for server in intact if server.runs]
         stopped = [server.disk.member for server in intact if not server.runs]
-        members = minimal_quorum(running, stopped, [founders], self._rng)
+        members = minimal_quorum(running, stopped, [initial_members], self._rng)
         if members is None:
             return False
         quorum = [server for server in self.servers if server.disk.member in members]
@@ -596,31 +593,31 @@ class Board(Run):
             if server.runs and server not in quorum:
                 server.crash(power=self._rng.random() < 0.5)
         self._repair([*quorum, *self.machines[len(self.servers) :]])
-        self.time.run_until(max(self.time.now, *(server.disk_answers for server in quorum)))
-        self._wait(partial(self._is_serving, quorum), 30.0, "L1: a quorum does not become ready")
-        for request, promise in (
-            (Login("quorum"), "L2: a quorum takes no write"),
-            (ListChannels(ReadLevel.LINEARIZABLE), "L5: a quorum answers no read"),
+        self.time.run_until(max(self.time.now, *(server.disk_idle_at for server in quorum)))
+        self._wait(partial(self._is_serving, quorum), 30.0, "L1: a quorum did not become ready")
+        for request, message in (
+            (Login("quorum"), "L2: a quorum accepted no write"),
+            (ListChannels(ReadLevel.LINEARIZABLE), "L5: a quorum answered no read"),
         ):
-            self._wait_for_answer(request, promise)
+            self._wait_for_answer(request, message)
         return True
 
-    def _is_serving(self, servers: Collection[Server]) -> bool:
+    def _is_serving(self, servers: Collection[SimulatedServer]) -> bool:
         return any(server.leads for server in servers) and not any(one.core.impediment() for one in servers)
 
-    def _wait_for_answer(self, request: Login | ListChannels, promise: str) -> None:
-        """Repeat a request until the board answers it.  A refusal by the board's policy is an answer, too."""
+    def _wait_for_answer(self, request: Login | ListChannels, message: str) -> None:
+        """Retry a request until it is answered. A refusal on grounds of policy counts as an answer."""
         until = self.time.now + 15.0
         while True:
             call = self.auditor.ask(request)
-            self._wait(partial(getattr, call, "outcome"), 15.0, promise)
+            self._wait(partial(getattr, call, "outcome"), 15.0, message)
             outcome = call.outcome
             if not (
                 isinstance(outcome, Unreachable)
-                or (isinstance(outcome, Refusal) and outcome.code in _OUTAGES)
+                or (isinstance(outcome, Refusal) and outcome.code in _OUTAGE_CODES)
             ):
                 return
-            assert self.time.now < until, promise
+            assert self.time.now < until, message
 
     def _wait(self, condition: Callable[[], object], seconds: float, what: str) -> None:
         until = self.time.now + seconds
@@ -631,25 +628,25 @@ class Board(Run):
     def _is_ready(self) -> bool:
         return all(server.core.unready() is None for server in self.servers)
 
-    def _end(self) -> None:
-        # A disk that began to hang a moment ago would still depose its leader, after all servers were ready.
-        self.time.run_until(max(self.time.now, *(server.disk_answers for server in self.servers)))
-        self._wait(self._is_ready, 30.0, "L1: not all servers are ready")
-        self.has_load = False
+    def check_recovery(self) -> None:
+        # Wait for stalled disks first: one could still depose its leader after all servers are ready.
+        self.time.run_until(max(self.time.now, *(server.disk_idle_at for server in self.servers)))
+        self._wait(self._is_ready, 30.0, "L1: not all servers became ready")
+        self.is_load_running = False
         self._wait(
-            lambda: not any(client.unsettled for client in self.clients), 20.0, "L5: a call has no outcome"
+            lambda: not any(client.pending for client in self.clients), 20.0, "L5: a call never completed"
         )
-        # Everybody may do everything again.
+        # Lift all access restrictions, so that the probe and the readers are not refused.
         changes = [Set("", POLICY, "", "", None), *(Set("", PRIVATE, name, "", None) for name in CHANNELS)]
         opened = [self.auditor.administer(self.servers[0], change) for change in changes]
-        self._wait(lambda: all(call.outcome for call in opened), 6.0, "L5: an administrator gets no answer")
+        self._wait(lambda: all(call.outcome for call in opened), 6.0, "L5: an admin request got no reply")
         probe = self.auditor.ask(Login("sonda"))
-        self._wait(lambda: probe.outcome, 6.0, "L5: a probe gets no answer")
-        assert isinstance(probe.outcome, LoggedIn), f"L2: a probe came to {probe.outcome}"
-        self._wait(self._agree, 20.0, "L3: the servers do not reach the same state")
-        self._wait(self._have_read, 30.0, "S14: a reader has not read to the end")
+        self._wait(lambda: probe.outcome, 6.0, "L5: the probe got no reply")
+        assert isinstance(probe.outcome, LoggedIn), f"L2: the probe failed: {probe.outcome}"
+        self._wait(self._has_converged, 20.0, "L3: the servers did not converge")
+        self._wait(self._have_readers_caught_up, 30.0, "S14: a reader did not catch up")
 
-    def _agree(self) -> bool:
+    def _has_converged(self) -> bool:
         return len({(server.core.applied, server.core.written) for server in self.servers}) == 1
 
     def _heads(self) -> dict[str, int]:
@@ -660,7 +657,7 @@ class Board(Run):
             for head in board.heads(kind)
         }
 
-    def _have_read(self) -> bool:
+    def _have_readers_caught_up(self) -> bool:
         heads = self._heads()
         return all(
             cursor >= heads.get(stream.name, 0) or client.reader.streams[stream].refused
@@ -668,10 +665,8 @@ class Board(Run):
             for stream, cursor in client.cursors.items()
         )
 
-    # The verdict
-
-    def _judge(self, document: FoundingDocument) -> None:
-        """Check the replies to clients against the log."""
+    def check_history(self, document: FoundingDocument) -> None:
+        """Check every reply that clients got against a replay of the committed log."""
         log = [
             (position_of(index, place), decode(command))
             for index, entry in sorted(self._entries.items())
@@ -693,16 +688,20 @@ class Board(Run):
             and call.index is not None
             and not isinstance(call.outcome, Unreachable | None)
         ]
-        self.note("reads", len(reads))
-        self.note("resent", sum(client.caller.resent for client in self.clients))
+        self.count_event("reads", len(reads))
+        self.count_event("resent", sum(client.caller.resent for client in self.clients))
         anomalies = check_log_order(
-            log, _writes(self.calls), reads, users_max=document.users_max, channels_max=document.channels_max
+            log,
+            _merge_writes(self.calls),
+            reads,
+            users_max=document.users_max,
+            channels_max=document.channels_max,
         )
         assert not anomalies, f"S9: {'; '.join(map(str, anomalies[:3]))}"
 
 
-def _writes(calls: Iterable[Call]) -> list[WriteCall]:
-    """Merge the calls of each operation: clients share some operations, and repeat requests after a crash."""
+def _merge_writes(calls: Iterable[Call]) -> list[WriteCall]:
+    """Merge the calls of each operation, since clients share some operations and retry after a crash."""
     merged: dict[tuple[str, str, str], WriteCall] = {}
     for call in calls:
         request = call.request
@@ -726,7 +725,7 @@ def _writes(calls: Iterable[Call]) -> list[WriteCall]:
 
 
 def _merge(one: WriteCall, other: WriteCall) -> WriteCall:
-    """Merge two calls of an operation.  A success counts; a refusal counts only if both calls were refused."""
+    """Merge two calls of one operation. A success wins; a refusal counts only if both were refused."""
     first, second = sorted((one, other), key=lambda call: (isinstance(call.answer, Refusal), call.returned))
     if first.answer is None and not isinstance(second.answer, Refusal):
         first = second
@@ -736,8 +735,8 @@ def _merge(one: WriteCall, other: WriteCall) -> WriteCall:
 BOARD_TIER: Final = Tier(
     "board",
     "all roles with clients",
-    Options.draw,
-    Board,
+    BoardOptions.draw,
+    BoardCluster,
     KINDS,
     ("calls", "reads", "delivered", "copied", "resent", "damage_found"),
 )

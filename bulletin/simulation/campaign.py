@@ -1,4 +1,4 @@
-"""Runs many seeds, in several processes, and collects the outcomes."""
+"""Runs many seeds in parallel processes and collects their outcomes."""
 
 import time
 import traceback
@@ -13,7 +13,7 @@ from typing import Any
 
 import attrs
 
-from bulletin.simulation.command_line import end_at_interrupts, interrupts_held_back
+from bulletin.simulation.command_line import init_worker, sigint_blocked
 from bulletin.simulation.tier import Options, Tier, World
 from bulletin.simulation.violation import CRASHED, Violation
 
@@ -22,16 +22,16 @@ from bulletin.simulation.violation import CRASHED, Violation
 class Failure:
     """Why a run failed.
 
-    :param name: of the broken promise.
-    :param sentence: what was seen.
-    :param steps: the last steps of the run, in words.
-    :param place: where the failure was noticed; for an exception, its traceback.
+    :param name: the name of the violated invariant.
+    :param message: what was observed.
+    :param steps: the formatted last steps of the run.
+    :param location: where the violation was detected, or the traceback of an exception.
     """
 
     name: str
-    sentence: str
+    message: str
     steps: tuple[str, ...] = ()
-    place: str = ""
+    location: str = ""
 
 
 @attrs.frozen
@@ -44,21 +44,21 @@ class Outcome:
     events: int
     seconds: float
     counts: Counter[str]
-    strikes: int
+    injections: int
     trace: str = ""
     failure: Failure | None = None
 
 
-def attempt(tier: Tier, seed: int, options: Options, *, trace: bool = False) -> Outcome:
-    """Run a seed.  Returns the outcome even if the run fails or crashes."""
-    began = time.process_time()
+def run_seed(tier: Tier, seed: int, options: Options, *, trace: bool = False) -> Outcome:
+    """Run one seed and return its outcome, even if it violates an invariant or crashes."""
+    started = time.process_time()
     world: World | None = None
     failure = None
     try:
         world = tier.world(seed, options, trace=trace)
         world.run()
     except Violation as violation:
-        failure = Failure(violation.name, violation.sentence, _steps(world), _noticed(violation))
+        failure = Failure(violation.name, violation.message, _steps(world), _location(violation))
     except Exception as error:  # noqa: BLE001 - reported; the campaign goes on with other seeds
         failure = Failure(CRASHED, repr(error), _steps(world), traceback.format_exc())
     return Outcome(
@@ -66,18 +66,18 @@ def attempt(tier: Tier, seed: int, options: Options, *, trace: bool = False) -> 
         seed,
         options,
         0 if world is None else world.time.events,
-        time.process_time() - began,
+        time.process_time() - started,
         Counter() if world is None else Counter(world.counts),
-        0 if world is None else world.strikes,
+        0 if world is None else world.injections,
         world.trace if trace and world is not None else "",
         failure,
     )
 
 
-def _noticed(violation: Violation) -> str:
-    """Where a check failed, in a line."""
+def _location(violation: Violation) -> str:
+    """Return a line that says where a check failed."""
     frame = traceback.extract_tb((violation.__cause__ or violation).__traceback__)[-1]
-    return f"noticed in {frame.name}, {frame.filename}:{frame.lineno}"
+    return f"detected in {frame.name}, {frame.filename}:{frame.lineno}"
 
 
 def _steps(world: World | None) -> tuple[str, ...]:
@@ -86,15 +86,15 @@ def _steps(world: World | None) -> tuple[str, ...]:
 
 @attrs.frozen
 class Plan:
-    """What a campaign runs.
+    """The tiers, seeds and limits of a campaign.
 
-    :param tiers: the worlds, each of which runs each seed.
+    :param tiers: the tiers; each one runs every seed.
     :param first: the first seed.
-    :param seeds: how many, or None: until the time is over.
-    :param seconds: of real time after which no run begins any more.
-    :param jobs: processes.
-    :param changes: options in place of those that each seed draws.
-    :param trace: whether to keep a hash over the events of each run.
+    :param seeds: the number of seeds, or None to run until the time is up.
+    :param seconds: the real time after which no further run starts.
+    :param jobs: the number of processes.
+    :param changes: overrides for the options derived from each seed.
+    :param trace: whether to hash the events of each run.
     """
 
     tiers: tuple[Tier, ...]
@@ -106,13 +106,13 @@ class Plan:
     trace: bool = False
 
     def options(self, tier: Tier, seed: int) -> Options:
-        """The options that a seed draws, with the changes."""
+        """Return the options derived from a seed, with the overrides applied."""
         drawn: Any = tier.draw(seed)
         changed: Options = attrs.evolve(drawn, **self.changes)
         return changed
 
     def runs(self) -> Iterator[tuple[Tier, int]]:
-        """(tier, seed) in order."""
+        """Yield each ``(tier, seed)`` pair in order."""
         numbers = count(self.first) if self.seeds is None else range(self.first, self.first + self.seeds)
         for seed in numbers:
             for tier in self.tiers:
@@ -120,23 +120,20 @@ class Plan:
 
 
 def run_one(plan: Plan, tier: Tier, seed: int) -> Outcome:
-    """One run of a plan."""
-    return attempt(tier, seed, plan.options(tier, seed), trace=plan.trace)
+    return run_seed(tier, seed, plan.options(tier, seed), trace=plan.trace)
 
 
 @contextmanager
-def pool_of(jobs: int) -> Iterator[ProcessPoolExecutor]:
-    """A pool of processes that end with the command, even in the middle of a run."""
-    # Forked from a process that has threads, a child may wait for ever for a lock that one of them held.
+def process_pool(jobs: int) -> Iterator[ProcessPoolExecutor]:
+    """Provide a process pool whose workers end with the command, even in the middle of a run."""
+    # Use spawn: a child forked from a threaded process can deadlock on a lock that another thread held.
     with ExitStack() as stack:
-        with interrupts_held_back():
+        with sigint_blocked():
             folder = stack.enter_context(
                 TemporaryDirectory(prefix="bulletin-simulation-", ignore_cleanup_errors=True)
             )
             pool = stack.enter_context(
-                ProcessPoolExecutor(
-                    jobs, get_context("spawn"), initializer=end_at_interrupts, initargs=(folder,)
-                )
+                ProcessPoolExecutor(jobs, get_context("spawn"), initializer=init_worker, initargs=(folder,))
             )
         try:
             yield pool
@@ -147,32 +144,34 @@ def pool_of(jobs: int) -> Iterator[ProcessPoolExecutor]:
             raise
 
 
-def run(plan: Plan, ended: Callable[[Outcome], bool], clock: Callable[[], float] = time.perf_counter) -> None:
-    """Run a plan to its end.
+def run(
+    plan: Plan, on_outcome: Callable[[Outcome], bool], clock: Callable[[], float] = time.perf_counter
+) -> None:
+    """Run all seeds of a plan.
 
-    :param ended: called with each outcome; returns True to end the campaign.
-    :param clock: real seconds.
+    :param on_outcome: called with each outcome; returns True to end the campaign.
+    :param clock: returns real time in seconds.
     """
-    until = clock() + plan.seconds
+    deadline = clock() + plan.seconds
     if plan.jobs == 1:
         for tier, seed in plan.runs():
-            if clock() >= until or ended(run_one(plan, tier, seed)):
+            if clock() >= deadline or on_outcome(run_one(plan, tier, seed)):
                 return
         return
     runs = plan.runs()
-    with pool_of(plan.jobs) as pool:
-        waiting: set[Future[Outcome]] = set()
-        enough = False
+    with process_pool(plan.jobs) as pool:
+        pending: set[Future[Outcome]] = set()
+        is_done = False
         while True:
-            while not enough and clock() < until and len(waiting) < 2 * plan.jobs:
-                following = next(runs, None)
-                if following is None:
-                    enough = True
+            while not is_done and clock() < deadline and len(pending) < 2 * plan.jobs:
+                next_run = next(runs, None)
+                if next_run is None:
+                    is_done = True
                     break
-                with interrupts_held_back():
-                    waiting.add(pool.submit(run_one, plan, *following))
-            if not waiting:
+                with sigint_blocked():
+                    pending.add(pool.submit(run_one, plan, *next_run))
+            if not pending:
                 return
-            done, waiting = wait(waiting, return_when=FIRST_COMPLETED)
+            done, pending = wait(pending, return_when=FIRST_COMPLETED)
             for future in done:
-                enough |= ended(future.result())
+                is_done |= on_outcome(future.result())

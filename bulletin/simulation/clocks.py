@@ -1,8 +1,9 @@
-"""Simulates the clocks of a whole board, where the true error of every timestamp is known.
+"""Simulates clock synchronization across a cluster, where the true error of every timestamp is known.
 
-The shipped code of the reference and the servers exchanges real messages, over a network with delays, jitter and loss.  Each
-machine's clock drifts by up to 200 ppm, and is wrong by seconds or corrected by NTP.  The reference dies and comes back, servers
-restart and stand still, a machine's clock is set wrong, one server lies, one is slow.
+The production code of the reference and the servers exchanges real messages over a network with delay, jitter
+and loss. Each machine's clock drifts by up to 200 ppm, and is either off by seconds or disciplined by NTP.
+The reference crashes and returns, servers restart and pause, a wall clock is set wrong, one server lies, and
+one is slow.
 
     python -m bulletin.simulation.clocks --seeds 0:200 --minutes 30
 """
@@ -28,43 +29,43 @@ from bulletin.simulation.command_line import Parser, carry_out, seed_range, whol
 from bulletin.simulation.time import SimulatedTime
 
 PROGRAM = "python -m bulletin.simulation.clocks"
-WALL = 1.7e9
-SERVER_TICK = 0.1
-REFERENCE_TICK = 1.0
-STAMPS_EVERY = 0.2
-GRACE = 10.0
-"""Clocks need not agree for this many seconds after the start of a server or of the reference."""
+START_WALL_TIME = 1.7e9
+SERVER_TICK_SECONDS = 0.1
+REFERENCE_TICK_SECONDS = 1.0
+STAMP_INTERVAL_SECONDS = 0.2
+GRACE_SECONDS = 10.0
+"""Clocks may disagree for this long after a server or the reference starts."""
 MINUTES_MAX = 7 * 24 * 60
-NTP_ERROR = 0.01
-FAR = 0.15
-"""Seconds that the board's time may be from true time if NTP corrects the clocks of most machines."""
-SLOW = 0.2
-"""The delay in seconds between the reference and a slow server, each way."""
+NTP_ERROR_SECONDS = 0.01
+OFFSET_MAX_SECONDS = 0.15
+"""The maximum offset of the board's time from true time when NTP disciplines most machines."""
+SLOW_DELAY_SECONDS = 0.2
+"""The one-way delay between the reference and a slow server."""
 SHARE_INSIDE = 0.999
-DISAGREEMENT_ON_A_LAN = 0.010
-ROUNDING = 2e-6
+LAN_SPREAD_MAX_SECONDS = 0.010
+ROUNDING_SECONDS = 2e-6
 
 
 @attrs.frozen
 class Link:
-    """Delays between the reference and one server, in seconds."""
+    """The link between the reference and one server. Delays are in seconds."""
 
-    there: float
-    back: float
+    to_server: float
+    to_reference: float
     jitter: float
     loss: float
 
-    def delay(self, rng: Random, *, there: bool) -> float | None:
-        """Seconds that the next message takes in a direction, or None: it is lost."""
+    def delay(self, rng: Random, *, to_server: bool) -> float | None:
+        """Return the delay of the next message in one direction, or None if it is lost."""
         if rng.random() < self.loss:
             return None
-        return (self.there if there else self.back) + rng.expovariate(1.0 / self.jitter)
+        return (self.to_server if to_server else self.to_reference) + rng.expovariate(1.0 / self.jitter)
 
 
-class Machine:
-    """A machine's clocks: a monotonic one that drifts, and a wall clock that people set.
+class MachineClocks:
+    """The two clocks of a machine: a drifting monotonic clock, and a wall clock that can be set.
 
-    :param ntp: whether the wall clock does not drift.
+    :param ntp: whether NTP keeps the wall clock from drifting.
     """
 
     def __init__(self, time: SimulatedTime, rng: Random, offset: float, ppm: float, *, ntp: bool) -> None:
@@ -76,155 +77,152 @@ class Machine:
 
     @property
     def now(self) -> Instant:
-        """The times of both clocks."""
         elapsed = self._time.now * self._rate
         return Instant(
-            self._booted + elapsed, WALL + (self._time.now if self._ntp else elapsed) + self.offset
+            self._booted + elapsed, START_WALL_TIME + (self._time.now if self._ntp else elapsed) + self.offset
         )
 
 
-class Server:
-    """One server's clock, with the shipped code that corrects it."""
+class ClockServer:
+    """One server's clock, with the production code that corrects it."""
 
     honest = True
 
-    def __init__(self, world: "World", number: int, machine: Machine, link: Link) -> None:
+    def __init__(self, world: "ClockCluster", number: int, machine: MachineClocks, link: Link) -> None:
         self.world = world
         self.name = f"s{number}"
         self.member = bytes([number]) * 16
         self.machine = machine
         self.link = link
-        self.life = 0
+        self.incarnation = 0
         self.started_at = 0.0
         self.paused_until = 0.0
         self.start()
 
     def start(self) -> None:
-        """Start the process."""
         now = self.machine.now
-        self.life += 1
+        self.incarnation += 1
         self.started_at = self.world.time.now
         self.clock = CorrectedClock(now)
         self.lamport = LamportClock()
         notices = Notices()
-        self.keeping = Timekeeping(self.name, self.clock, notices, now)
-        self.formation = Formation(
+        self.timekeeping = Timekeeping(self.name, self.clock, notices, now)
+        self.bootstrap = Formation(
             self.name, f"tcp://{self.name}:1", self.member, 3, self.world.document, notices
         )
         self.adjusted_at = 0.0
-        self.shown: float | None = None
-        self.world.time.after(0.0, partial(self.tick, self.life))
-        self.world.time.after(self.world.rng.random(), partial(self.stamp, self.life))
+        self.last_timestamp: float | None = None
+        self.world.time.after(0.0, partial(self.tick, self.incarnation))
+        self.world.time.after(self.world.rng.random(), partial(self.stamp, self.incarnation))
 
-    def tick(self, life: int) -> None:
-        """Do the regular work of the process."""
-        if life != self.life:
+    def tick(self, incarnation: int) -> None:
+        if incarnation != self.incarnation:
             return
         time = self.world.time
         if time.now >= self.paused_until:
             now = self.machine.now
-            request = self.formation.tick(now)
+            request = self.bootstrap.tick(now)
             if request is not None:
-                self.send(self.formation.address(request, self.lamport.tick(), self.clock.read(now)))
-            asked = self.keeping.tick(now, heard_at=self.formation.heard_at, beats=self.formation.beats)
-            if asked is not None:
-                self.ask(asked)
-            if self.keeping.settled:
+                self.send(self.bootstrap.address(request, self.lamport.tick(), self.clock.read(now)))
+            sync_request = self.timekeeping.tick(
+                now, heard_at=self.bootstrap.heard_at, beats=self.bootstrap.beats
+            )
+            if sync_request is not None:
+                self.ask(sync_request)
+            if self.timekeeping.settled:
                 self.clock.fix()
-        time.after(SERVER_TICK, lambda: self.tick(life))
+        time.after(SERVER_TICK_SECONDS, lambda: self.tick(incarnation))
 
     def ask(self, request: ReferenceRequest) -> None:
-        """Ask the reference something."""
         now = self.machine.now
         self.send(Addressed(request, Dialect.SERVICE, self.lamport.tick(), self.clock.read(now)))
 
     def send(self, request: Addressed) -> None:
-        """Send the reference a message."""
         self.world.to_reference(self, wire.encode(request))
 
-    def receive(self, frame: bytes, life: int) -> None:
-        """Handle a message of the reference."""
-        if life != self.life:
+    def receive(self, frame: bytes, incarnation: int) -> None:
+        if incarnation != self.incarnation:
             return
         time = self.world.time
         if time.now < self.paused_until:
-            time.after(self.paused_until - time.now, lambda: self.receive(frame, life))
+            time.after(self.paused_until - time.now, lambda: self.receive(frame, incarnation))
             return
         reply = wire.decode_reply(frame)
         match reply.body:
             case Probe():
-                self.ask(self.answer(self.keeping.probed(reply.body, self.machine.now)))
+                self.ask(self.answer(self.timekeeping.probed(reply.body, self.machine.now)))
             case Adjustment():
                 self.adjust(reply.body)
             case _:
-                self.formation.receive(reply, self.machine.now)
+                self.bootstrap.receive(reply, self.machine.now)
 
     def answer(self, answer: ProbeAnswer) -> ProbeAnswer:
-        """This server's answer to a probe: the truth."""
+        """Return the answer to send for a probe. An honest server leaves it unchanged."""
         return answer
 
     def adjust(self, adjustment: Adjustment) -> None:
-        """Carry out an adjustment."""
         now = self.machine.now
         before = self.clock.read(now)
-        self.keeping.adjusted(adjustment, now)
+        self.timekeeping.adjusted(adjustment, now)
         jump = self.clock.read(now) - before
-        assert self.shown is None or jump == 0.0 or jump > FAR_OFF, f"{self.name} jumped by {jump} s"
+        assert self.last_timestamp is None or jump == 0.0 or jump > FAR_OFF, f"{self.name} jumped by {jump} s"
         self.adjusted_at = self.world.time.now
 
-    def stamp(self, life: int) -> None:
-        """Accept a post, and check its timestamp."""
-        if life != self.life:
+    def stamp(self, incarnation: int) -> None:
+        """Simulate accepting a post, and check its timestamp."""
+        if incarnation != self.incarnation:
             return
         world = self.world
-        if world.time.now >= self.paused_until and self.keeping.settled:
+        if world.time.now >= self.paused_until and self.timekeeping.settled:
             world.exchange(self)
-            self.look()
-        world.time.after(world.rng.expovariate(1 / STAMPS_EVERY), lambda: self.stamp(life))
+            self.check_timestamp()
+        world.time.after(world.rng.expovariate(1 / STAMP_INTERVAL_SECONDS), lambda: self.stamp(incarnation))
 
-    def look(self) -> None:
+    def check_timestamp(self) -> None:
         """Check the clock against the true time."""
         world, now = self.world, self.machine.now
         time, bound = self.clock.read(now), self.clock.bound(now)
-        assert self.shown is None or time >= self.shown, f"{self.name} ran backwards"
-        self.shown = time
+        assert self.last_timestamp is None or time >= self.last_timestamp, (
+            f"the clock of {self.name} ran backwards"
+        )
+        self.last_timestamp = time
         board = world.board_time()
         if board is None:
             return
         if bound is None:
             world.counts["never synchronised"] += 1
             return
-        off = board - WALL - world.time.now
-        assert not world.follows_ntp or abs(off) <= FAR, f"the board's time is {off} s off"
+        off = board - START_WALL_TIME - world.time.now
+        assert not world.follows_ntp or abs(off) <= OFFSET_MAX_SECONDS, f"the board's time is {off} s off"
         world.counts["stamps"] += 1
         error = abs(time - board)
         if self.adjusted_at < world.lost_at:
             world.counts["by a time that was lost"] += 1
-        elif error > bound + ROUNDING:
+        elif error > bound + ROUNDING_SECONDS:
             world.counts["outside"] += 1
             world.worst = max(world.worst, error - bound)
 
 
-class Liar(Server):
-    """A server that sends a wrong time to the reference."""
+class LyingServer(ClockServer):
+    """A server that reports a wrong time to the reference."""
 
     honest = False
     lie = 3600.0
 
     def answer(self, answer: ProbeAnswer) -> ProbeAnswer:
-        """This server's answer to a probe: a lie."""
+        """Replace the answer with a wrong time and a zero error bound."""
         time = self.machine.now.wall + self.lie
         return attrs.evolve(answer, time=time, bound=0.0, state=State.IN_STEP, machine=time)
 
-    def look(self) -> None:
-        """Do not check its timestamps."""
+    def check_timestamp(self) -> None:
+        """Skip the check, since a lying server's timestamps are not expected to be right."""
 
 
 @attrs.frozen
-class Options:
-    """A run.
+class ClockOptions:
+    """The parameters of a clock simulation.
 
-    :param seconds: how long.
+    :param seconds: the simulated duration.
     :param lan: whether the network is fast.
     """
 
@@ -236,11 +234,11 @@ class Options:
     ntp: bool
 
 
-class World:
-    """A reference and its servers.
+class ClockCluster:
+    """One run of the clock simulation: a reference and its servers.
 
-    :param seed: decides all that happens.
-    :param seconds: for how long.
+    :param seed: determines every random choice.
+    :param seconds: the simulated duration.
     """
 
     def __init__(self, seed: int, seconds: float) -> None:
@@ -249,7 +247,7 @@ class World:
         self.counts: Counter[str] = Counter()
         self.worst = 0.0
         self.disagreement = 0.0
-        self.options = Options(
+        self.options = ClockOptions(
             seconds,
             lan=rng.random() < 0.6,
             lies=tuple(rng.choice([3600.0, -3600.0, 0.05, -0.09, 1e9]) for _ in range(rng.choice([0, 0, 1]))),
@@ -269,28 +267,30 @@ class World:
         self.board: CorrectedClock | None = None
         self.reference_started_at = 0.0
         self.lost_at = 0.0
-        """When a reference began with a time of its own, since at most one honest server still knew the board's time."""
-        self.servers = [Server(self, n, self._machine(), self._link()) for n in range(1, good + 1)]
+        """When the reference last started a new timeline, because at most one honest server knew the old one."""
+        self.servers = [ClockServer(self, n, self._machine(), self._link()) for n in range(1, good + 1)]
         for lie in self.options.lies:
-            liar = Liar(self, len(self.servers) + 1, self._machine(), self._link())
+            liar = LyingServer(self, len(self.servers) + 1, self._machine(), self._link())
             liar.lie = lie
             self.servers.append(liar)
         if self.options.slow:
-            slow = Link(SLOW, SLOW, 0.01, 0.0)
-            self.servers.append(Server(self, len(self.servers) + 1, self._machine(), slow))
-        self.set_by_people = rng.choice([self.machine, *(server.machine for server in self.servers)])
-        wrong = len(self.options.lies) + any(server.machine is self.set_by_people for server in self.servers)
+            slow = Link(SLOW_DELAY_SECONDS, SLOW_DELAY_SECONDS, 0.01, 0.0)
+            self.servers.append(ClockServer(self, len(self.servers) + 1, self._machine(), slow))
+        self.misconfigured_machine = rng.choice([self.machine, *(server.machine for server in self.servers)])
+        wrong = len(self.options.lies) + any(
+            server.machine is self.misconfigured_machine for server in self.servers
+        )
         self.follows_ntp = self.options.ntp and 2 * wrong < len(self.servers)
         self.by_route = {server.name.encode(): server for server in self.servers}
         self.start_reference()
         self._plan_faults()
         self._compare()
 
-    def _machine(self) -> Machine:
+    def _machine(self) -> MachineClocks:
         rng, ntp = self.rng, self.options.ntp
         offsets = [0.0, rng.gauss(0, 0.02), rng.uniform(-5, 5)]
-        offset = rng.uniform(-NTP_ERROR, NTP_ERROR) if ntp else rng.choice(offsets)
-        return Machine(self.time, rng, offset, rng.uniform(-200, 200), ntp=ntp)
+        offset = rng.uniform(-NTP_ERROR_SECONDS, NTP_ERROR_SECONDS) if ntp else rng.choice(offsets)
+        return MachineClocks(self.time, rng, offset, rng.uniform(-200, 200), ntp=ntp)
 
     def _link(self) -> Link:
         rng = self.rng
@@ -326,123 +326,129 @@ class World:
 
     def _set_a_wall_clock(self) -> None:
         self.counts["wall clocks set"] += 1
-        self.set_by_people.offset += self.rng.choice([-3600.0, 3600.0, 1.0])
+        self.misconfigured_machine.offset += self.rng.choice([-3600.0, 3600.0, 1.0])
 
     # The reference
 
     def start_reference(self) -> None:
-        """Start a process of the reference."""
         self.reference_started_at = self.time.now
         self.coordinator = Coordinator(self.record, LamportClock(), self.rng, self.machine.now)
         self._reference_tick(self.coordinator)
 
-    def _reference_tick(self, life: Coordinator) -> None:
-        if life is not self.coordinator:
+    def _reference_tick(self, coordinator: Coordinator) -> None:
+        if coordinator is not self.coordinator:
             return
-        life.tick(self.machine.now)
-        self._reference_turn(life)
-        self.time.after(REFERENCE_TICK, lambda: self._reference_tick(life))
+        coordinator.tick(self.machine.now)
+        self._reference_turn(coordinator)
+        self.time.after(REFERENCE_TICK_SECONDS, lambda: self._reference_tick(coordinator))
 
-    def to_reference(self, server: Server, frame: bytes) -> None:
-        """Send a message to the reference."""
-        delay = server.link.delay(self.rng, there=False)
+    def to_reference(self, server: ClockServer, frame: bytes) -> None:
+        delay = server.link.delay(self.rng, to_server=False)
         if delay is None:
             return
 
         def arrive() -> None:
-            life = self.coordinator
-            if life is not None:
-                life.receive((server.name.encode(),), [frame], self.machine.now)
-                self._reference_turn(life)
+            coordinator = self.coordinator
+            if coordinator is not None:
+                coordinator.receive((server.name.encode(),), [frame], self.machine.now)
+                self._reference_turn(coordinator)
 
         self.time.after(delay, arrive)
 
-    def _reference_turn(self, life: Coordinator) -> None:
-        ready = life.ready(self.machine.now)
+    def _reference_turn(self, coordinator: Coordinator) -> None:
+        ready = coordinator.ready(self.machine.now)
         if ready.record is not None:
             self.record = ready.record
         for route, frame in ready.replies:
             server = self.by_route[route[0]]
-            delay = server.link.delay(self.rng, there=True)
+            delay = server.link.delay(self.rng, to_server=True)
             if delay is not None:
-                self.time.after(delay, partial(server.receive, frame, server.life))
-        clock = life.rounds.clock
-        if life is self.coordinator and clock.steps and self.board is not clock:
+                self.time.after(delay, partial(server.receive, frame, server.incarnation))
+        clock = coordinator.rounds.clock
+        if coordinator is self.coordinator and clock.steps and self.board is not clock:
             self.board = clock
-            settled = {row.name for row in life.rounds.rows(self.machine.now) if row.state is not State.NEVER}
+            settled = {
+                row.name for row in coordinator.rounds.rows(self.machine.now) if row.state is not State.NEVER
+            }
             if sum(server.honest and server.name in settled for server in self.servers) < 2:
-                # From here on, the board's time may be that of one machine, whose clock people may have set.
+                # From now on, the board's time may follow a single machine, whose clock may be set wrong.
                 self.lost_at = self.time.now
                 self.counts["a time of its own"] += 1
 
     def board_time(self) -> float | None:
-        """The time of the reference's corrected clock, which goes on while the reference is away."""
+        """Return the reference's corrected time, which keeps running while the reference is down."""
         return None if self.board is None else self.board.goal(self.machine.now)
 
-    def exchange(self, server: Server) -> None:
+    def exchange(self, server: ClockServer) -> None:
         """Count the two messages of a post."""
-        server.keeping.exchanged(2)
+        server.timekeeping.exchanged(2)
 
     # Agreement
 
     def _compare(self) -> None:
-        """Measure the disagreement of the clocks that have been in step for a while."""
+        """Measure the spread of the clocks that have been synchronized for a while."""
         self.time.after(0.5, self._compare)
-        quiet = self.time.now - GRACE
+        quiet = self.time.now - GRACE_SECONDS
         if self.coordinator is None or self.reference_started_at > quiet:
             return
         readings = [
             server.clock.read(server.machine.now)
             for server in self.servers
             if server.honest
-            and server.link.there < SLOW
+            and server.link.to_server < SLOW_DELAY_SECONDS
             and max(server.started_at, server.paused_until) < quiet
             and server.clock.state(server.machine.now) is State.IN_STEP
-            and abs(server.clock.left(server.machine.now)) < ROUNDING
+            and abs(server.clock.left(server.machine.now)) < ROUNDING_SECONDS
         ]
         if len(readings) > 1:
             self.counts["compared"] += 1
             self.disagreement = max(self.disagreement, max(readings) - min(readings))
 
     def run(self) -> None:
-        """Run to the end; raises ``AssertionError`` if a promise is broken."""
+        """Run to the end, and raise ``AssertionError`` if an invariant is violated."""
         self.time.run_until(self.options.seconds)
-        assert self.counts["stamps"] > 0, "nothing was stamped"
-        assert self.inside >= SHARE_INSIDE, f"only {self.inside:.5f} of the times were within their bounds"
+        assert self.counts["stamps"] > 0, "no timestamp was issued"
+        assert self.share_inside >= SHARE_INSIDE, (
+            f"only {self.share_inside:.5f} of the timestamps were within their error bounds"
+        )
         if self.options.lan:
-            assert self.disagreement <= DISAGREEMENT_ON_A_LAN, (
+            assert self.disagreement <= LAN_SPREAD_MAX_SECONDS, (
                 f"the clocks are {self.disagreement:.4f} s apart"
             )
 
     @property
-    def inside(self) -> float:
+    def share_inside(self) -> float:
         """The share of timestamps that were within their error bounds."""
         return 1.0 - self.counts["outside"] / max(1, self.counts["stamps"])
 
 
-def campaign(seeds: range, seconds: float) -> Iterator[World]:
-    """Run the seeds; an error names the one that failed."""
+def campaign(seeds: range, seconds: float) -> Iterator[ClockCluster]:
+    """Run the seeds and yield each finished run. A failure names its seed."""
     for seed in seeds:
-        world = World(seed, seconds)
+        world = ClockCluster(seed, seconds)
         try:
             world.run()
         except AssertionError as error:
-            again = f"{PROGRAM} --seeds {seed}:{seed + 1} --minutes {seconds / 60:g}"
-            raise AssertionError(f"seed {seed}: {error}; {world.options}\nrun it again: {again}") from error
+            command = f"{PROGRAM} --seeds {seed}:{seed + 1} --minutes {seconds / 60:g}"
+            raise AssertionError(f"seed {seed}: {error}; {world.options}\nto reproduce: {command}") from error
         yield world
 
 
-def main(words: list[str] | None = None) -> int:
-    """Run the command.  Exit status: 0 all promises held, 1 one did not, 2 a mistake on the command line.
+def main(argv: list[str] | None = None) -> int:
+    """Run the command. Return 0 if all invariants held, 1 on a violation, and 2 on a usage error.
 
-    :param words: the arguments; None: those of this process.
+    :param argv: the arguments, or None for those of this process.
     """
     parser = Parser(PROGRAM, __doc__)
-    parser.add_argument("--seeds", type=seed_range, default=range(20), metavar="FIRST:AFTER", help="0:20")
-    parser.add_argument("--minutes", type=whole(1, MINUTES_MAX), default=10, help="each run's (10)")
-    arguments = parser.parse_args(words)
+    parser.add_argument(
+        "--seeds", type=seed_range, default=range(20), metavar="FIRST:AFTER", help="range of seeds (0:20)"
+    )
+    parser.add_argument(
+        "--minutes", type=whole(1, MINUTES_MAX), default=10, help="simulated minutes per run (10)"
+    )
+    arguments = parser.parse_args(argv)
     if not __debug__:
-        print("The simulation checks by assertions. Run Python without -O.", file=sys.stderr)
+        print("The simulation relies on assertions. Run Python without -O.", file=sys.stderr)
         return 2
     counts: Counter[str] = Counter()
     worst = disagreement = 0.0
@@ -455,10 +461,12 @@ def main(words: list[str] | None = None) -> int:
     except AssertionError as error:
         print(error)
         return 1
-    inside = 1 - counts["outside"] / max(1, counts["stamps"])
+    share_inside = 1 - counts["outside"] / max(1, counts["stamps"])
     print(f"{len(arguments.seeds)} runs of {arguments.minutes:g} minutes: {dict(counts)}")
-    print(f"within their bound: {100 * inside:.4f} %; the worst was {1000 * worst:.3f} ms outside")
-    print(f"largest disagreement of clocks in step on a fast network: {1000 * disagreement:.3f} ms")
+    print(
+        f"timestamps within their error bound: {100 * share_inside:.4f} %; the worst was {1000 * worst:.3f} ms outside"
+    )
+    print(f"largest spread of synchronized clocks on a fast network: {1000 * disagreement:.3f} ms")
     return 0
 
 

@@ -1,4 +1,4 @@
-"""Campaigns: ``python -m bulletin.simulation --minutes 10 --jobs 2``; one seed again: ``--seed 17``."""
+"""The command ``python -m bulletin.simulation``: its options and its report."""
 
 import argparse
 import sys
@@ -19,11 +19,11 @@ from bulletin.simulation.tiers import TIERS
 
 PROGRAM: Final = "python -m bulletin.simulation"
 
-SEEDS: Final = 300
-"""Number of seeds if neither a number nor a time is given."""
+DEFAULT_SEEDS: Final = 300
+"""The number of seeds to run if neither ``--seeds`` nor ``--minutes`` is given."""
 
-SHRINK_SECONDS: Final = 60.0
-"""Maximum time for making a failing run smaller."""
+SHRINK_TIMEOUT_SECONDS: Final = 60.0
+"""The time limit for shrinking a failing run."""
 
 SEED_BITS: Final = 40
 FAILURES_MAX: Final = 5
@@ -33,27 +33,30 @@ FAILURES_MAX: Final = 5
 def main(
     arguments: list[str] | None = None, program: str = PROGRAM, tiers: Mapping[str, Tier] = TIERS
 ) -> int:
-    """Run a campaign.  Exit status: 0 all promises held, 1 one was broken or a demanded event never happened, 2 a mistake.
+    """Run a campaign and return the exit status.
 
-    :param arguments: None: those of the process.
-    :param program: the command as it is typed.
-    :param tiers: all tiers, by their names.
+    The status is 0 if all invariants held, 1 on a violation or a missing required event, and 2 on a usage
+    error.
+
+    :param arguments: the arguments, or None for those of this process.
+    :param program: the command name shown in help and messages.
+    :param tiers: the available tiers, by name.
     """
-    parser = _parser(program, tiers)
-    asked = parser.parse_args(arguments)
+    parser = _make_parser(program, tiers)
+    args = parser.parse_args(arguments)
     if not __debug__:
-        print("The simulation checks by assertions. Run Python without -O.", file=sys.stderr)
+        print("The simulation relies on assertions. Run Python without -O.", file=sys.stderr)
         return 2
     report = Report(
-        shrink_seconds=0.0 if asked.no_shrinking else SHRINK_SECONDS,
-        traces=asked.trace,
+        shrink_seconds=0.0 if args.no_shrinking else SHRINK_TIMEOUT_SECONDS,
+        traces=args.trace,
         tiers=tiers,
         program=program,
-        counting=asked.counts,
+        counting=args.counts,
     )
-    began = time.perf_counter()
-    plan = _plan(asked, tiers)
-    report.until_every = plan.tiers if asked.every else ()
+    started = time.perf_counter()
+    plan = _make_plan(args, tiers)
+    report.until_every = plan.tiers if args.every else ()
     for kind, _mean in plan.changes.get("faults", ()):
         for tier in plan.tiers:
             if kind not in tier.kinds:
@@ -61,22 +64,22 @@ def main(
                     f"unknown fault on tier {tier.name}: {kind}. Known faults: {', '.join(tier.kinds)}"
                 )
     for tier in plan.tiers:
-        print(f"tier {tier.name}: {tier.about}; seeds from {plan.first} on", flush=True)
+        print(f"tier {tier.name}: {tier.about}; starting at seed {plan.first}", flush=True)
     try:
-        run(plan, report.ended)
+        run(plan, report.add)
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr)
-        report.sum_up(plan.tiers, time.perf_counter() - began, demand_all=False)
+        report.print_summary(plan.tiers, time.perf_counter() - started, require_events=False)
         return 1 if report.failures else INTERRUPTED
-    return report.sum_up(plan.tiers, time.perf_counter() - began, demand_all=asked.every)
+    return report.print_summary(plan.tiers, time.perf_counter() - started, require_events=args.every)
 
 
-def _parser(program: str, tiers: Mapping[str, Tier]) -> Parser:
+def _make_parser(program: str, tiers: Mapping[str, Tier]) -> Parser:
     parser = Parser(
         program,
-        f"Look for broken promises: {program} --minutes 10 --jobs 2\nRepeat one seed: {program} --seed 17",
+        f"Search for invariant violations: {program} --minutes 10 --jobs 2\nReproduce one seed: {program} --seed 17",
     )
-    parser.add_argument("--minutes", type=above_zero(), help="start new runs for so long")
+    parser.add_argument("--minutes", type=above_zero(), help="keep starting new runs for this many minutes")
     parser.add_argument("--jobs", type=whole(1), default=1, help="number of processes (1)")
     parser.add_argument(
         "--seed", type=whole(0), help="the first seed (random); without --seeds or --minutes, the only one"
@@ -86,55 +89,55 @@ def _parser(program: str, tiers: Mapping[str, Tier]) -> Parser:
     parser.add_argument(
         "--every",
         action="store_true",
-        help="end when every event that must happen now and then has happened; fail if one has not",
+        help="stop once every required event has occurred; fail if one never does",
     )
     parser.add_argument("--counts", action="store_true", help="print how often each event happened")
     parser.add_argument("--trace", action="store_true", help="print a hash of each run's events")
-    parser.add_argument(
-        "--no-shrinking", action="store_true", help="do not look for a smaller run that fails, too"
-    )
-    changes = parser.add_argument_group("override what the seed chooses")
+    parser.add_argument("--no-shrinking", action="store_true", help="do not shrink failing runs")
+    changes = parser.add_argument_group("override the options derived from the seed")
     changes.add_argument("--servers", type=whole(1, MEMBERS_MAX))
     changes.add_argument("--clients", type=whole(1))
     changes.add_argument("--seconds", type=above_zero(), help="simulated seconds with faults")
     changes.add_argument(
-        "--faults", type=_faults, help="KIND/SECONDS between two faults, separated by commas; or none"
+        "--faults",
+        type=_parse_faults,
+        help="comma-separated KIND/SECONDS (mean time between injections), or none",
     )
     changes.add_argument(
-        "--skip", type=_numbers, help="numbers of single faults to leave out, separated by commas"
+        "--skip", type=_parse_numbers, help="comma-separated sequence numbers of injections to leave out"
     )
     return parser
 
 
-def _plan(asked: argparse.Namespace, tiers: Mapping[str, Tier]) -> Plan:
+def _make_plan(args: argparse.Namespace, tiers: Mapping[str, Tier]) -> Plan:
     changes = {
         name: value
         for name in ("servers", "clients", "seconds", "faults", "skip")
-        if (value := getattr(asked, name)) is not None
+        if (value := getattr(args, name)) is not None
     }
-    seeds = asked.seeds
-    if seeds is None and asked.minutes is None:
-        seeds = 1 if asked.seed is not None else SEEDS
+    seeds = args.seeds
+    if seeds is None and args.minutes is None:
+        seeds = 1 if args.seed is not None else DEFAULT_SEEDS
     return Plan(
-        tiers=tuple(tiers.values()) if asked.tier == "all" else (tiers[asked.tier],),
-        first=SystemRandom().getrandbits(SEED_BITS) if asked.seed is None else asked.seed,
+        tiers=tuple(tiers.values()) if args.tier == "all" else (tiers[args.tier],),
+        first=SystemRandom().getrandbits(SEED_BITS) if args.seed is None else args.seed,
         seeds=seeds,
-        seconds=float("inf") if asked.minutes is None else 60 * asked.minutes,
-        jobs=asked.jobs,
+        seconds=float("inf") if args.minutes is None else 60 * args.minutes,
+        jobs=args.jobs,
         changes=changes,
-        trace=asked.trace,
+        trace=args.trace,
     )
 
 
 @attrs.define
 class Report:
-    """The results of a campaign so far.
+    """Accumulates and prints the results of a campaign.
 
-    :param shrink_seconds: maximum time for making a failing run smaller.
+    :param shrink_seconds: the time limit for shrinking a failing run.
     :param traces: whether to print the hash of each run.
-    :param tiers: all tiers, by their names.
-    :param program: the command as it is typed.
-    :param until_every: end once every event in ``sometimes`` of these tiers has happened.
+    :param tiers: the available tiers, by name.
+    :param program: the command name shown in messages.
+    :param until_every: stop once all required events of these tiers have occurred.
     :param counting: whether to print how often each event happened, and which never did.
     """
 
@@ -150,8 +153,8 @@ class Report:
     cpu: Counter[str] = attrs.Factory(Counter)
     failures: Counter[str] = attrs.Factory(Counter)
 
-    def ended(self, outcome: Outcome) -> bool:
-        """Add the outcome of a run.  Returns whether the campaign should end."""
+    def add(self, outcome: Outcome) -> bool:
+        """Record the outcome of a run, and return whether the campaign should stop."""
         self.runs[outcome.tier] += 1
         self.events[outcome.tier] += outcome.events
         self.cpu[outcome.tier] += outcome.seconds  # type: ignore[assignment]  # a sum of seconds, not a count
@@ -160,42 +163,46 @@ class Report:
             print(f"{outcome.tier} {outcome.seed} {outcome.trace}")
         if outcome.failure is not None:
             self.failures[outcome.tier] += 1
-            self._tell(outcome)
-        seen_all = bool(self.until_every) and not any(map(self._never, self.until_every))
+            self._print_failure(outcome)
+        seen_all = bool(self.until_every) and not any(map(self._missing_events, self.until_every))
         return seen_all or self.failures.total() >= FAILURES_MAX
 
-    def _never(self, tier: Tier) -> list[str]:
-        """The events in a tier's ``sometimes`` that have not happened."""
+    def _missing_events(self, tier: Tier) -> list[str]:
+        """Return the tier's required events that have not occurred."""
         counts = self.counts.get(tier.name, Counter())
-        return [name for name in tier.sometimes if not counts[name]]
+        return [name for name in tier.required_events if not counts[name]]
 
-    def _tell(self, outcome: Outcome) -> None:
-        until = time.perf_counter() + self.shrink_seconds
-        shrinker = Shrinker(self.tiers[outcome.tier], outcome, lambda: time.perf_counter() >= until)
+    def _print_failure(self, outcome: Outcome) -> None:
+        deadline = time.perf_counter() + self.shrink_seconds
+        shrinker = Shrinker(self.tiers[outcome.tier], outcome, lambda: time.perf_counter() >= deadline)
         small = shrinker.shrink() if self.shrink_seconds else outcome
         failure = small.failure
         assert failure is not None
-        print(f"\nseed {outcome.seed} of tier {outcome.tier} breaks {failure.name}: {failure.sentence}")
-        print(f"  drawn: {outcome.options}")
+        print(f"\nseed {outcome.seed} of tier {outcome.tier} violates {failure.name}: {failure.message}")
+        print(f"  options: {outcome.options}")
         if small is not outcome:
-            print(f"  the smallest run of {shrinker.tried} tried that breaks it, too: {small.options}")
+            print(f"  smallest failing run of {shrinker.tried} tried: {small.options}")
         for step in failure.steps:
             print(f"    {step}")
-        print(f"  {failure.place.rstrip()}")
-        print(f"run it again: {replay(self.tiers[small.tier], small, self.program)}", flush=True)
+        print(f"  {failure.location.rstrip()}")
+        print(
+            f"to reproduce: {reproduction_command(self.tiers[small.tier], small, self.program)}", flush=True
+        )
 
-    def sum_up(self, tiers: Sequence[Tier], seconds: float, *, demand_all: bool) -> int:
-        """Print the figures of a campaign that took so many seconds.  Returns the exit status."""
+    def print_summary(self, tiers: Sequence[Tier], seconds: float, *, require_events: bool) -> int:
+        """Print the campaign's totals and return the exit status."""
         missing = 0
         for tier in tiers:
             name = tier.name
             if self.counting:
                 for what, times in sorted(self.counts.get(name, Counter()).items()):
                     print(f"{times:12d}  {what}")
-            never = self._never(tier)
-            if never and (demand_all or self.counting):
-                print(f"{'FAILED: ' if demand_all else ''}never on tier {name}: {', '.join(never)}")
-                missing += demand_all
+            missing_events = self._missing_events(tier)
+            if missing_events and (require_events or self.counting):
+                print(
+                    f"{'FAILED: ' if require_events else ''}events that never occurred on tier {name}: {', '.join(missing_events)}"
+                )
+                missing += require_events
             rate = self.events[name] / max(self.cpu[name], 1e-9)
             print(
                 f"tier {name}: {self.runs[name]} runs, {self.failures[name]} failed, {self.events[name]} events,"
@@ -209,8 +216,8 @@ class Report:
         return 1 if self.failures or missing else 0
 
 
-def replay(tier: Tier, outcome: Outcome, program: str = PROGRAM) -> str:
-    """The command that repeats a run."""
+def reproduction_command(tier: Tier, outcome: Outcome, program: str = PROGRAM) -> str:
+    """Return the command line that reproduces a run."""
     drawn: Any = tier.draw(outcome.seed)
     options: Any = outcome.options
     words = [f"{program} --tier {outcome.tier} --seed {outcome.seed}"]
@@ -226,11 +233,11 @@ def replay(tier: Tier, outcome: Outcome, program: str = PROGRAM) -> str:
     return " ".join(words)
 
 
-def _numbers(text: str) -> frozenset[int]:
+def _parse_numbers(text: str) -> frozenset[int]:
     return frozenset(whole(0)(part) for part in text.split(","))
 
 
-def _faults(text: str) -> tuple[tuple[str, float], ...]:
+def _parse_faults(text: str) -> tuple[tuple[str, float], ...]:
     if text == "none":
         return ()
     pairs = []

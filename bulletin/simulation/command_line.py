@@ -1,4 +1,4 @@
-"""Shared by all commands of campaigns: mistakes reported in one sentence, checked numbers, and an end at Ctrl-C."""
+"""Argument parsing and Ctrl-C handling shared by the simulation, torture and fuzzing commands."""
 
 import argparse
 import os
@@ -11,14 +11,14 @@ from pathlib import Path
 from typing import Final, NoReturn
 
 INTERRUPTED: Final = 130
-"""The exit status after Ctrl-C, as in shells, or if nobody reads the output any more."""
+"""The exit status after Ctrl-C, as in shells, or after standard output was closed."""
 
 
 class Parser(argparse.ArgumentParser):
-    """Reports a mistake in one sentence, with exit status 2.
+    """An argument parser that reports a usage error in one line and exits with status 2.
 
-    :param program: the command as it is typed.
-    :param description: what it does, shown without changes.
+    :param program: the command name shown in help and messages.
+    :param description: the help text, shown verbatim.
     """
 
     def __init__(self, program: str, description: str | None) -> None:
@@ -30,34 +30,27 @@ class Parser(argparse.ArgumentParser):
         )
 
     def error(self, message: str) -> NoReturn:
-        """See :class:`argparse.ArgumentParser`."""
         self.exit(2, f"{self.prog}: {message}.\n")
 
 
 def whole(least: int, most: int | None = None) -> Callable[[str], int]:
-    """Reads a whole number from ``least`` to ``most``.
-
-    :returns: a function that raises :class:`argparse.ArgumentTypeError` for anything else.
-    """
+    """Return an argparse type that accepts an integer from ``least`` to ``most``."""
     bounds = f"of at least {least}" if most is None else f"from {least} to {most}"
 
-    def read(text: str) -> int:
+    def parse(text: str) -> int:
         number = int(text) if text.isascii() and text.isdigit() and len(text) < 40 else least - 1
         if number < least or (most is not None and number > most):
             raise argparse.ArgumentTypeError(f"{text!r} is not a whole number {bounds}")
         return number
 
-    return read
+    return parse
 
 
 def above_zero(most: float | None = None) -> Callable[[str], float]:
-    """Reads a number above 0, up to ``most``.
-
-    :returns: a function that raises :class:`argparse.ArgumentTypeError` for anything else.
-    """
+    """Return an argparse type that accepts a positive number up to ``most``."""
     bounds = "above 0" if most is None else f"above 0 and up to {most:g}"
 
-    def read(text: str) -> float:
+    def parse(text: str) -> float:
         try:
             number = float(text)
         except ValueError:
@@ -66,42 +59,43 @@ def above_zero(most: float | None = None) -> Callable[[str], float]:
             raise argparse.ArgumentTypeError(f"{text!r} is not a number {bounds}")
         return number
 
-    return read
+    return parse
 
 
 def seed_range(text: str) -> range:
-    """``FIRST:AFTER``, such as ``0:20``, as a range.
+    """Parse ``FIRST:AFTER``, such as ``0:20``, into a range.
 
-    :raises argparse.ArgumentTypeError: the text is no range, or an empty one.
+    :raises argparse.ArgumentTypeError: the range is malformed or empty.
     """
     first, colon, after = text.partition(":")
     number = whole(0)
     try:
-        found = range(number(first), number(after))
+        seeds = range(number(first), number(after))
     except argparse.ArgumentTypeError:
-        found = range(0)
-    if not colon or not found:
+        seeds = range(0)
+    if not colon or not seeds:
         raise argparse.ArgumentTypeError(f"{text!r} is not a range such as 0:20")
-    return found
+    return seeds
 
 
 def new_folder(text: str) -> Path:
-    """The path of a new directory.
+    """Parse the path of a directory that must not exist yet.
 
-    :raises argparse.ArgumentTypeError: it exists already.
+    :raises argparse.ArgumentTypeError: the path already exists.
     """
     folder = Path(text)
     if folder.exists():
-        raise argparse.ArgumentTypeError(f"{folder} exists already")
+        raise argparse.ArgumentTypeError(f"{folder} already exists")
     return folder
 
 
 def carry_out(command: Callable[[], int]) -> int:
-    """Run a command.  Ctrl-C or SIGTERM ends it with one word, after its own ``finally`` blocks.
+    """Run a command and return its exit status, or :data:`INTERRUPTED`.
 
-    :returns: its exit status, or :data:`INTERRUPTED`.
+    On Ctrl-C or SIGTERM, the command's ``finally`` blocks run, and "interrupted" is printed instead of a
+    traceback.
     """
-    # If a script starts this in the background, the shell makes it ignore SIGINT, even if somebody sends that by hand.
+    # A shell starts background jobs with SIGINT ignored, so restore the handler.
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
     try:
@@ -110,7 +104,7 @@ def carry_out(command: Callable[[], int]) -> int:
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr)
     except BrokenPipeError:
-        # Discard the rest of the output, which the interpreter would write at its end.
+        # Discard buffered output, which the interpreter would try to flush at exit.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
     else:
         return status
@@ -118,19 +112,20 @@ def carry_out(command: Callable[[], int]) -> int:
 
 
 @contextmanager
-def interrupts_held_back() -> Iterator[None]:
-    """Hold back Ctrl-C while processes start: they would print a traceback before they :func:`end_at_interrupts`."""
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
+def sigint_blocked() -> Iterator[None]:
+    """Block SIGINT while workers start, since they would print a traceback before :func:`init_worker` runs."""
+    previous_mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield
     finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+        signal.pthread_sigmask(signal.SIG_SETMASK, previous_mask)
 
 
-def end_at_interrupts(folder: str) -> None:
-    """For a process of a pool: Ctrl-C ends it without a message, since the command prints one.
+def init_worker(folder: str) -> None:
+    """Initialize a pool worker so that Ctrl-C ends it silently; the parent reports the interruption.
 
-    :param folder: for its temporary files.  The command removes them, since an interrupted process does not.
+    :param folder: for the worker's temporary files. The parent removes it, since an interrupted worker
+        cannot.
     """
     tempfile.tempdir = folder
     signal.signal(signal.SIGINT, signal.SIG_DFL)

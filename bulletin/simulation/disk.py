@@ -1,4 +1,7 @@
-"""The files of a journal in memory.  A power cut loses writes that were not synced, or some of their sectors.  Synced sectors can go bad."""
+"""In-memory journal files that simulate power loss and sector corruption.
+
+A power loss drops unsynced writes, wholly or sector by sector.
+"""
 
 from collections.abc import Callable
 from random import Random
@@ -6,25 +9,26 @@ from typing import Final
 
 import attrs
 
-_SECTOR: Final = 512
+_SECTOR_BYTES: Final = 512
 
 
 @attrs.frozen
 class _Write:
-    """A change of a file.
+    """One change to a file.
 
-    :param place: where ``data`` was written; None: the file was created, or, without ``data``, removed.
+    :param offset: the offset of ``data``. None means that the file was created or, if ``data`` is None too,
+        removed.
     """
 
     number: int
-    place: int | None
+    offset: int | None
     data: bytes | None = None
 
 
 class SimulatedFiles:
-    """Implements :class:`bulletin.core.raft.journal.LogFiles`.
+    """An in-memory implementation of :class:`bulletin.core.raft.journal.LogFiles`.
 
-    :param later: calls a function when the disk has done its work.
+    :param later: schedules a callback for when the disk has finished its work.
     """
 
     def __init__(self, later: Callable[[Callable[[], object]], object], file_bytes: int = 1000) -> None:
@@ -34,13 +38,12 @@ class SimulatedFiles:
         self._synced: dict[int, bytearray] = {}
         self._writes: list[_Write] = []
         """All changes since the last sync."""
-        self._older: dict[int, int] = {}
+        self._previous_sizes: dict[int, int] = {}
         """The size of each file before the last sync."""
         self.is_corrupt = False
         """Whether a synced sector was ever zeroed or garbled."""
 
     def numbers(self) -> list[int]:
-        """See :class:`LogFiles`, also for the following."""
         return sorted(self._files)
 
     def content(self, number: int) -> bytes:
@@ -48,111 +51,118 @@ class SimulatedFiles:
         return bytes(self._files[number])
 
     def create(self, number: int, size: int) -> None:
-        del size  # files of their full size would only cost time
-        self._do(_Write(number, None, b""))
+        del size  # preallocating would only slow the simulation down
+        self._record(_Write(number, None, b""))
 
-    def read(self, number: int, place: int, size: int) -> bytes:
-        return bytes(self._files[number][place : place + size])
+    def read(self, number: int, offset: int, size: int) -> bytes:
+        return bytes(self._files[number][offset : offset + size])
 
-    def write(self, number: int, place: int, data: bytes) -> None:
-        self._do(_Write(number, place, data))
+    def write(self, number: int, offset: int, data: bytes) -> None:
+        self._record(_Write(number, offset, data))
 
     def remove(self, number: int) -> None:
-        self._do(_Write(number, None))
+        self._record(_Write(number, None))
 
     def sync(self, done: Callable[[], object]) -> None:
         writes = self._writes
         count = len(writes)
 
         def synced() -> None:
-            if writes is self._writes:  # else the power has failed
-                self._settle(count)
+            if writes is self._writes:  # otherwise, power was lost in the meantime
+                self._make_durable(count)
                 done()
 
         self.later(synced)
 
     def sync_now(self) -> None:
-        self._settle(len(self._writes))
+        self._make_durable(len(self._writes))
 
-    def _do(self, write: _Write) -> None:
+    def _record(self, write: _Write) -> None:
         _apply(write, self._files)
         self._writes.append(write)
 
-    def _settle(self, count: int) -> None:
-        """The first ``count`` changes are on the disk now."""
+    def _make_durable(self, count: int) -> None:
+        """Make the first ``count`` pending changes durable."""
         if count:
-            self._older = {number: len(content) for number, content in self._synced.items()}
+            self._previous_sizes = {number: len(content) for number, content in self._synced.items()}
         for write in self._writes[:count]:
             _apply(write, self._synced)
         del self._writes[:count]
 
     def corrupt_sector(self, rng: Random) -> None:
-        """Zero or garble a sector with synced data.
+        """Zero or garble a sector that holds synced data.
 
-        Sectors that only the last sync wrote are spared: their loss can't be told from a torn write (docs/guarantees.md).
+        Sectors written only by the last sync are spared, since their loss is indistinguishable from a torn
+        write (docs/guarantees.md).
         """
         sectors = [
             (number, start)
-            for number, size in self._older.items()
+            for number, size in self._previous_sizes.items()
             if number in self._files and number in self._synced
-            for start in range(0, size, _SECTOR)
-            if any(self._synced[number][start : min(size, start + _SECTOR)])
+            for start in range(0, size, _SECTOR_BYTES)
+            if any(self._synced[number][start : min(size, start + _SECTOR_BYTES)])
         ]
         if sectors:
             number, start = rng.choice(sectors if rng.random() < 0.5 else sectors[-4:])
-            data = bytes(_SECTOR) if rng.random() < 0.7 else rng.randbytes(_SECTOR)
+            data = bytes(_SECTOR_BYTES) if rng.random() < 0.7 else rng.randbytes(_SECTOR_BYTES)
             for content in (self._files[number], self._synced[number]):
-                content[start : start + _SECTOR] = data[: max(0, len(content) - start)]
+                content[start : start + _SECTOR_BYTES] = data[: max(0, len(content) - start)]
             self.is_corrupt = True
 
     def after_power_cut(self) -> "SimulatedFiles":
-        """The files with only what was synced: the least that a power cut would leave."""
-        left = SimulatedFiles(self.later, self.file_bytes)
-        left._files = {number: bytearray(content) for number, content in self._synced.items()}
-        return left
+        """Return a copy with only the synced data, which is the least that survives a power loss."""
+        survivor = SimulatedFiles(self.later, self.file_bytes)
+        survivor._files = {number: bytearray(content) for number, content in self._synced.items()}
+        return survivor
 
     def be_like(self, other: "SimulatedFiles") -> None:
-        """Take over the files of another disk, synced."""
+        """Replace the files with a fully synced copy of another disk's files."""
         self._files, self._synced = (
             {number: bytearray(content) for number, content in other._files.items()} for _ in range(2)
         )
-        self._writes, self._older = [], {}
+        self._writes, self._previous_sizes = [], {}
 
     def lose_power(self, rng: Random) -> None:
-        """Of the changes since the last sync, keep those of names up to a random one, and each sector's up to a random one."""
+        """Simulate a power loss.
+
+        Keep a random prefix of the unsynced creations and removals, and a random prefix of each sector's
+        unsynced writes.
+        """
         files, count = self._synced, len(self._writes)
-        names = rng.randint(0, count)
-        unnamed: set[int] = set()
-        lasts: dict[tuple[int, int], int] = {}
+        metadata_cutoff = rng.randint(0, count)
+        lost_files: set[int] = set()
+        sector_cutoffs: dict[tuple[int, int], int] = {}
         sizes = {number: len(content) for number, content in files.items()}
         for order, write in enumerate(self._writes):
-            if write.place is None:
-                if order < names:
+            if write.offset is None:
+                if order < metadata_cutoff:
                     _apply(write, files)
                 else:
-                    unnamed.add(write.number)
-            elif write.number not in unnamed:
+                    lost_files.add(write.number)
+            elif write.number not in lost_files:
                 assert write.data is not None
-                place, end = write.place, write.place + len(write.data)
+                offset, end = write.offset, write.offset + len(write.data)
                 content = files[write.number]
                 content.extend(bytes(max(0, end - len(content))))
-                while place < end:
-                    after = min(end, place - place % _SECTOR + _SECTOR)
-                    if order < lasts.setdefault((write.number, place // _SECTOR), rng.randint(0, count)):
-                        content[place:after] = write.data[place - write.place : after - write.place]
-                    place = after
+                while offset < end:
+                    after = min(end, offset - offset % _SECTOR_BYTES + _SECTOR_BYTES)
+                    if order < sector_cutoffs.setdefault(
+                        (write.number, offset // _SECTOR_BYTES), rng.randint(0, count)
+                    ):
+                        content[offset:after] = write.data[offset - write.offset : after - write.offset]
+                    offset = after
         for number, content in files.items():
             if number not in sizes and rng.random() < 0.3:  # the size of a new file is not synced either
-                del content[rng.randint(0, len(content) // _SECTOR) * _SECTOR :]
+                del content[rng.randint(0, len(content) // _SECTOR_BYTES) * _SECTOR_BYTES :]
         self._files, self._writes = self.after_power_cut()._files, []
 
 
 def _apply(write: _Write, files: dict[int, bytearray]) -> None:
-    if write.place is not None:
+    if write.offset is not None:
         assert write.data is not None
         content = files[write.number]
-        content.extend(bytes(max(0, write.place - len(content))))
-        content[write.place : write.place + len(write.data)] = write.data
+        content.extend(bytes(max(0, write.offset - len(content))))
+        content[write.offset : write.offset + len(write.data)] = write.data
     elif write.data is None:
         files.pop(write.number, None)
     else:

@@ -1,6 +1,6 @@
-"""The base class of all tiers' faults, which strike at random moments, and end some time later.
+"""Schedules fault injections at random times, and undoes each of them later.
 
-For each kind of fault, there is a method with its name after an underscore.
+A fault kind such as "crash" is implemented by the method of that name with a leading underscore.
 """
 
 from collections.abc import Callable
@@ -11,78 +11,76 @@ from bulletin.simulation.tier import Options
 from bulletin.simulation.time import SimulatedTime
 
 
-class Struck(Protocol):
-    """The world that faults strike."""
+class FaultTarget(Protocol):
+    """The simulated cluster, as the fault scheduler sees it."""
 
     @property
-    def options(self) -> Options:
-        """The kinds of faults, and the strikes that are left out."""
+    def options(self) -> Options: ...
 
     @property
-    def time(self) -> SimulatedTime:
-        """Its time."""
+    def time(self) -> SimulatedTime: ...
 
     def step(self, who: str, what: str, /) -> None:
-        """Add a step, for the report of a failure."""
+        """Record a step for the failure report."""
 
-    def note(self, what: str) -> None:
-        """Count an event that should happen in a campaign."""
+    def count_event(self, what: str) -> None:
+        """Count one occurrence of an event."""
 
 
-class Strikes:
-    """The faults of one run.
+class FaultScheduler:
+    """The base class of all tiers' fault injectors.
 
-    :param world: the one that they strike.
-    :param when: the random numbers for the moments of strikes.
-    :param of_strike: returns the random numbers for a strike, by its running number.
+    :param world: the cluster to inject faults into.
+    :param timing_rng: the random generator for the times of injections.
+    :param rng_for: returns the random generator for an injection, given its sequence number.
     """
 
-    _world: Struck
+    _world: FaultTarget
 
-    def __init__(self, world: Struck, when: Random, of_strike: Callable[[int], Random]) -> None:
+    def __init__(self, world: FaultTarget, timing_rng: Random, rng_for: Callable[[int], Random]) -> None:
         self._world = world
-        self._when = when
-        self._of_strike = of_strike
-        self._rng = when
-        """The random numbers for the present strike."""
-        self._over = False
-        self.strikes = 0
-        """Number of strikes so far, including those that were left out."""
+        self._timing_rng = timing_rng
+        self._rng_for = rng_for
+        self._rng = timing_rng
+        """The random generator for the current injection."""
+        self._is_stopped = False
+        self.injections = 0
+        """The number of injections so far, including skipped ones."""
 
     def stop(self) -> None:
-        """End all strikes.  The caller has to undo what they did."""
-        self._over = True
+        """Stop injecting and undoing faults. The caller must repair what is still broken."""
+        self._is_stopped = True
 
     def _schedule(self, kind: str, mean: float) -> None:
-        """Have a kind of fault strike again and again.
+        """Inject one kind of fault repeatedly.
 
-        :param mean: seconds between two strikes.
+        :param mean: the mean seconds between two injections.
         """
 
-        def strike() -> None:
-            if not self._over:
-                self._strike(kind)
+        def inject() -> None:
+            if not self._is_stopped:
+                self._inject(kind)
                 self._schedule(kind, mean)
 
-        self._world.time.after(self._when.expovariate(1 / mean), strike)
+        self._world.time.after(self._timing_rng.expovariate(1 / mean), inject)
 
-    def _strike(self, kind: str) -> None:
-        self.strikes += 1
-        world, number = self._world, self.strikes
+    def _inject(self, kind: str) -> None:
+        self.injections += 1
+        world, number = self._world, self.injections
         if number not in world.options.skip:
-            self._rng = self._of_strike(number)
-            world.step(f"strike {number}", kind)
+            self._rng = self._rng_for(number)
+            world.step(f"fault {number}", kind)
             getattr(self, f"_{kind}")()
-            world.note(kind)
+            world.count_event(kind)
 
-    def _ending(self, action: Callable[[], object], longest: float | None = None) -> None:
-        """Undo a fault some time later, unless :meth:`stop` is called before.
+    def _undo_later(self, action: Callable[[], object], longest: float | None = None) -> None:
+        """Undo a fault after a random delay, unless :meth:`stop` is called first.
 
-        :param longest: seconds; None: drawn, too.
+        :param longest: the maximum delay in seconds, or None to pick one at random.
         """
 
         def end() -> None:
-            if not self._over:
+            if not self._is_stopped:
                 action()
 
         most = self._rng.choice((0.05, 0.4, 1.0, 2.0)) if longest is None else longest

@@ -1,4 +1,4 @@
-"""A machine whose process dies, stands still and starts again, and whose disk is slow or hangs; and the faults that do this to it."""
+"""A simulated machine whose process can crash, pause and restart, and whose disk can be slow or stall."""
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Sequence
@@ -7,114 +7,114 @@ from random import Random
 from typing import Any, Final, Self
 
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.simulation.faults import Struck
-from bulletin.simulation.network_faults import BadWeather, both_ways
+from bulletin.simulation.faults import FaultTarget
+from bulletin.simulation.network_faults import NetworkFaults, both_ways
 
 SYNC_SECONDS: Final = 0.004
 
-ROUND_TRIPS: Final = (0.0, 0.0, 0.0, 0.0, 0.1, 0.3, 0.5)
-"""Round trip times between servers, in seconds.  Each run draws one, which also holds for its liveness checks."""
+ROUND_TRIPS_SECONDS: Final = (0.0, 0.0, 0.0, 0.0, 0.1, 0.3, 0.5)
+"""Round-trip times between servers. Each run picks one, which also applies during its liveness checks."""
 
-CLOSE_SECONDS: Final = 0.003
+CLOSE_DELAY_MAX_SECONDS: Final = 0.003
 """The longest delay until a peer notices a closed connection."""
 
 
 class Machine(ABC):
-    """A machine with one process.
+    """A simulated machine with one process.
 
     :param number: its address in the simulated network.
     """
 
-    def __init__(self, world: Struck, number: int, rng: Random) -> None:
+    def __init__(self, world: FaultTarget, number: int, rng: Random) -> None:
         self.number: Final = number
         self.runs = False
         self.paused_until = self.stalled_until = 0.0
         self.sync_seconds = SYNC_SECONDS
-        self._held: list[Callable[[], object]] = []
-        """Calls that wait for the end of the pause."""
+        self._deferred: list[Callable[[], object]] = []
+        """Callbacks deferred until the pause ends."""
         self._world = world
         self._rng = rng
-        self.life = 0
-        """Grows with each start and each end of the process."""
-        self.disk_answers = 0.0
-        """When the disk will have done all that it was asked so far."""
+        self.incarnation = 0
+        """A counter that increases whenever the process starts or ends."""
+        self.disk_idle_at = 0.0
+        """The time at which the disk will have finished all queued work."""
 
     def start(self) -> None:
-        """Start the process, unless it runs."""
+        """Start the process unless it is running."""
         if not self.runs:
-            self.life += 1
+            self.incarnation += 1
             self.runs = True
             self._begin()
 
     def crash(self, *, power: bool) -> None:
         """Kill the process.
 
-        :param power: whether the machine loses power, and so what was not synced.
+        :param power: whether the machine also loses power, and with it all unsynced data.
         """
         self.runs = False
-        self.life += 1
+        self.incarnation += 1
         self._ended()
         if power:
             self._lose_power()
 
     @abstractmethod
     def _begin(self) -> None:
-        """The process starts with what the disk has."""
+        """Start the process from the data on its disk."""
 
     @abstractmethod
     def _ended(self) -> None:
-        """The process is gone."""
+        """React to the end of the process."""
 
     @abstractmethod
     def _lose_power(self) -> None:
-        """The disk loses what was not synced."""
+        """Drop unsynced data from the disk."""
 
     def later(self, delay: float, action: Callable[..., object], *arguments: Any) -> None:
-        """Call a function in this process: after its pause, but not after its end."""
-        life, time = self.life, self._world.time
+        """Schedule a callback in this process. A pause defers it, and a crash cancels it."""
+        incarnation, time = self.incarnation, self._world.time
 
         def run() -> None:
-            if life == self.life:
+            if incarnation == self.incarnation:
                 if time.now < self.paused_until:
-                    self._held.append(run)
+                    self._deferred.append(run)
                 else:
                     action(*arguments)
 
         time.after(delay, run)
 
     def pause(self, seconds: float) -> None:
-        """Stop the process for some seconds."""
+        """Suspend the process for some seconds."""
         self.paused_until = self._world.time.now + seconds
-        self._world.time.after(seconds, self._go_on)
+        self._world.time.after(seconds, self._resume)
 
-    def _go_on(self) -> None:
+    def _resume(self) -> None:
         if self._world.time.now >= self.paused_until:
-            held, self._held = self._held, []
-            for run in held:
+            deferred, self._deferred = self._deferred, []
+            for run in deferred:
                 run()
 
-    def from_disk(self, action: Callable[..., object], *arguments: Any) -> None:
-        """Call a function when the disk has done its work, in order."""
+    def after_disk(self, action: Callable[..., object], *arguments: Any) -> None:
+        """Schedule a callback for when the disk has finished its work. Callbacks run in order."""
         now = self._world.time.now
-        begin = max(now, self.stalled_until, self.disk_answers)
-        self.disk_answers = begin + self.sync_seconds * self._rng.uniform(0.2, 1)
-        self.later(self.disk_answers - now, action, *arguments)
+        begin = max(now, self.stalled_until, self.disk_idle_at)
+        self.disk_idle_at = begin + self.sync_seconds * self._rng.uniform(0.2, 1)
+        self.later(self.disk_idle_at - now, action, *arguments)
 
     def repair(self) -> None:
-        """End all faults of this machine."""
+        """Clear all faults of this machine, and start its process."""
         self.paused_until = self.stalled_until = 0.0
         self.sync_seconds = SYNC_SECONDS
-        self._go_on()
+        self._resume()
         self.start()
 
 
 class ServerMachine(Machine):
-    """A machine with a server, which has a log and connections to its peers."""
+    """A machine that runs a server, with a log and connections to its peers."""
 
     @property
     @abstractmethod
     def log_files(self) -> SimulatedFiles:
-        """The files of its log."""
+        """The files that hold the server's log."""
 
     @abstractmethod
     def link_changed(self, peer: Self, is_up: bool) -> None:
@@ -124,11 +124,13 @@ class ServerMachine(Machine):
         if is_up or self._rng.random() < 0.7:  # a machine that loses power closes no connection
             for peer in peers:
                 if peer is not self and peer.runs:
-                    peer.later(CLOSE_SECONDS * (is_up + self._rng.random()), peer.link_changed, self, is_up)
+                    peer.later(
+                        CLOSE_DELAY_MAX_SECONDS * (is_up + self._rng.random()), peer.link_changed, self, is_up
+                    )
 
 
-class MachineFaults(BadWeather[int]):
-    """Faults of machines and of the network between them."""
+class MachineFaults(NetworkFaults[int]):
+    """Injects faults into machines and into the network between them."""
 
     KINDS: Final = (
         *(
@@ -149,13 +151,13 @@ class MachineFaults(BadWeather[int]):
 
     @abstractmethod
     def machines(self) -> Sequence[ServerMachine]:
-        """The machines that may fail."""
+        """Return the machines that may fail."""
 
     @abstractmethod
     def leader(self) -> ServerMachine | None:
-        """The leader, if there is one."""
+        """Return the current leader, if any."""
 
-    def _everybody(self) -> list[int]:
+    def _all_nodes(self) -> list[int]:
         return [machine.number for machine in self.machines()]
 
     def _victim(self) -> ServerMachine:
@@ -168,15 +170,15 @@ class MachineFaults(BadWeather[int]):
 
     def _fail(self, victim: Machine) -> None:
         victim.crash(power=self._rng.random() < 0.5)
-        self._ending(victim.start, self._rng.choice((0.0, None)))
+        self._undo_later(victim.start, self._rng.choice((0.0, None)))
 
     def _crash_all(self) -> None:
         for victim in self.machines():
             victim.crash(power=True)
-            self._ending(victim.start, 0.5)
+            self._undo_later(victim.start, 0.5)
 
     def _lone_leader(self) -> None:
-        """Cut off the leader, which accepts requests until it notices."""
+        """Partition the leader, which keeps accepting requests until it notices."""
         leader = self.leader()
         if leader is not None:
             self._cut_off(leader)
@@ -186,7 +188,7 @@ class MachineFaults(BadWeather[int]):
 
     def _slow_disk(self) -> None:
         victim = self._victim()
-        self._ending(partial(setattr, victim, "sync_seconds", victim.sync_seconds))
+        self._undo_later(partial(setattr, victim, "sync_seconds", victim.sync_seconds))
         victim.sync_seconds = self._rng.choice((0.03, 0.2))
 
     def _stalled_disk(self) -> None:
@@ -199,16 +201,16 @@ class MachineFaults(BadWeather[int]):
         self._victim().pause(self._rng.uniform(3, 15))
 
     def _flap(self) -> None:
-        """Close a server's connection to a running peer, and open it again."""
+        """Close a server's connection to a peer, and reopen it shortly after."""
         server, peer = self._rng.choice(self.machines()), self._victim()
         if server.runs and server is not peer:
             server.later(0, server.link_changed, peer, False)
             server.later(0.2 * self._rng.random(), server.link_changed, peer, True)
 
     def _bad_sector(self) -> None:
-        """Corrupt a sector of a log: while the server runs, after its crash, or after a power cut on all machines."""
+        """Corrupt a log sector while the server runs, after it crashes, or after a cluster-wide power loss."""
         victim, rng = self._victim(), self._rng
-        if self._bad_sectors and rng.random() > 0.1:  # else few runs would keep a quorum
+        if self._bad_sectors and rng.random() > 0.1:  # otherwise, few runs would keep a quorum
             return
         self._bad_sectors += 1
         rng.choice((lambda: None, partial(self._fail, victim), self._crash_all))()

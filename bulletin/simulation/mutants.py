@@ -1,4 +1,4 @@
-"""Plant known bugs, one at a time, and print how the simulation found each.  Exit status 1: one was not found.
+"""Plant known bugs one at a time, and print which check finds each. Exit with status 1 if one survives.
 
 python -m bulletin.simulation.mutants
 python -m bulletin.simulation.mutants --only 6 B22 --seeds 1000 --jobs 2
@@ -25,30 +25,30 @@ from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
 from bulletin.core.server.reads import Reads
 from bulletin.core.server.requests import Read, Request
-from bulletin.simulation.campaign import attempt, pool_of
-from bulletin.simulation.command_line import Parser, carry_out, interrupts_held_back, whole
+from bulletin.simulation.campaign import process_pool, run_seed
+from bulletin.simulation.command_line import Parser, carry_out, sigint_blocked, whole
 from bulletin.simulation.tier import Tier
 from bulletin.simulation.tiers import TIERS
 
-SEEDS: Final = 300
+DEFAULT_SEEDS: Final = 300
 
 
 @attrs.frozen
 class Bug:
-    """A known bug: a function that stands in for one of the product.
+    """A known bug, planted by replacing one production function.
 
-    :param number: in the table.
-    :param name: what is wrong, in words.
-    :param owner: the class or module that has the function, and
-    :param function: its name.
-    :param wrong: is called in its place, with the original function before the arguments.
+    :param number: the identifier shown in the table and accepted by ``--only``.
+    :param name: a description of the bug.
+    :param owner: the class or module that defines the function.
+    :param function: the name of the function.
+    :param mutation: the replacement. It receives the original function, followed by the arguments.
     """
 
     number: str
     name: str
     owner: type | ModuleType
     function: str
-    wrong: Callable[..., Any]
+    mutation: Callable[..., Any]
     tier: str = "log"
 
     @contextmanager
@@ -57,7 +57,7 @@ class Bug:
         original = self.owner.__dict__[self.function]
 
         def replacement(*arguments: Any, **options: Any) -> Any:
-            return self.wrong(original, *arguments, **options)
+            return self.mutation(original, *arguments, **options)
 
         setattr(self.owner, self.function, replacement)
         try:
@@ -66,16 +66,16 @@ class Bug:
             setattr(self.owner, self.function, original)
 
 
-# The log
+# Bugs in the replicated log
 
 
-def _vouch_at_once(
-    kinds: str, vouch: Callable[..., None], node: Node, receiver: bytes, kind: str, *fields: Any
+def _send_before_sync(
+    kinds: str, original: Callable[..., None], node: Node, receiver: bytes, kind: str, *fields: Any
 ) -> None:
     if f"{kind} to {'itself' if receiver == node.member else 'others'}" in kinds:
         node.say(receiver, kind, node.term, *fields)
     else:
-        vouch(node, receiver, kind, *fields)
+        original(node, receiver, kind, *fields)
 
 
 def _forget_vote(
@@ -95,8 +95,8 @@ def _compare_by_index(_: object, node: Node, last: int, last_term: int) -> bool:
     return (last, last_term) >= (journal.last, journal.term_of(journal.last))
 
 
-def _support_counts(support: Callable[..., None], node: Node, sender: bytes) -> None:
-    support(node, sender)
+def _count_pre_vote_as_vote(original: Callable[..., None], node: Node, sender: bytes) -> None:
+    original(node, sender)
     if node.journal.vote == node.member and node.leader is None:
         node._on_vote(sender)
 
@@ -134,12 +134,12 @@ def _without_checksum(_: object, record: bytes) -> tuple[int, int]:
     return index, term
 
 
-def _forget_roster(note: Callable[..., None], node: Node, *fields: Any) -> None:
-    if node._patience:  # else it starts
-        note(node, *fields)
+def _forget_membership(original: Callable[..., None], node: Node, *fields: Any) -> None:
+    if node._patience:  # zero only during startup
+        original(node, *fields)
 
 
-def _as_if_proven(function: Callable[..., Any], leader: Leader, *fields: Any) -> Any:
+def _as_if_committed_in_term(function: Callable[..., Any], leader: Leader, *fields: Any) -> Any:
     first, leader._first_of_term = leader._first_of_term, 0
     try:
         return function(leader, *fields)
@@ -147,27 +147,29 @@ def _as_if_proven(function: Callable[..., Any], leader: Leader, *fields: Any) ->
         leader._first_of_term = first
 
 
-def _keep_roster(_: object, node: Node, record: bytes) -> None:
+def _keep_truncated_membership(_: object, node: Node, record: bytes) -> None:
     index, _term = journals.check(record)
     node.journal.append(record)
     node._note_roster(index, journals.data_in(record))
 
 
-def _all_vote(configure: Callable[..., None], leader: Leader) -> None:
+def _count_learners(configure: Callable[..., None], leader: Leader) -> None:
     configure(leader)
     majority = len(leader._voters) // 2
     leader._voters = sorted([leader._own, *leader.followers.values()], key=lambda each: -each.match)
     leader._voters = leader._voters[: 2 * majority + 1]
 
 
-def _answer_unconfirmed(asked: Callable[..., None], leader: Leader, *fields: Any) -> None:
-    asked(leader, *fields)
+def _answer_unconfirmed(original: Callable[..., None], leader: Leader, *fields: Any) -> None:
+    original(leader, *fields)
     for follower in leader.followers.values():
         follower.round = leader._round
 
 
-def _question_confirms(asked: Callable[..., None], leader: Leader, sender: bytes, number: int) -> None:
-    asked(leader, sender, number)
+def _confirm_by_read_request(
+    original: Callable[..., None], leader: Leader, sender: bytes, number: int
+) -> None:
+    original(leader, sender, number)
     if sender in leader.followers:
         leader.followers[sender].round = leader._round
 
@@ -177,7 +179,7 @@ def _count_old_votes(vote: Callable[..., None], node: Node, sender: bytes) -> No
     vote(node, sender)
 
 
-def _no_acknowledged(append: Callable[..., None], node: Node, *fields: Any) -> None:
+def _ignore_acknowledged_index(append: Callable[..., None], node: Node, *fields: Any) -> None:
     *before, _acknowledged, unneeded, records = fields
     append(node, *before, 0, unneeded, records)
 
@@ -214,59 +216,91 @@ def _raise_watermark_early(sync: Callable[..., None], journal: Journal) -> None:
     sync(journal)
 
 
-LOG: Final = (
-    Bug("1", "a vote leaves before it is synced", Node, "vouch", partial(_vouch_at_once, "vote to others")),
-    Bug("2", "a server forgets its vote when it starts", Node, "__init__", _forget_vote),
+LOG_BUGS: Final = (
+    Bug("1", "a vote is sent before its fsync", Node, "vouch", partial(_send_before_sync, "vote to others")),
+    Bug("2", "a server forgets its vote on restart", Node, "__init__", _forget_vote),
     Bug("3", "a server votes twice in a term", Node, "_on_candidate", _vote_again),
     Bug("4", "logs are compared by index before term", Node, "_lacks_nothing", _compare_by_index),
-    Bug("5", "an answer to a canvass counts as a vote", Node, "_on_support", _support_counts),
-    Bug("6", "an entry of an earlier term is committed by counting", Leader, "appended", _commit_by_counting),
+    Bug("5", "a granted pre-vote counts as a vote", Node, "_on_support", _count_pre_vote_as_vote),
+    Bug(
+        "6",
+        "an entry of an earlier term is committed by counting replicas",
+        Leader,
+        "appended",
+        _commit_by_counting,
+    ),
     Bug(
         "7",
-        "a leader counts its own entry before its sync",
+        "a leader counts its own entry before its fsync",
         Node,
         "vouch",
-        partial(_vouch_at_once, "appended to itself"),
+        partial(_send_before_sync, "appended to itself"),
     ),
     Bug(
         "8",
-        "a follower acknowledges before its sync",
+        "a follower acknowledges before its fsync",
         Node,
         "vouch",
-        partial(_vouch_at_once, "appended to others"),
+        partial(_send_before_sync, "appended to others"),
     ),
-    Bug("9", "a follower drops its tail on every append", Node, "_on_append", _drop_tail),
+    Bug("9", "a follower truncates its log on every append", Node, "_on_append", _drop_tail),
     Bug(
         "10",
-        "a follower commits up to its last entry, whoever that is from",
+        "a follower commits entries without matching them to the leader's log",
         Node,
         "learn",
         _commit_unverified,
     ),
-    Bug("12", "what was synced in an earlier term counts in the next one", Node, "_enter_term", _keep_stored),
-    Bug("13", "a torn record is taken for a whole one", journals, "check", _without_checksum),
     Bug(
-        "15", "a server that starts forgets the latest list of servers", Node, "_note_roster", _forget_roster
+        "12",
+        "the stored index of an earlier term carries over to the next",
+        Node,
+        "_enter_term",
+        _keep_stored,
     ),
-    Bug("17", "the list of servers changes before a commit in the own term", Leader, "seat", _as_if_proven),
-    Bug("18", "a list of servers counts although it was dropped from the log", Node, "add", _keep_roster),
-    Bug("19", "answers of servers without a vote count", Leader, "_configure", _all_vote),
+    Bug("13", "a torn record is accepted as intact", journals, "check", _without_checksum),
+    Bug("15", "a server forgets the latest membership on restart", Node, "_note_roster", _forget_membership),
     Bug(
-        "20", "a read is answered before a commit in the own term", Leader, "_answer_questions", _as_if_proven
+        "17",
+        "a leader changes the membership before committing in its term",
+        Leader,
+        "seat",
+        _as_if_committed_in_term,
     ),
-    Bug("21", "a read is answered by a leader that was deposed", Leader, "asked", _answer_unconfirmed),
+    Bug(
+        "18",
+        "a membership stays in effect after its entry is truncated",
+        Node,
+        "add",
+        _keep_truncated_membership,
+    ),
+    Bug("19", "learners count towards the quorum", Leader, "_configure", _count_learners),
+    Bug(
+        "20",
+        "a leader serves a read before committing in its term",
+        Leader,
+        "_answer_questions",
+        _as_if_committed_in_term,
+    ),
+    Bug("21", "a deposed leader serves a read", Leader, "asked", _answer_unconfirmed),
     Bug(
         "22",
-        "a late question confirms the leader for the questions of others",
+        "a delayed read request confirms leadership for other servers' reads",
         Leader,
         "asked",
-        _question_confirms,
+        _confirm_by_read_request,
     ),
-    Bug("23", "votes for an earlier life of a server elect it", Node, "_on_vote", _count_old_votes),
-    Bug("24", "a machine restored from an old copy takes part", Node, "_on_append", _no_acknowledged),
-    Bug("25", "a server gets a vote that is not there", Leader, "_is_there", lambda *_: True),
+    Bug("23", "votes from before a restart elect a server", Node, "_on_vote", _count_old_votes),
     Bug(
-        "26", "a hole in synced data is taken for a torn write", Journal, "_raise_watermark", lambda *_: None
+        "24", "a server restored from a stale backup rejoins", Node, "_on_append", _ignore_acknowledged_index
+    ),
+    Bug("25", "a learner that is down is promoted to voter", Leader, "_is_there", lambda *_: True),
+    Bug(
+        "26",
+        "a hole in synced data is mistaken for a torn write",
+        Journal,
+        "_raise_watermark",
+        lambda *_: None,
     ),
     Bug("27", "a late vote elects a leader that has stepped down", Node, "_on_vote", _keep_votes),
     Bug(
@@ -276,9 +310,9 @@ LOG: Final = (
         "_on_candidate",
         _no_vote_during_snapshot,
     ),
-    Bug("29", "the retry of a read discards the answer under way", Node, "_ask", _renumber_retries),
-    Bug("30", "a server that starts forgets that it is an old copy", Journal, "_load", _forget_loss),
-    Bug("31", "the watermark is raised before the sync", Journal, "sync", _raise_watermark_early),
+    Bug("29", "retrying a read discards the reply in flight", Node, "_ask", _renumber_retries),
+    Bug("30", "a server forgets on restart that its data is stale", Journal, "_load", _forget_loss),
+    Bug("31", "the watermark is raised before the fsync", Journal, "sync", _raise_watermark_early),
     Bug(
         "T1",
         "the log is trimmed before the tables are synced",
@@ -287,17 +321,17 @@ LOG: Final = (
         lambda trim, node, *_: trim(node, node.journal.last),
     ),
     Bug("T2", "the log is never trimmed", Holds, "limit", lambda *_: 0),
-    Bug("T3", "followers trim what an absent server lacks", Node, "_on_append", _ignore_leader_hold),
+    Bug("T3", "followers trim entries that an absent server lacks", Node, "_on_append", _ignore_leader_hold),
 )
 
-# The board
+# Bugs in the state machine, reads and clients
 
 
-def _forget_once(find: Callable[..., Any], remembered: Remembered, key: bytes, id_: str) -> Any:
-    return None if ":" in id_ else find(remembered, key, id_)
+def _skip_deduplication(find: Callable[..., Any], window: Remembered, key: bytes, id_: str) -> Any:
+    return None if ":" in id_ else find(window, key, id_)
 
 
-def _do_not_wait(begin: Callable[..., None], reads: Reads, request: Request, read: Read) -> None:
+def _read_without_waiting(begin: Callable[..., None], reads: Reads, request: Request, read: Read) -> None:
     begin(reads, request, read)
     if reads._waiting:
         reads._waiting[-1].applied = 0
@@ -311,16 +345,18 @@ def _deliver_again(
         deliver(reader, stream, progress, post)
 
 
-def _without_settings(begin: Callable[..., None], settings: Settings, _settled: object, rows: Any) -> None:
+def _without_settings(
+    begin: Callable[..., None], settings: Settings, _setting_rows: object, rows: Any
+) -> None:
     begin(settings, (), rows)
 
 
-BOARD: Final = (
-    Bug("B2", "a request that is repeated takes effect again", Remembered, "find", _forget_once, "board"),
-    Bug("B11", "a reader tells some posts twice", Reader, "_deliver", _deliver_again, "board"),
+BOARD_BUGS: Final = (
+    Bug("B2", "a retried request is applied twice", Remembered, "find", _skip_deduplication, "board"),
+    Bug("B11", "a reader delivers some posts twice", Reader, "_deliver", _deliver_again, "board"),
     Bug(
         "B13",
-        "everybody may edit and delete the posts of others",
+        "any user may edit or delete other users' posts",
         boards,
         "may_amend",
         lambda *_, **__: True,
@@ -328,73 +364,76 @@ BOARD: Final = (
     ),
     Bug(
         "B22",
-        "a read does not wait for what was acknowledged before it",
+        "a read does not wait for previously acknowledged writes",
         Reads,
         "begin",
-        _do_not_wait,
+        _read_without_waiting,
         "board",
     ),
-    Bug("B23", "a server that starts forgets all settings", Settings, "__init__", _without_settings, "board"),
+    Bug("B23", "a server forgets all settings on restart", Settings, "__init__", _without_settings, "board"),
 )
 
-BUGS: Final = {bug.number: bug for bug in (*LOG, *BOARD)}
+BUGS: Final = {bug.number: bug for bug in (*LOG_BUGS, *BOARD_BUGS)}
 
 
 def seeds_until_found(seeds: int, number: str) -> tuple[int, str | None]:
-    """How many seeds were run with a bug, and the promise that the last of them broke."""
+    """Run seeds with a bug planted. Return how many ran, and the violated invariant or None."""
     bug = BUGS[number]
     tier: Tier = TIERS[bug.tier]
     with bug.planted():
         for seed in range(seeds):
-            failure = attempt(tier, seed, tier.draw(seed)).failure
+            failure = run_seed(tier, seed, tier.draw(seed)).failure
             if failure is not None:
                 return seed + 1, failure.name
     return seeds, None
 
 
-def _arguments(words: list[str] | None) -> argparse.Namespace:
+def _parse_arguments(argv: list[str] | None) -> argparse.Namespace:
     parser = Parser("python -m bulletin.simulation.mutants", __doc__)
+    parser.add_argument("--only", nargs="+", metavar="NUMBER", help="plant only the bugs with these numbers")
     parser.add_argument(
-        "--only", nargs="+", metavar="NUMBER", help="only these, by their numbers in the table"
-    )
-    parser.add_argument(
-        "--seeds", type=whole(1), default=SEEDS, help=f"seeds in which each must be found ({SEEDS})"
+        "--seeds",
+        type=whole(1),
+        default=DEFAULT_SEEDS,
+        help=f"maximum number of seeds per bug ({DEFAULT_SEEDS})",
     )
     parser.add_argument("--jobs", type=whole(1), default=1, help="number of processes (1)")
-    arguments = parser.parse_args(words)
+    arguments = parser.parse_args(argv)
     unknown = [number for number in arguments.only or () if number not in BUGS]
     if unknown:
         parser.error(f"unknown bug: {unknown[0]}. Known bugs: {', '.join(BUGS)}")
     return arguments
 
 
-def _found(numbers: list[str], seeds: int, jobs: int) -> Iterator[tuple[int, str | None]]:
+def _run_bugs(numbers: list[str], seeds: int, jobs: int) -> Iterator[tuple[int, str | None]]:
     if jobs == 1:
         yield from map(partial(seeds_until_found, seeds), numbers)
         return
-    with pool_of(jobs) as pool:
-        with interrupts_held_back():
+    with process_pool(jobs) as pool:
+        with sigint_blocked():
             found = pool.map(partial(seeds_until_found, seeds), numbers)
         yield from found
 
 
-def main(words: list[str] | None = None) -> int:
-    """Run the command; its exit status: 0 all were found, 1 one was not, 2 a mistake on the command line."""
-    arguments = _arguments(words)
+def main(argv: list[str] | None = None) -> int:
+    """Run the command. Return 0 if all bugs were found, 1 if one survived, and 2 on a usage error."""
+    arguments = _parse_arguments(argv)
     if not __debug__:
-        print("The simulation checks by assertions. Run Python without -O.", file=sys.stderr)
+        print("The simulation relies on assertions. Run Python without -O.", file=sys.stderr)
         return 2
     numbers = arguments.only or list(BUGS)
     survivors = []
     print("| number | bug | found by | seeds |\n|---|---|---|---|")
-    for number, (seeds, broken) in zip(
-        numbers, _found(numbers, arguments.seeds, arguments.jobs), strict=True
+    for number, (seeds, violated) in zip(
+        numbers, _run_bugs(numbers, arguments.seeds, arguments.jobs), strict=True
     ):
-        if broken is None:
+        if violated is None:
             survivors.append(number)
-        print(f"| {number} | {BUGS[number].name} | {broken or '**nothing**'} | {seeds} |", flush=True)
+        print(f"| {number} | {BUGS[number].name} | {violated or '**nothing**'} | {seeds} |", flush=True)
     found = len(numbers) - len(survivors)
-    print(f"{found} of {len(numbers)} were found" + (f"; not {', '.join(survivors)}" if survivors else ""))
+    print(
+        f"{found} of {len(numbers)} were found" + (f"; survived: {', '.join(survivors)}" if survivors else "")
+    )
     return 1 if survivors else 0
 
 

@@ -1,6 +1,6 @@
-"""The simulated network of all tiers: delay, loss, duplication, stragglers, and links cut in one direction.
+"""A simulated network with delay, loss, duplication, stragglers and one-way partitions.
 
-A *letter* is a message of any tier; a *link* is the names of a sender and a recipient.
+A *link* is a ``(sender, recipient)`` pair of process names.
 """
 
 from collections.abc import Callable
@@ -16,35 +16,30 @@ Name = TypeVar("Name")
 
 
 @attrs.frozen
-class Letter(Generic[Name]):
-    """A message under way.
-
-    :param sender: a process's name.
-    :param recipient: a process's name.
-    """
+class Packet(Generic[Name]):
+    """A message in flight between two named processes."""
 
     sender: Name
     recipient: Name
 
     @property
     def link(self) -> tuple[Name, Name]:
-        """The names of sender and recipient."""
         return self.sender, self.recipient
 
 
-Sent = TypeVar("Sent", bound=Letter[Any])
+PacketT = TypeVar("PacketT", bound=Packet[Any])
 
 
 @attrs.define
-class Weather:
-    """The present state of the network.  Chances are for each message; times are in seconds.
+class NetworkQuality:
+    """The current quality of the network. Probabilities are per message, and times are in seconds.
 
     :param delay_min: the shortest delay of a message.
-    :param delay_max: the longest one.
-    :param loss: chance that the message never arrives.
-    :param duplication: chance that it arrives twice.
-    :param straggling: chance of a further delay.
-    :param straggling_delay_max: the longest further delay.
+    :param delay_max: the longest delay of a message.
+    :param loss: the probability that a message is dropped.
+    :param duplication: the probability that a message arrives twice.
+    :param straggling: the probability of an extra delay.
+    :param straggling_delay_max: the longest extra delay.
     """
 
     delay_min: float = 0.0005
@@ -55,62 +50,62 @@ class Weather:
     straggling_delay_max: float = 1.0
 
 
-class Network(Generic[Name, Sent]):
-    """Delivers letters later, or never.  Since delays differ, letters can overtake each other.
+class Network(Generic[Name, PacketT]):
+    """Delivers packets after a random delay, or drops them. Packets may be reordered.
 
-    :param time: of the run.
-    :param rng: decides about each message.
-    :param deliver: gets each letter that arrives.
+    :param time: the simulated time of the run.
+    :param rng: decides the fate of each packet.
+    :param deliver: called with each packet that arrives.
     """
 
-    def __init__(self, time: SimulatedTime, rng: Random, deliver: Callable[[Sent], None]) -> None:
-        self.weather = Weather()
+    def __init__(self, time: SimulatedTime, rng: Random, deliver: Callable[[PacketT], None]) -> None:
+        self.quality = NetworkQuality()
         self.cut: set[tuple[Name, Name]] = set()
-        """Links on which nothing arrives."""
+        """The links that drop all packets."""
         self.latency: Callable[[tuple[Name, Name]], float] = lambda _link: 0.0
-        """The constant part of a link's delay.  Healing the network does not remove it."""
+        """The constant part of a link's delay. Healing the network does not remove it."""
         self.lost = 0
         self.latest_arrival = 0.0
-        """When the last message that is under way arrives."""
+        """The arrival time of the last packet in flight."""
         self._time = time
         self._rng = rng
         self._deliver = deliver
 
-    def dispatch(self, letter: Sent) -> None:
-        """Send a letter once, twice or never."""
-        weather, rng = self.weather, self._rng
-        copies = 1 + (weather.duplication > 0 and rng.random() < weather.duplication)
+    def dispatch(self, packet: PacketT) -> None:
+        """Send a packet, subject to loss and duplication."""
+        quality, rng = self.quality, self._rng
+        copies = 1 + (quality.duplication > 0 and rng.random() < quality.duplication)
         for _ in range(copies):
-            if weather.loss > 0 and rng.random() < weather.loss:
+            if quality.loss > 0 and rng.random() < quality.loss:
                 self.lost += 1
             else:
-                self.post(letter)
+                self.post(packet)
 
-    def post(self, letter: Sent) -> None:
-        """Schedule the arrival of a letter."""
-        delay = self._delay(letter.link)
+    def post(self, packet: PacketT) -> None:
+        """Schedule the arrival of a packet."""
+        delay = self._delay(packet.link)
         self.latest_arrival = max(self.latest_arrival, self._time.now + delay)
-        self._time.after(delay, partial(self._arrive, letter))
+        self._time.after(delay, partial(self._arrive, packet))
 
     def _delay(self, link: tuple[Name, Name]) -> float:
-        """Seconds that the next letter on a link is under way."""
-        weather, rng = self.weather, self._rng
-        delay = weather.delay_min + (weather.delay_max - weather.delay_min) * rng.random()
-        if weather.straggling > 0 and rng.random() < weather.straggling:
-            delay += weather.straggling_delay_max * rng.random()
+        """Return the delay of the next packet on a link, in seconds."""
+        quality, rng = self.quality, self._rng
+        delay = quality.delay_min + (quality.delay_max - quality.delay_min) * rng.random()
+        if quality.straggling > 0 and rng.random() < quality.straggling:
+            delay += quality.straggling_delay_max * rng.random()
         return delay + self.latency(link)
 
-    def _arrive(self, letter: Sent) -> None:
-        if letter.link in self.cut:
+    def _arrive(self, packet: PacketT) -> None:
+        if packet.link in self.cut:
             self.lost += 1
         else:
-            self._deliver(letter)
+            self._deliver(packet)
 
-    def clear_up(self) -> None:
-        """End all loss, duplication and further delays."""
-        self.weather = Weather()
+    def reset_quality(self) -> None:
+        """End all loss, duplication and extra delay."""
+        self.quality = NetworkQuality()
 
     def heal(self) -> None:
-        """Repair all links, and clear up."""
+        """Restore all links, and end all loss, duplication and extra delay."""
         self.cut.clear()
-        self.clear_up()
+        self.reset_quality()

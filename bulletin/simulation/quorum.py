@@ -1,4 +1,4 @@
-"""Chooses the servers that stay up for the liveness check: any quorum of undamaged servers must be enough."""
+"""Chooses the servers that stay up for the liveness check: any quorum of intact servers must suffice."""
 
 from collections.abc import Collection, Iterable
 from random import Random
@@ -6,25 +6,26 @@ from random import Random
 from bulletin.core.log.membership import Roster
 
 
-def has_quorum(members: Collection[bytes], rosters: Iterable[Roster]) -> bool:
-    """Whether the members are a majority of the voters in each of the rosters."""
+def has_quorum(members: Collection[bytes], memberships: Iterable[Roster]) -> bool:
+    """Return whether the members are a majority of the voters in every given membership."""
     return all(
-        sum(seat.member in members for seat in roster.voters) > len(roster.voters) // 2 for roster in rosters
+        sum(voter.member in members for voter in membership.voters) > len(membership.voters) // 2
+        for membership in memberships
     )
 
 
 def minimal_quorum(
-    running: Collection[bytes], stopped: Collection[bytes], rosters: Collection[Roster], rng: Random
+    running: Collection[bytes], stopped: Collection[bytes], memberships: Collection[Roster], rng: Random
 ) -> list[bytes] | None:
-    """Choose a random quorum from which no server can be spared; None if there is no quorum.
+    """Return a random quorum from which no server can be removed, or None if there is no quorum.
 
     Stopped servers are left out first, so that the faults decide who is missing.
     """
     quorum = [*rng.sample([*stopped], len(stopped)), *rng.sample([*running], len(running))]
-    if not has_quorum(quorum, rosters):
+    if not has_quorum(quorum, memberships):
         return None
     for member in quorum.copy():
         rest = [other for other in quorum if other != member]
-        if has_quorum(rest, rosters):
+        if has_quorum(rest, memberships):
             quorum = rest
     return quorum

@@ -1,10 +1,10 @@
-"""The base class of all tiers' runs: time, faults, counts of events, the last steps, and a hash of everything."""
+"""The base class of a simulation run, which holds its time, event counts, recent steps and trace hash."""
 
 import hashlib
 from abc import ABC, abstractmethod
 from collections import Counter
 
-from bulletin.simulation.faults import Strikes
+from bulletin.simulation.faults import FaultScheduler
 from bulletin.simulation.steps import Steps
 from bulletin.simulation.time import SimulatedTime
 from bulletin.simulation.violation import Violation
@@ -13,10 +13,10 @@ from bulletin.simulation.violation import Violation
 class Run(ABC):
     """One run of a tier.
 
-    :param trace: whether to keep a hash of all events, to compare two runs.
+    :param trace: whether to hash all events, so that two runs can be compared.
     """
 
-    faults: Strikes
+    faults: FaultScheduler
 
     def __init__(self, *, trace: bool) -> None:
         self.time = SimulatedTime()
@@ -25,41 +25,41 @@ class Run(ABC):
         self._digest = hashlib.sha256() if trace else None
 
     @property
-    def strikes(self) -> int:
-        """Number of strikes so far, including those that were left out."""
-        return self.faults.strikes
+    def injections(self) -> int:
+        """The number of fault injections so far, including skipped ones."""
+        return self.faults.injections
 
     @property
     def trace(self) -> str:
-        """The hash of all events, if the run was made with ``trace``."""
+        """The hash of all events. The run must have been created with ``trace``."""
         assert self._digest is not None, "no trace was kept"
         return self._digest.hexdigest()
 
     @property
     def last_steps(self) -> list[str]:
-        """The last steps, in words."""
-        return self.steps.in_words()
+        """The most recent steps, formatted one per line."""
+        return self.steps.format_lines()
 
     def step(self, who: str, *what: object) -> None:
-        """Add a step, for the report of a failure."""
+        """Record a step for the failure report."""
         self.steps.add(self.time.now, who, *what)
 
-    def note(self, what: str, times: int = 1) -> None:
-        """Count an event that should happen in a campaign."""
+    def count_event(self, what: str, times: int = 1) -> None:
+        """Count occurrences of an event."""
         self.counts[what] += times
 
     def run(self) -> None:
         """Run to the end.
 
-        :raises Violation: a promise is broken.
+        :raises Violation: an invariant is violated.
         """
         try:
             self._run()
         except Violation:
             raise
         except AssertionError as error:
-            raise Violation.of(error) from error
+            raise Violation.from_assertion(error) from error
 
     @abstractmethod
     def _run(self) -> None:
-        """The phases of the run.  For a broken promise, they may raise an assertion that begins with its name."""
+        """Run all phases. A check fails with an assertion whose message starts with the invariant's name."""

@@ -1,8 +1,8 @@
-"""Makes a failing run smaller as long as it still fails.
+"""Shrinks a failing run to a smaller one that violates the same invariant.
 
-The search is greedy, and begins with what helps the reader most: fewer kinds of faults, fewer servers and clients, less
-time, then fewer strikes, by halves first.  Every change also changes all later random decisions.  So a candidate that
-passes says nothing about the bug; only one that breaks the same promise is taken.
+The search is greedy, and starts with what helps debugging most: fewer fault kinds, fewer servers and clients,
+less time, and then fewer injections, by halves first. Every change also alters all later random decisions, so
+a candidate that passes says nothing about the bug.
 """
 
 from collections.abc import Callable, Iterator
@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.simulation.campaign import Outcome, attempt
+from bulletin.simulation.campaign import Outcome, run_seed
 from bulletin.simulation.tier import Options, Tier
 
 SECONDS_MIN: Final = 0.2
@@ -20,38 +20,38 @@ SECONDS_MIN: Final = 0.2
 class Shrinker:
     """Shrinks one failing run.
 
-    :param tier: of the run.
-    :param found: its outcome.
-    :param enough: tells when to stop trying.
+    :param tier: the tier of the run.
+    :param smallest: the smallest failing outcome so far.
+    :param should_stop: returns whether to stop trying.
     """
 
     tier: Tier
-    found: Outcome
-    enough: Callable[[], bool]
+    smallest: Outcome
+    should_stop: Callable[[], bool]
     tried: int = 0
 
     def shrink(self) -> Outcome:
-        """The smallest run found that breaks the same promise."""
-        assert self.found.failure is not None
-        while any(self._take(candidates) for candidates in (self._smaller, self._fewer_strikes)):
+        """Return the smallest run found that violates the same invariant."""
+        assert self.smallest.failure is not None
+        while any(self._try_candidates(candidates) for candidates in (self._smaller, self._fewer_injections)):
             pass
-        return self.found
+        return self.smallest
 
-    def _take(self, candidates: Callable[[], Iterator[Options]]) -> bool:
-        """Try candidates until one fails, and keep that one.  Returns whether one did."""
+    def _try_candidates(self, candidates: Callable[[], Iterator[Options]]) -> bool:
+        """Keep the first candidate that fails in the same way, and return whether there was one."""
         for options in candidates():
-            if self.enough():
+            if self.should_stop():
                 return False
             self.tried += 1
-            outcome = attempt(self.tier, self.found.seed, options)
-            assert self.found.failure is not None
-            if outcome.failure is not None and outcome.failure.name == self.found.failure.name:
-                self.found = outcome
+            outcome = run_seed(self.tier, self.smallest.seed, options)
+            assert self.smallest.failure is not None
+            if outcome.failure is not None and outcome.failure.name == self.smallest.failure.name:
+                self.smallest = outcome
                 return True
         return False
 
     def _smaller(self) -> Iterator[Options]:
-        options: Any = self.found.options
+        options: Any = self.smallest.options
         for number in range(len(options.faults)):
             yield attrs.evolve(options, faults=options.faults[:number] + options.faults[number + 1 :])
         if options.clients > 1:
@@ -63,11 +63,13 @@ class Shrinker:
             yield attrs.evolve(options, seconds=round(options.seconds / 2, 2))
             yield attrs.evolve(options, seconds=round(options.seconds * 0.9, 2))
 
-    def _fewer_strikes(self) -> Iterator[Options]:
-        options: Any = self.found.options
-        left = [number for number in range(1, self.found.strikes + 1) if number not in options.skip]
-        size = len(left)
+    def _fewer_injections(self) -> Iterator[Options]:
+        options: Any = self.smallest.options
+        remaining = [
+            number for number in range(1, self.smallest.injections + 1) if number not in options.skip
+        ]
+        size = len(remaining)
         while size:
-            for begin in range(0, len(left), size):
-                yield attrs.evolve(options, skip=options.skip | frozenset(left[begin : begin + size]))
+            for begin in range(0, len(remaining), size):
+                yield attrs.evolve(options, skip=options.skip | frozenset(remaining[begin : begin + size]))
             size //= 2

@@ -1,4 +1,4 @@
-"""Keeps the last steps of a run, and puts them into words only if the run fails."""
+"""Keeps the most recent steps of a run, and formats them only if the run fails."""
 
 from collections import deque
 from typing import Final
@@ -15,36 +15,38 @@ class Steps:
     """The last :data:`STEPS_KEPT` steps of a run."""
 
     def __init__(self) -> None:
-        self._kept: Final[deque[tuple[float, str, tuple[object, ...]]]] = deque(maxlen=STEPS_KEPT)
+        self._steps: Final[deque[tuple[float, str, tuple[object, ...]]]] = deque(maxlen=STEPS_KEPT)
 
     def add(self, seconds: float, what: str, *details: object) -> None:
-        """Add a step.
+        """Record a step.
 
-        :param seconds: when, in simulated time.
-        :param what: a word or two.
-        :param details: shown by :func:`in_words`.
+        :param seconds: the simulated time of the step.
+        :param what: a short label.
+        :param details: values that :func:`format_value` formats.
         """
-        self._kept.append((seconds, what, details))
+        self._steps.append((seconds, what, details))
 
-    def in_words(self) -> list[str]:
-        """One line for each step."""
+    def format_lines(self) -> list[str]:
+        """Return one line per step."""
         return [
-            f"{seconds:9.4f} s  {what} {' '.join(map(in_words, details))}"
-            for seconds, what, details in self._kept
+            f"{seconds:9.4f} s  {what} {' '.join(map(format_value, details))}"
+            for seconds, what, details in self._steps
         ]
 
 
-def in_words(value: object) -> str:
-    """A value for a person: long bytes and lists are shortened, and empty fields left out."""
+def format_value(value: object) -> str:
+    """Format a value for a report, shortening long bytes and lists and omitting empty fields."""
     if isinstance(value, bytes):
         return value.hex() if len(value) <= _BYTES_SHOWN else f"{value[:_BYTES_SHOWN].hex()}…"
     if isinstance(value, tuple | list | frozenset):
-        shown = [in_words(item) for item in list(value)[:_ITEMS_SHOWN]]
+        shown = [format_value(item) for item in list(value)[:_ITEMS_SHOWN]]
         more = len(value) - len(shown)
         return f"[{', '.join(shown)}{f', and {more} more' if more else ''}]"
-    kind = type(value)
-    if attrs.has(kind):
-        fields = ((field.name, getattr(value, field.name)) for field in attrs.fields(kind))
-        told = (f"{name} {in_words(part)}" for name, part in fields if part not in (None, (), b"", False))
-        return f"{kind.__name__}({', '.join(told)})"
+    cls = type(value)
+    if attrs.has(cls):
+        fields = ((field.name, getattr(value, field.name)) for field in attrs.fields(cls))
+        parts = (
+            f"{name} {format_value(part)}" for name, part in fields if part not in (None, (), b"", False)
+        )
+        return f"{cls.__name__}({', '.join(parts)})"
     return str(value)

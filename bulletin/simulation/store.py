@@ -1,4 +1,4 @@
-"""A server's store in memory: the real tables, in a SQLite database without a file, and a journal on :class:`SimulatedFiles`."""
+"""An in-memory server store: the real tables in an in-memory SQLite database, and a simulated journal."""
 
 import hashlib
 from collections.abc import Callable
@@ -33,7 +33,7 @@ from bulletin.storage.history import read_page
 class SimulatedDisk:
     """The data on a server's disk.
 
-    :param member: the id that the first start makes.
+    :param member: the member id that the server gets at its first start.
     """
 
     def __init__(self, member: bytes, window: int = OPERATIONS_REMEMBERED) -> None:
@@ -45,18 +45,17 @@ class SimulatedDisk:
         for statement in tables.CREATE:
             self.database.execute(statement)
         self.synced = b""
-        """The database as it was synced last."""
+        """The serialized database as of the last sync."""
         self.sync()
 
     def _later(self, done: Callable[[], object]) -> None:
         self.later(done)
 
     def sync(self) -> None:
-        """Sync the tables."""
         self.synced = self.database.serialize("main")
 
     def copy(self) -> "SimulatedDisk":
-        """A copy of the disk in its present state."""
+        """Return a copy of the disk in its current state."""
         other = SimulatedDisk(self.member, self.window)
         other.synced = self.database.serialize("main")
         other.database.deserialize("main", other.synced)
@@ -64,16 +63,16 @@ class SimulatedDisk:
         return other
 
     def lose_power(self, rng: Random) -> None:
-        """Lose what was not synced, or some of it."""
+        """Drop some or all of the unsynced data."""
         self.files.lose_power(rng)
         self.database.deserialize("main", self.synced)
 
 
 class SimulatedStore:
-    """Implements :class:`bulletin.core.store.interface.Store`.
+    """An in-memory implementation of :class:`bulletin.core.store.interface.Store`.
 
-    :param call_from_thread: calls a function when the disk has done its work.
-    :param has_journal: False if etcd has the log.
+    :param call_from_thread: schedules a callback for when the disk has finished its work.
+    :param has_journal: False if the log is in etcd.
     """
 
     def __init__(
@@ -86,15 +85,14 @@ class SimulatedStore:
         self._has_journal: Final = has_journal
         self._numbers: dict[str, int] = {}
         self._journal: Journal | None = None
-        self._copy: Piece | None = None
-        """A copy of the tables, for other servers."""
-        self._copied = bytearray()
-        """The received part of another server's tables."""
-        self._incoming: Final = Incoming(self._write_piece)
+        self._snapshot: Piece | None = None
+        """The snapshot that is served to other servers."""
+        self._received = bytearray()
+        """The chunks of another server's snapshot that were received so far."""
+        self._incoming: Final = Incoming(self._write_chunk)
         disk.later = self._call
 
     def open(self) -> Opened:
-        """See :class:`Store`, also for the following."""
         disk, database = self.disk, self.disk.database
         document = tables.read_document(database)
         if document is None:
@@ -116,17 +114,17 @@ class SimulatedStore:
 
     def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
         tables.found(self.disk.database, document)
-        self._begin_anew(done)
+        self._reopen(done)
 
     def install(self, done: Callable[[Opened], object]) -> None:
         if self._journal is not None:
             self._journal.close()
-        self._copy = None
-        self.disk.database.deserialize("main", bytes(self._copied))
+        self._snapshot = None
+        self.disk.database.deserialize("main", bytes(self._received))
         tables.set_anew(self.disk.database, anew=True)
-        self._begin_anew(done)
+        self._reopen(done)
 
-    def _begin_anew(self, done: Callable[[Opened], object]) -> None:
+    def _reopen(self, done: Callable[[Opened], object]) -> None:
         self.disk.sync()
         self._call(lambda: done(self.open()))
 
@@ -143,7 +141,7 @@ class SimulatedStore:
 
     @property
     def written(self) -> int:
-        """The last entry that is in the tables."""
+        """The index of the last log entry that is in the tables."""
         return tables.read_marks(self.disk.database).applied
 
     def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
@@ -168,20 +166,20 @@ class SimulatedStore:
         self._call(done, page_of(iter(posts), query))
 
     def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
-        if self._copy is None or self._copy.index < min_index:
+        if self._snapshot is None or self._snapshot.index < min_index:
             content = self.disk.database.serialize("main")
             hash_ = hashlib.sha256(content).digest()
             applied = tables.read_marks(self.disk.database).applied
-            self._copy = Piece(hash_[:ID_BYTES], applied, len(content), hash_, 0, content)
-        offset = offset if offset < self._copy.size else 0
-        data = self._copy.data[offset : offset + PIECE_BYTES]
-        self._call(done, attrs.evolve(self._copy, offset=offset, data=data))
+            self._snapshot = Piece(hash_[:ID_BYTES], applied, len(content), hash_, 0, content)
+        offset = offset if offset < self._snapshot.size else 0
+        data = self._snapshot.data[offset : offset + PIECE_BYTES]
+        self._call(done, attrs.evolve(self._snapshot, offset=offset, data=data))
 
-    def _write_piece(self, data: bytes, offset: int) -> None:
-        self._copied[offset:] = data
+    def _write_chunk(self, data: bytes, offset: int) -> None:
+        self._received[offset:] = data
 
-    def take(self, piece: Piece | None, done: Callable[[int | None], object]) -> None:
-        self._call(done, self._incoming.take(piece))
+    def take(self, chunk: Piece | None, done: Callable[[int | None], object]) -> None:
+        self._call(done, self._incoming.take(chunk))
 
     def distrust(self, why: str) -> None:
         self.distrusted = why

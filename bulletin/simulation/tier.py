@@ -8,30 +8,30 @@ import attrs
 
 
 class Options(Protocol):
-    """The options of a run, drawn from its seed or given on the command line.
+    """The options of a run, derived from its seed or given on the command line.
 
-    An attrs class, whose ``str`` describes the options in words.
+    An implementation is an attrs class whose ``str`` summarizes the options.
     """
 
     @property
     def servers(self) -> int:
-        """Number of servers."""
+        """The number of servers."""
 
     @property
     def clients(self) -> int:
-        """Number of clients."""
+        """The number of clients."""
 
     @property
     def seconds(self) -> float:
-        """How long the faults last, in simulated seconds."""
+        """How long faults are injected, in simulated seconds."""
 
     @property
     def faults(self) -> tuple[tuple[str, float], ...]:
-        """Kinds, and the mean seconds between two strikes of each."""
+        """The fault kinds, each with the mean seconds between two injections."""
 
     @property
     def skip(self) -> frozenset[int]:
-        """Strikes that are left out, by their number from 1 on."""
+        """The sequence numbers of injections to leave out, counted from 1."""
 
 
 class Time(Protocol):
@@ -58,7 +58,7 @@ class World(Protocol):
         """How often each event happened."""
 
     @property
-    def strikes(self) -> int:
+    def injections(self) -> int:
         """Number of strikes so far, including those that were left out."""
 
     @property
@@ -92,7 +92,7 @@ class Tier:
     :param draw: the options that a seed draws.
     :param world: makes a run.
     :param kinds: of faults.
-    :param sometimes: events that must happen in a campaign; if one never does, the faults have become too tame.
+    :param required_events: events that must happen in a campaign; if one never does, the faults have become too tame.
     """
 
     name: str
@@ -100,4 +100,4 @@ class Tier:
     draw: Callable[[int], Options]
     world: MakeWorld
     kinds: tuple[str, ...]
-    sometimes: tuple[str, ...]
+    required_events: tuple[str, ...]

@@ -1,4 +1,4 @@
-"""Simulated time.  Events run in the order of their times; those of the same time, in the order of their scheduling."""
+"""Simulated time. Events run in time order, and simultaneous events in the order of scheduling."""
 
 from collections.abc import Callable
 from heapq import heappop, heappush
@@ -7,9 +7,9 @@ Action = Callable[[], None]
 
 
 class SimulatedTime:
-    """The one queue of events of a run.
+    """The clock and the event queue of a run.
 
-    :param rate_max: more events in a second than this count as a storm of messages, and end the run.
+    :param rate_max: the events per second above which the run fails as a message storm.
     """
 
     def __init__(self, rate_max: int = 50_000) -> None:
@@ -28,7 +28,7 @@ class SimulatedTime:
         """Run the next event."""
         self.now, _order, action = heappop(self._queue)
         self.events += 1
-        assert self.events < self._rate_max * (self.now + 1), "S13: a storm of messages"
+        assert self.events < self._rate_max * (self.now + 1), "S13: message storm"
         action()
 
     def run_until(self, moment: float) -> None:

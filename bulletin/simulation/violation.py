@@ -1,30 +1,31 @@
-"""A broken promise, by its name."""
+"""The exception that reports a violated invariant."""
 
 import re
 from typing import Final, Self
 
 _NAMED: Final = re.compile(r"([SL]\d+): (.*)", re.DOTALL)
 UNNAMED: Final = "invariant"
-"""The name for a failed assertion of the core itself."""
+"""The name reported for a failed assertion in the core itself."""
 CRASHED: Final = "crash"
-"""The name for any other exception in the code under test."""
+"""The name reported for any other exception in the code under test."""
 
 
 class Violation(AssertionError):
-    """A run broke a promise.
+    """A run violated an invariant.
 
-    :param name: which one, as ``docs/simulation.md`` lists them: S for safety, L for liveness; or :data:`UNNAMED`, or :data:`CRASHED`.
-    :param sentence: what was seen.
+    :param name: the invariant as listed in the documentation (S for safety, L for liveness), or
+        :data:`UNNAMED` or :data:`CRASHED`.
+    :param message: what was observed.
     """
 
-    def __init__(self, name: str, sentence: str) -> None:
-        super().__init__(f"{name}: {sentence}")
+    def __init__(self, name: str, message: str) -> None:
+        super().__init__(f"{name}: {message}")
         self.name = name
-        self.sentence = sentence
+        self.message = message
 
     @classmethod
-    def of(cls, error: AssertionError) -> Self:
-        """Convert a failed assertion, whose message may begin with the promise's name and a colon."""
-        said = str(error) or "an assertion without words"
-        named = _NAMED.fullmatch(said)
-        return cls(*named.groups()) if named else cls(UNNAMED, said)
+    def from_assertion(cls, error: AssertionError) -> Self:
+        """Convert a failed assertion, whose message may start with an invariant's name and a colon."""
+        text = str(error) or "an assertion failed without a message"
+        named = _NAMED.fullmatch(text)
+        return cls(*named.groups()) if named else cls(UNNAMED, text)

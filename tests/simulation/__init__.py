@@ -1,1 +1,1 @@
-"""The simulator itself, and what it must never find again."""
+"""Tests for the simulator, and regression seeds that once failed."""

@@ -1,4 +1,4 @@
-"""A command as it is run by hand, in this process."""
+"""Runs a command's ``main`` in this process and captures its output."""
 
 from collections.abc import Callable
 from contextlib import redirect_stderr, redirect_stdout
@@ -6,11 +6,11 @@ from io import StringIO
 
 
 def carried_out(main: Callable[[list[str]], int], *words: str) -> tuple[int, str, str]:
-    """Exit status, standard output and standard error."""
+    """Call ``main`` and return its exit status, standard output and standard error."""
     output, errors = StringIO(), StringIO()
     with redirect_stdout(output), redirect_stderr(errors):
         try:
             status = main(list(words))
-        except SystemExit as ended:
-            status = ended.code
+        except SystemExit as error:
+            status = error.code
     return status, output.getvalue(), errors.getvalue()

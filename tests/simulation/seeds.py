@@ -1,4 +1,4 @@
-"""Tests that are a run from a fixed seed each."""
+"""Builds tests that each run the simulation with one fixed seed."""
 
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -7,20 +7,20 @@ REGRESSIONS = Path(__file__).parent / "regressions.txt"
 
 
 def regressions(tier: str) -> Iterator[tuple[int, str]]:
-    """Seeds of a tier that failed once, each with what it found."""
+    """Yield the seeds of a tier that once failed, each with a description of the failure."""
     for line in REGRESSIONS.read_text().splitlines():
-        name, seed, why = line.split(maxsplit=2)
+        name, seed, description = line.split(maxsplit=2)
         if name == tier:
-            yield int(seed), why
+            yield int(seed), description
 
 
-def run_test(make_run, seed: int, options, done: Callable[..., object], why: str = ""):
-    """A test: every promise holds.
+def make_seed_test(make_run, seed: int, options, work_done: Callable[..., object], description: str = ""):
+    """Return a test method that runs one seed and checks that all invariants hold.
 
-    :param make_run: the tier's world.
-    :param options: what the seed draws, or something in its place.
-    :param done: gets the run at its end: how much came about in it, which must not be nothing, unless most disks were corrupted.
-    :param why: what is said of it.
+    :param make_run: the tier's cluster class.
+    :param options: the options of the run.
+    :param work_done: returns how much work the finished run did. This must not be zero unless the quorum was lost.
+    :param description: the test's docstring.
     """
 
     def test(self) -> None:
@@ -30,7 +30,7 @@ def run_test(make_run, seed: int, options, done: Callable[..., object], why: str
         except Exception as error:
             steps = "\n".join(run.last_steps)
             raise self.failureException(f"{error!r}\nseed {seed} ({run.options})\n{steps}") from error
-        self.assertTrue(done(run) or run.counts["quorum_lost"])
+        self.assertTrue(work_done(run) or run.counts["quorum_lost"])
 
-    test.__doc__ = why or "Every promise holds under the faults of this seed."
+    test.__doc__ = description or "All invariants hold under the faults of this seed."
     return test

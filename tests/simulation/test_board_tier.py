@@ -1,9 +1,9 @@
-"""The board tier: some seeds.  That its checks are not blind, the planted bugs show (:mod:`bulletin.simulation.mutants`)."""
+"""Runs a few seeds of the board tier. :mod:`bulletin.simulation.mutants` shows that its checks find bugs."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.board_tier import Board, Options
-from tests.simulation.seeds import regressions, run_test
+from bulletin.simulation.board_tier import BoardCluster, BoardOptions
+from tests.simulation.seeds import make_seed_test, regressions
 
 SEEDS = range(4)
 
@@ -13,5 +13,7 @@ class SeedTests(SynchronousTestCase):
 
 
 for _seed, _why in [*((seed, "") for seed in SEEDS), *regressions("board")]:
-    _test = run_test(Board, _seed, Options.draw(_seed), lambda board: board.counts["reads"], _why)
-    setattr(SeedTests, f"test_{_seed}", _test)
+    _test = make_seed_test(
+        BoardCluster, _seed, BoardOptions.draw(_seed), lambda board: board.counts["reads"], _why
+    )
+    setattr(SeedTests, f"test_invariants_hold_for_seed_{_seed}", _test)

@@ -1,4 +1,4 @@
-"""A campaign tells what it found so that anybody can find it again; and whatever is typed wrong gets one sentence."""
+"""Tests for the simulation command: reports, reproducibility and usage errors."""
 
 import os
 import re
@@ -21,49 +21,47 @@ PLANTED = BUGS["8"]
 
 
 def run(*arguments: str) -> tuple[int, str, str]:
-    """Exit status, output, errors."""
+    """Run the command and return its exit status, standard output and standard error."""
     return carried_out(command.main, *arguments)
 
 
 class CampaignTests(SynchronousTestCase):
-    def test_a_seed_alone_is_one_run_of_each_tier(self):
+    def test_single_seed_runs_each_tier_once(self):
         status, output, _errors = run("--seed", "3", "--seconds", "0.5")
         self.assertEqual(status, 0, output)
         self.assertRegex(output, rf"{len(TIERS)} runs, 0 failed, \d+ events in \d+ s, \d+ events/s\n$")
 
-    def test_what_seldom_happens_is_no_failure(self):
-        """A campaign prints its verdict; how often each thing happened, and what never did, only if it is asked."""
-        asked = ("--tier", "log", "--seed", "3", "--faults", "none", "--seconds", "0.5")
-        status, output, _errors = run(*asked)
+    def test_missing_events_are_no_failure_and_are_listed_only_with_counts(self):
+        arguments = ("--tier", "log", "--seed", "3", "--faults", "none", "--seconds", "0.5")
+        status, output, _errors = run(*arguments)
         self.assertEqual(status, 0, output)
         self.assertRegex(
             output,
             r"\Atier log: .*\ntier log: 1 runs, 0 failed, \d+ events, \d+ events/s of CPU\n1 runs, 0 failed, .*\n\Z",
         )
-        status, output, _errors = run(*asked, "--counts")
+        status, output, _errors = run(*arguments, "--counts")
         self.assertEqual(status, 0, output)
         self.assertRegex(output, r"\n +\d+  elected\n")
-        self.assertIn("\nnever on tier log: ", output)
+        self.assertIn("\nevents that never occurred on tier log: ", output)
 
-    def test_a_broken_promise_is_told_and_can_be_had_again(self):
-        """The promise by its name, the last steps in words, a smaller run that breaks it, and the line that repeats it."""
+    def test_violation_is_reported_with_a_command_that_reproduces_it(self):
+        """The report names the invariant, the last steps, a shrunk run and its command line."""
         with PLANTED.planted():
             status, output, _errors = run("--tier", "log", "--seed", "1", "--seeds", "9")
             self.assertEqual(status, 1, output)
-            broken = re.search(r"seed \d+ of tier log breaks (S\d+): ", output)
-            self.assertRegex(output, r"the smallest run of \d+ tried that breaks it, too: ")
+            violation = re.search(r"seed \d+ of tier log violates (S\d+): ", output)
+            self.assertRegex(output, r"smallest failing run of \d+ tried: ")
             self.assertRegex(output, r"\d+\.\d{4} s  \d -> \d: append \d")
-            found = re.search(r"again: python -m bulletin.simulation (.*)", output)
+            found = re.search(r"to reproduce: python -m bulletin.simulation (.*)", output)
             status, again, _errors = run(*found[1].split(), "--no-shrinking")
             self.assertEqual(status, 1, again)
-            self.assertIn(f"breaks {broken[1]}: ", again)
+            self.assertIn(f"violates {violation[1]}: ", again)
         status, output, _errors = run(*found[1].split())
         self.assertEqual(status, 0, output)
 
-    def test_an_interrupted_campaign_tells_what_it_has_seen(self):
-        """It did not hold all, and broke nothing: its status is neither."""
+    def test_interrupted_campaign_prints_its_totals_and_exits_with_130(self):
 
-        def interrupted(plan, ended):
+        def interrupted(plan, on_outcome):
             raise KeyboardInterrupt
 
         self.patch(command, "run", interrupted)
@@ -71,15 +69,15 @@ class CampaignTests(SynchronousTestCase):
         self.assertEqual((status, errors), (INTERRUPTED, "interrupted\n"))
         self.assertIn("0 runs, 0 failed", output)
 
-    def test_what_never_happened_fails_a_campaign_that_demands_it(self):
+    def test_every_option_fails_if_a_required_event_never_occurs(self):
         status, output, _errors = run(
             "--tier", "log", "--seed", "3", "--faults", "none", "--seconds", "0.5", "--every"
         )
         self.assertEqual(status, 1)
-        self.assertIn("\nFAILED: never on tier log: ", output)
+        self.assertIn("\nFAILED: events that never occurred on tier log: ", output)
 
-    def test_a_campaign_that_demands_it_ends_when_all_has_happened(self):
-        tiers = {"log": attrs.evolve(TIERS["log"], sometimes=("elected",))}
+    def test_every_option_stops_once_all_required_events_have_occurred(self):
+        tiers = {"log": attrs.evolve(TIERS["log"], required_events=("elected",))}
         main = partial(command.main, tiers=tiers)
         status, output, _errors = carried_out(
             main, "--seed", "3", "--seeds", "100", "--seconds", "0.5", "--every"
@@ -87,12 +85,12 @@ class CampaignTests(SynchronousTestCase):
         self.assertEqual(status, 0, output)
         self.assertIn("\n1 runs, 0 failed", output)
 
-    def test_a_seed_is_the_same_run_everywhere(self):
-        """On every tier, event by event, whatever strings hash to and whatever ran before in the same process."""
+    def test_seed_gives_the_same_trace_in_every_process(self):
+        """The trace depends neither on string hashing nor on earlier runs in the same process."""
         command = "-m bulletin.simulation --seed 12 --seeds 2 --seconds 0.5 --trace --no-shrinking --jobs"
         traces = []
         for jobs in ("1", "2"):
-            ran = subprocess.run(
+            result = subprocess.run(
                 [sys.executable, *command.split(), jobs],
                 env=os.environ | {"PYTHONHASHSEED": jobs},
                 cwd=ROOT,
@@ -100,13 +98,13 @@ class CampaignTests(SynchronousTestCase):
                 text=True,
                 check=True,
             )
-            traces.append(sorted(re.findall(r"^\w+ \d+ [0-9a-f]{64}$", ran.stdout, re.MULTILINE)))
+            traces.append(sorted(re.findall(r"^\w+ \d+ [0-9a-f]{64}$", result.stdout, re.MULTILINE)))
         self.assertEqual(*traces)
         self.assertEqual(len({trace.split()[2] for trace in traces[0]}), 2 * len(TIERS))
 
 
-class MistakeTests(SynchronousTestCase):
-    def test_one_sentence_and_status_2(self):
+class UsageErrorTests(SynchronousTestCase):
+    def test_usage_error_prints_one_line_and_exits_with_2(self):
         for arguments in (
             ["--minutes", "soon"],
             ["--minutes", "-1"],

@@ -1,4 +1,4 @@
-"""A short share of the clocks' simulation, and faults planted in it that it must notice."""
+"""Runs a few seeds of the clock simulation, and checks that it detects planted bugs."""
 
 from statistics import fmean
 
@@ -6,20 +6,20 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import clocks
 from bulletin.core.reference import rounds
-from bulletin.simulation.clocks import World, campaign
+from bulletin.simulation.clocks import ClockCluster, campaign
 
 SECONDS = 60.0
 
 
 class ClockTests(SynchronousTestCase):
-    def test_times_are_within_their_bounds_and_clocks_in_step(self):
-        """If a seed fails: ``python -m bulletin.simulation.clocks --seeds N:N+1``."""
+    def test_timestamps_are_within_their_bounds_and_clocks_agree(self):
+        """Reproduce a failing seed with ``python -m bulletin.simulation.clocks --seeds N:N+1``."""
         worlds = list(campaign(range(4), 2 * SECONDS))
         self.assertTrue(any(world.options.lies for world in worlds))
         self.assertTrue(any(world.counts["outages"] for world in worlds))
 
-    def test_the_same_seed_is_the_same_run(self):
-        first, second = World(5, 40.0), World(5, 40.0)
+    def test_same_seed_gives_the_same_run(self):
+        first, second = ClockCluster(5, 40.0), ClockCluster(5, 40.0)
         first.run()
         second.run()
         self.assertEqual(
@@ -28,44 +28,44 @@ class ClockTests(SynchronousTestCase):
         )
 
 
-class PlantedTests(SynchronousTestCase):
-    """Each fault is noticed by a seed that has what it takes, and that finds nothing without it."""
+class PlantedBugTests(SynchronousTestCase):
+    """Each planted bug is detected by a seed that passes without it."""
 
-    def noticed(self, seed):
+    def fails(self, seed):
         try:
-            World(seed, SECONDS).run()
+            ClockCluster(seed, SECONDS).run()
         except AssertionError:
             return True
         return False
 
-    def test_none(self):
-        self.assertEqual([self.noticed(seed) for seed in (*range(8), 30)], 9 * [False])
+    def test_seeds_pass_without_a_planted_bug(self):
+        self.assertEqual([self.fails(seed) for seed in (*range(8), 30)], 9 * [False])
 
-    def assertNoticed(self):
-        self.assertTrue(any(self.noticed(seed) for seed in range(8)))
+    def assertDetected(self):
+        self.assertTrue(any(self.fails(seed) for seed in range(8)))
 
-    def test_drift_is_forgotten(self):
+    def test_ignoring_clock_drift_is_detected(self):
         self.patch(clocks, "DRIFT_BOUND", 0.0)
-        self.assertNoticed()
+        self.assertDetected()
 
-    def test_half_the_round_trip_is_forgotten(self):
+    def test_ignoring_the_round_trip_error_is_detected(self):
         self.patch(rounds._Trip, "error", 0.0)
-        self.assertNoticed()
+        self.assertDetected()
 
-    def test_what_is_left_to_correct_is_forgotten(self):
+    def test_ignoring_the_pending_correction_is_detected(self):
         self.patch(clocks.CorrectedClock, "left", lambda clock, now: 0.0)
-        self.assertTrue(self.noticed(30))
+        self.assertTrue(self.fails(30))
 
-    def test_outliers_count(self):
+    def test_averaging_over_outliers_is_detected(self):
         self.patch(rounds, "agreeing", list)
         self.patch(rounds, "median", fmean)
-        self.assertNoticed()
+        self.assertDetected()
 
-    def test_the_board_may_go_at_any_speed(self):
+    def test_steering_the_board_time_too_fast_is_detected(self):
         self.patch(rounds, "STEER", 0.01)
-        self.assertNoticed()
+        self.assertDetected()
 
-    def test_every_correction_is_a_jump(self):
+    def test_stepping_the_clock_instead_of_slewing_is_detected(self):
         correct = clocks.CorrectedClock._correct
 
         def jump(clock, difference, now):
@@ -73,4 +73,4 @@ class PlantedTests(SynchronousTestCase):
             return correct(clock, difference, now)
 
         self.patch(clocks.CorrectedClock, "_correct", jump)
-        self.assertNoticed()
+        self.assertDetected()

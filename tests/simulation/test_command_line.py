@@ -1,4 +1,4 @@
-"""Numbers on command lines, and what is said about mistakes."""
+"""Tests for the argument types, usage errors and Ctrl-C handling of the test commands."""
 
 import os
 import signal
@@ -26,32 +26,32 @@ ROOT = Path(__file__).parent.parent.parent
 
 
 class NumberTests(SynchronousTestCase):
-    def test_what_is_read(self):
+    def test_valid_numbers_and_ranges_are_parsed(self):
         self.assertEqual(whole(0)("0"), 0)
         self.assertEqual(whole(1, 7)("7"), 7)
         self.assertEqual(above_zero()("0.5"), 0.5)
         self.assertEqual(seed_range("3:5"), range(3, 5))
 
-    def test_what_is_refused(self):
-        for read, texts in (
+    def test_invalid_numbers_and_ranges_are_rejected(self):
+        for parse, texts in (
             (whole(1, 7), ("0", "8", "", "x", "1.0", "-1", "1_0", "٣", "²", "9" * 5000)),
             (whole(0), ("-1", " 1")),
             (above_zero(10), ("0", "-1", "nan", "inf", "1e999", "10.1", "", "soon")),
             (seed_range, ("", "5", "5:", ":5", "5:5", "5:4", "-1:2", "a:b", "1:2:3")),
         ):
             for text in texts:
-                self.assertRaises(ArgumentTypeError, read, text)
+                self.assertRaises(ArgumentTypeError, parse, text)
 
 
 class ParserTests(SynchronousTestCase):
-    def test_a_mistake_is_told_in_one_sentence(self):
+    def test_usage_error_is_reported_in_one_line(self):
         parser = Parser("python -m x", None)
         parser.add_argument("--servers", type=whole(1, 7))
-        for words in (["--servers", "9"], ["--serv", "1"], ["--servers"]):
-            with redirect_stderr(StringIO()) as said:
-                ended = self.assertRaises(SystemExit, parser.parse_args, words)
-            self.assertEqual(ended.code, 2)
-            self.assertRegex(said.getvalue(), r"\Apython -m x: .*\.\n\Z")
+        for argv in (["--servers", "9"], ["--serv", "1"], ["--servers"]):
+            with redirect_stderr(StringIO()) as captured:
+                error = self.assertRaises(SystemExit, parser.parse_args, argv)
+            self.assertEqual(error.code, 2)
+            self.assertRegex(captured.getvalue(), r"\Apython -m x: .*\.\n\Z")
 
 
 class InterruptTests(SynchronousTestCase):
@@ -59,19 +59,19 @@ class InterruptTests(SynchronousTestCase):
         for number in (signal.SIGINT, signal.SIGTERM):
             self.addCleanup(signal.signal, number, signal.getsignal(number))
 
-    def test_both_signals_end_a_command_in_a_word(self):
-        """Also where a shell has had it ignore Ctrl-C."""
+    def test_sigint_and_sigterm_end_a_command_without_a_traceback(self):
+        """This also holds if the shell started the command with SIGINT ignored."""
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         for number in (signal.SIGINT, signal.SIGTERM):
-            with redirect_stderr(StringIO()) as said:
+            with redirect_stderr(StringIO()) as captured:
                 self.assertEqual(carry_out(lambda number=number: signal.raise_signal(number)), INTERRUPTED)
-            self.assertEqual(said.getvalue(), "interrupted\n")
+            self.assertEqual(captured.getvalue(), "interrupted\n")
 
-    def test_else_the_status_is_the_commands(self):
+    def test_uninterrupted_command_keeps_its_exit_status(self):
         self.assertEqual(carry_out(lambda: 1), 1)
 
-    def test_whoever_reads_has_seen_enough(self):
-        """``| head -1``: it ends without a word, and says by its status that it is not done."""
+    def test_closed_stdout_ends_the_command_silently(self):
+        """With ``| head -1``, only the exit status shows that the command did not finish."""
         command = ("-m", "bulletin.simulation", "--tier", "log", "--seed", "1", "--trace", "--no-shrinking")
         with subprocess.Popen(
             (sys.executable, "-u", *command, "--seeds", "100"),
@@ -84,8 +84,8 @@ class InterruptTests(SynchronousTestCase):
             self.assertEqual(process.stderr.read(), b"")
             self.assertEqual(process.wait(), INTERRUPTED)
 
-    def test_campaigns_with_processes(self):
-        """In the midst of it, and to all of its processes, as a terminal does."""
+    def test_ctrl_c_ends_a_parallel_campaign_and_removes_its_temporary_files(self):
+        """The signal goes to the whole process group, as it does from a terminal."""
         for command in (
             ["bulletin.simulation.mutants", "--jobs", "2"],
             ["bulletin.simulation", "--minutes", "5", "--jobs", "2", "--tier", "log"],
@@ -104,13 +104,13 @@ class InterruptTests(SynchronousTestCase):
             self.addCleanup(process.kill)
             process.stdout.readline()
             os.killpg(process.pid, signal.SIGINT)
-            _printed, said = process.communicate(timeout=120)
-            self.assertEqual((process.returncode, said), (INTERRUPTED, "interrupted\n"), command)
+            _printed, captured = process.communicate(timeout=120)
+            self.assertEqual((process.returncode, captured), (INTERRUPTED, "interrupted\n"), command)
             self.assertEqual(list(folder.iterdir()), [], "nothing is left behind")
 
 
 class FolderTests(SynchronousTestCase):
-    def test_a_new_one_only(self):
+    def test_existing_directory_is_rejected(self):
         folder = Path(self.mktemp())
         self.assertEqual(new_folder(str(folder)), folder)
         folder.mkdir()
@@ -118,14 +118,14 @@ class FolderTests(SynchronousTestCase):
 
 
 class ClockCommandTests(SynchronousTestCase):
-    def test_its_mistakes(self):
-        for words in (["--minutes", "0.5"], ["--seeds", "20"]):
-            with redirect_stderr(StringIO()) as said:
-                ended = self.assertRaises(SystemExit, clocks.main, words)
-            self.assertEqual((ended.code, said.getvalue().count("\n")), (2, 1))
+    def test_invalid_clock_arguments_are_usage_errors(self):
+        for argv in (["--minutes", "0.5"], ["--seeds", "20"]):
+            with redirect_stderr(StringIO()) as captured:
+                error = self.assertRaises(SystemExit, clocks.main, argv)
+            self.assertEqual((error.code, captured.getvalue().count("\n")), (2, 1))
 
-    def test_a_broken_promise_is_told_with_its_seed(self):
+    def test_clock_violation_is_reported_with_its_seed(self):
         self.patch(clocks, "SHARE_INSIDE", 2.0)
-        with redirect_stdout(StringIO()) as said:
+        with redirect_stdout(StringIO()) as captured:
             self.assertEqual(clocks.main(["--seeds", "7:8", "--minutes", "1"]), 1)
-        self.assertRegex(said.getvalue(), r"\Aseed 7: ")
+        self.assertRegex(captured.getvalue(), r"\Aseed 7: ")

@@ -1,9 +1,9 @@
-"""The log tier: some seeds, and situations that are worth more than a seed."""
+"""Runs a few seeds of the log tier, and scripted scenarios that random seeds rarely reach."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.log_tier import Cluster, Options, Server
-from tests.simulation.seeds import regressions, run_test
+from bulletin.simulation.log_tier import LogCluster, LogOptions, RaftServer
+from tests.simulation.seeds import make_seed_test, regressions
 
 SEEDS = range(16)
 
@@ -13,37 +13,39 @@ class SeedTests(SynchronousTestCase):
 
 
 for _seed, _why in [*((seed, "") for seed in SEEDS), *regressions("log")]:
-    _test = run_test(Cluster, _seed, Options.draw(_seed), lambda cluster: len(cluster.acknowledged), _why)
-    setattr(SeedTests, f"test_{_seed}", _test)
+    _test = make_seed_test(
+        LogCluster, _seed, LogOptions.draw(_seed), lambda cluster: len(cluster.acknowledged), _why
+    )
+    setattr(SeedTests, f"test_invariants_hold_for_seed_{_seed}", _test)
 
 
-class SituationTests(SynchronousTestCase):
-    def cluster(self, servers: int, seed: int = 1) -> tuple[Cluster, Server]:
-        """A cluster with one client, and its leader."""
-        cluster = Cluster(seed, Options(servers, faults=(), seconds=0.0, clients=1, retained=65_536))
-        cluster._ask()
+class ScenarioTests(SynchronousTestCase):
+    def cluster(self, servers: int, seed: int = 1) -> tuple[LogCluster, RaftServer]:
+        """Start a cluster with one client, and return it with its leader."""
+        cluster = LogCluster(seed, LogOptions(servers, faults=(), seconds=0.0, clients=1, retained=65_536))
+        cluster.schedule_request()
         cluster.time.run_until(3.0)
         leader = cluster.leader()
         assert leader is not None
         return cluster, leader
 
-    def cut(self, cluster: Cluster, *pairs: tuple[int, int]) -> None:
+    def cut(self, cluster: LogCluster, *pairs: tuple[int, int]) -> None:
         for one, other in pairs:
             cluster.network.cut |= {(one, other), (other, one)}
 
-    def acknowledged_in(self, cluster: Cluster, seconds: float) -> int:
+    def acknowledged_in(self, cluster: LogCluster, seconds: float) -> int:
         before = len(cluster.acknowledged)
         cluster.time.run_until(cluster.time.now + seconds)
         return len(cluster.acknowledged) - before
 
-    def end(self, cluster: Cluster) -> None:
-        cluster.calm()
-        cluster._end()
+    def assert_recovers(self, cluster: LogCluster) -> None:
+        cluster.repair_all()
+        cluster.check_recovery()
 
     # Partial partitions, after Howard and Abraham (2020)
 
-    def test_one_server_reaches_all(self) -> None:
-        """All links but those of one server are cut: the leader reaches no majority, that server does, and leads."""
+    def test_only_server_that_reaches_all_others_becomes_leader(self) -> None:
+        """All links are cut except those of one server, so the old leader has no quorum."""
         for seed in range(1, 9):
             cluster, leader = self.cluster(5, seed)
             hub = (leader.number + 1 + seed % 4) % 5
@@ -52,45 +54,43 @@ class SituationTests(SynchronousTestCase):
             cluster.time.run_until(cluster.time.now + 5.0)
             self.assertEqual(cluster.leader().number, hub)
             self.assertGreater(self.acknowledged_in(cluster, 4.0), 0)
-            self.end(cluster)
+            self.assert_recovers(cluster)
 
-    def test_chained(self) -> None:
-        """The leader and one follower cannot hear each other, a third hears both: the leader stays."""
+    def test_leader_stays_when_cut_off_from_one_follower(self) -> None:
+        """A third server still reaches both of them."""
         cluster, leader = self.cluster(3)
         term = leader.node.term
         self.cut(cluster, (leader.number, (leader.number + 1) % 3))
         self.assertGreater(self.acknowledged_in(cluster, 5.0), 0)
         self.assertEqual((cluster.leader(), leader.node.term), (leader, term))
-        self.end(cluster)
+        self.assert_recovers(cluster)
 
-    def test_deaf_leader(self) -> None:
-        """A leader that is heard but hears nobody gives way."""
+    def test_leader_that_can_send_but_not_receive_is_replaced(self) -> None:
         cluster, leader = self.cluster(3)
         cluster.network.cut |= {(other, leader.number) for other in range(3) if other != leader.number}
         cluster.time.run_until(cluster.time.now + 6.0)
         self.assertIsNot(cluster.leader(), leader)
         self.assertGreater(self.acknowledged_in(cluster, 4.0), 0)
-        self.end(cluster)
+        self.assert_recovers(cluster)
 
-    def test_deaf_follower(self) -> None:
-        """A server that can send but hears nothing disturbs nobody."""
+    def test_follower_that_can_send_but_not_receive_does_not_disrupt_the_leader(self) -> None:
         cluster, leader = self.cluster(3)
         term, deaf = leader.node.term, (leader.number + 1) % 3
         cluster.network.cut |= {(number, deaf) for number in range(3) if number != deaf}
         self.assertGreater(self.acknowledged_in(cluster, 5.0), 0)
         self.assertEqual((cluster.leader(), leader.node.term), (leader, term))
-        self.end(cluster)
+        self.assert_recovers(cluster)
 
-    # The servers change
+    # Membership changes
 
-    def test_new_voter_does_not_know_of_its_vote(self) -> None:
-        """The leader gives a server a vote, and dies before that server hears of it.  Both are needed to elect a leader."""
+    def test_cluster_recovers_if_the_leader_dies_before_a_learner_hears_of_its_promotion(self) -> None:
+        """Both servers are needed to elect the next leader."""
         cluster, leader = self.cluster(1)
         server = cluster.add()
-        self.assertTrue(cluster.change(lambda roster: roster.with_server(server.seat)))
+        self.assertTrue(cluster.change(lambda membership: membership.with_server(server.seat)))
         cluster.time.run_until(cluster.time.now + 1.0)
-        self.assertTrue(cluster.change(lambda roster: roster.with_server(server.seat, votes=True)))
+        self.assertTrue(cluster.change(lambda membership: membership.with_server(server.seat, votes=True)))
         self.cut(cluster, (leader.number, server.number))
         cluster.time.run_until(cluster.time.now + 0.1)
         leader.crash(power=True)
-        self.end(cluster)
+        self.assert_recovers(cluster)

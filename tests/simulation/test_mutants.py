@@ -1,4 +1,4 @@
-"""The command that plants bugs: its table, its exit status, and one sentence for whatever is typed wrong."""
+"""Tests for the command that plants bugs: its table, exit status and usage errors."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -7,32 +7,31 @@ from tests.simulation.commands import carried_out
 
 
 class CommandTests(SynchronousTestCase):
-    def run_command(self, *words: str) -> tuple[int, list[str], str]:
-        """Exit status, lines, errors."""
-        status, output, errors = carried_out(mutants.main, *words)
+    def run_mutants(self, *argv: str) -> tuple[int, list[str], str]:
+        """Run the command and return its exit status, output lines and standard error."""
+        status, output, errors = carried_out(mutants.main, *argv)
         return status, output.splitlines(), errors
 
-    def test_found(self) -> None:
-        status, lines, errors = self.run_command("--only", "7", "8", "--seeds", "40")
+    def test_exit_status_is_0_when_all_bugs_are_found(self) -> None:
+        status, lines, errors = self.run_mutants("--only", "7", "8", "--seeds", "40")
         self.assertEqual((status, errors, len(lines)), (0, "", 5), lines)
         self.assertEqual(lines[-1], "2 of 2 were found")
 
-    def test_survivor(self) -> None:
-        """A bug that does no harm is not found."""
+    def test_surviving_bug_is_listed_and_exit_status_is_1(self) -> None:
         harmless = mutants.Bug("7", "none", mutants.Leader, "tick", lambda tick, leader: tick(leader))
         self.patch(mutants, "BUGS", {"7": harmless})
-        status, lines, _ = self.run_command("--seeds", "1")
+        status, lines, _ = self.run_mutants("--seeds", "1")
         self.assertEqual(status, 1)
-        self.assertEqual(lines[-1], "0 of 1 were found; not 7")
+        self.assertEqual(lines[-1], "0 of 1 were found; survived: 7")
 
-    def test_mistakes(self) -> None:
-        for words, sentence in (
+    def test_usage_error_names_the_bad_argument_in_one_line(self) -> None:
+        for argv, expected in (
             (("--only", "99"), "99"),
             (("--seeds", "-1"), "'-1'"),
             (("--jobs", "no"), "'no'"),
             (("--dance",), "--dance"),
         ):
-            with self.subTest(words):
-                status, lines, errors = self.run_command(*words)
+            with self.subTest(argv):
+                status, lines, errors = self.run_mutants(*argv)
                 self.assertEqual((status, lines, errors.count("\n")), (2, [], 1))
-                self.assertIn(sentence, errors)
+                self.assertIn(expected, errors)

@@ -1,4 +1,4 @@
-"""Strikes and their ends, by the faults that all networks have."""
+"""Tests for injecting and undoing network faults."""
 
 from collections import Counter
 from random import Random
@@ -6,23 +6,23 @@ from random import Random
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.network import Network, Weather
-from bulletin.simulation.network_faults import BadWeather, both_ways
+from bulletin.simulation.network import Network, NetworkQuality
+from bulletin.simulation.network_faults import NetworkFaults, both_ways
 from bulletin.simulation.time import SimulatedTime
 
 
 @attrs.frozen
-class Options:
+class FakeOptions:
     skip: frozenset[int] = frozenset()
 
 
-class World:
-    """Three processes that nothing but the weather happens to."""
+class FakeCluster:
+    """A fake cluster of three processes that suffers only network faults."""
 
     names = ("a", "b", "c")
 
     def __init__(self, skip=()) -> None:
-        self.options = Options(frozenset(skip))
+        self.options = FakeOptions(frozenset(skip))
         self.time = SimulatedTime()
         self.steps = []
         self.counts = Counter()
@@ -31,17 +31,17 @@ class World:
     def step(self, who, what) -> None:
         self.steps.append((who, what))
 
-    def note(self, what) -> None:
+    def count_event(self, what) -> None:
         self.counts[what] += 1
 
 
-class Faults(BadWeather):
+class FakeFaults(NetworkFaults):
     slow_delays = (3.0,)
 
     def __init__(self, world, seed=1) -> None:
         super().__init__(world, Random(seed), lambda number: Random(f"{seed} {number}"))
 
-    def _everybody(self):
+    def _all_nodes(self):
         return list(self._world.names)
 
     def begin(self, kind, mean=1.0) -> None:
@@ -49,41 +49,39 @@ class Faults(BadWeather):
 
 
 class FaultTests(SynchronousTestCase):
-    def test_both_ways(self) -> None:
+    def test_both_ways_lists_each_link_in_both_directions(self) -> None:
         self.assertEqual(both_ways("a", "bc"), [("a", "b"), ("b", "a"), ("a", "c"), ("c", "a")])
 
-    def test_each_kind_strikes_and_ends(self) -> None:
-        """Something is wrong with the network after a strike, and nothing is when it has ended."""
+    def test_each_network_fault_is_injected_and_later_undone(self) -> None:
         for kind in ("split", "isolate", "one_way", "loss", "duplication", "straggling", "slow_network"):
-            world = World()
-            Faults(world).begin(kind, mean=10.0)
+            world = FakeCluster()
+            FakeFaults(world).begin(kind, mean=10.0)
             states = set()
             for tenths in range(1200):
                 world.time.run_until(tenths / 10)
-                states.add(bool(world.network.cut) or world.network.weather != Weather())
+                states.add(bool(world.network.cut) or world.network.quality != NetworkQuality())
             self.assertEqual(states, {False, True}, kind)
             self.assertGreater(world.counts[kind], 0)
 
-    def test_a_strike_left_out_changes_no_other(self) -> None:
-        told = []
+    def test_skipping_one_injection_leaves_the_others_unchanged(self) -> None:
+        traces = []
         for skip in ((), (2,)):
-            world = World(skip)
-            faults = Faults(world)
+            world = FakeCluster(skip)
+            faults = FakeFaults(world)
             faults.begin("split")
             world.time.run_until(10.0)
-            self.assertGreater(faults.strikes, 2)
-            self.assertEqual(world.counts["split"], faults.strikes - len(skip))
-            told.append([step for step in world.steps if step[0] != "strike 2"])
-        self.assertEqual(*told)
+            self.assertGreater(faults.injections, 2)
+            self.assertEqual(world.counts["split"], faults.injections - len(skip))
+            traces.append([step for step in world.steps if step[0] != "fault 2"])
+        self.assertEqual(*traces)
 
-    def test_stopped(self) -> None:
-        """Nothing strikes any more, and what was broken stays so for others to mend."""
-        world = World()
-        faults = Faults(world)
+    def test_stopped_scheduler_neither_injects_nor_undoes_faults(self) -> None:
+        world = FakeCluster()
+        faults = FakeFaults(world)
         faults.begin("isolate")
         while not world.network.cut:
             world.time.step()
         faults.stop()
-        strikes, cut = faults.strikes, set(world.network.cut)
+        injections, cut = faults.injections, set(world.network.cut)
         world.time.run_until(100.0)
-        self.assertEqual((faults.strikes, world.network.cut), (strikes, cut))
+        self.assertEqual((faults.injections, world.network.cut), (injections, cut))
