@@ -1,16 +1,20 @@
-"""Runs the whole board in one process and one thread, from one seed: the same seed gives the same run, event by event.
+"""Deterministic simulation: runs a whole cluster in one thread, and the same seed always gives the same run.
+
+The code under test is the production core. Only time, network and disks are simulated, and they are
+less reliable than real ones.
 
 ::
 
-    log, board          the two tiers: the replicated log alone, and all roles; ``load``: the clients
-    machine, weather    faults of machines and of the network; ``injections``: when they begin and end
-    network, time       messages and events
-    disk, store         the files of a log, and a server's tables, in memory
-    run, steps          the base class of both tiers' runs; the last steps of a run in words
-    violation           a broken promise, by its name
-    campaign, command   many seeds, in several processes; ``shrinker`` makes a failing run smaller
-    mutants             known bugs, to show that the checks find them
-    clocks              a separate simulation of the physical clocks
-
-The code under test is the shipped core.  Only time, network and disks are simulated, and they are worse than real ones.
+    log_tier, board_tier       the two tiers: the replicated log alone, and all roles with clients
+    tiers, run                 the table of tiers, and the base class of their runs
+    time, network, machine     the simulated clock, network and processes
+    disk, store                a server's log files and tables, in memory
+    fault_scheduler            when faults are injected and undone
+    machine_faults             crashes, pauses and disk faults
+    network_faults             partitions, loss, duplication and delay
+    violation, recent_steps    what a failing run reports
+    command, campaign          the command, and running many seeds in parallel
+    shrinker                   reduces a failing run to a smaller one
+    mutants                    planted bugs, which show that the checks work
+    clocks                     a separate simulation of clock synchronization
 """

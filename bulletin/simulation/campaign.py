@@ -14,7 +14,9 @@ from typing import Any
 import attrs
 
 from bulletin.simulation.command_line import init_worker, sigint_blocked
-from bulletin.simulation.tier import Options, Tier, World
+from bulletin.simulation.fault_scheduler import RunOptions
+from bulletin.simulation.run import Run
+from bulletin.simulation.tiers import Tier
 from bulletin.simulation.violation import CRASHED, Violation
 
 
@@ -40,7 +42,7 @@ class Outcome:
 
     tier: str
     seed: int
-    options: Options
+    options: RunOptions
     events: int
     seconds: float
     counts: Counter[str]
@@ -49,27 +51,27 @@ class Outcome:
     failure: Failure | None = None
 
 
-def run_seed(tier: Tier, seed: int, options: Options, *, trace: bool = False) -> Outcome:
+def run_seed(tier: Tier, seed: int, options: RunOptions, *, trace: bool = False) -> Outcome:
     """Run one seed and return its outcome, even if it violates an invariant or crashes."""
     started = time.process_time()
-    world: World | None = None
+    cluster: Run | None = None
     failure = None
     try:
-        world = tier.world(seed, options, trace=trace)
-        world.run()
+        cluster = tier.make_run(seed, options, trace=trace)
+        cluster.run()
     except Violation as violation:
-        failure = Failure(violation.name, violation.message, _steps(world), _location(violation))
+        failure = Failure(violation.name, violation.message, _steps(cluster), _location(violation))
     except Exception as error:  # noqa: BLE001 - reported; the campaign goes on with other seeds
-        failure = Failure(CRASHED, repr(error), _steps(world), traceback.format_exc())
+        failure = Failure(CRASHED, repr(error), _steps(cluster), traceback.format_exc())
     return Outcome(
         tier.name,
         seed,
         options,
-        0 if world is None else world.time.events,
+        0 if cluster is None else cluster.time.events,
         time.process_time() - started,
-        Counter() if world is None else Counter(world.counts),
-        0 if world is None else world.injections,
-        world.trace if trace and world is not None else "",
+        Counter() if cluster is None else Counter(cluster.counts),
+        0 if cluster is None else cluster.injections,
+        cluster.trace if trace and cluster is not None else "",
         failure,
     )
 
@@ -80,8 +82,8 @@ def _location(violation: Violation) -> str:
     return f"detected in {frame.name}, {frame.filename}:{frame.lineno}"
 
 
-def _steps(world: World | None) -> tuple[str, ...]:
-    return () if world is None else tuple(world.last_steps)
+def _steps(cluster: Run | None) -> tuple[str, ...]:
+    return () if cluster is None else tuple(cluster.last_steps)
 
 
 @attrs.frozen
@@ -105,10 +107,10 @@ class Plan:
     changes: Mapping[str, Any]
     trace: bool = False
 
-    def options(self, tier: Tier, seed: int) -> Options:
+    def options(self, tier: Tier, seed: int) -> RunOptions:
         """Return the options derived from a seed, with the overrides applied."""
         drawn: Any = tier.draw(seed)
-        changed: Options = attrs.evolve(drawn, **self.changes)
+        changed: RunOptions = attrs.evolve(drawn, **self.changes)
         return changed
 
     def runs(self) -> Iterator[tuple[Tier, int]]:

@@ -88,8 +88,8 @@ class ClockServer:
 
     honest = True
 
-    def __init__(self, world: "ClockCluster", number: int, machine: MachineClocks, link: Link) -> None:
-        self.world = world
+    def __init__(self, cluster: "ClockCluster", number: int, machine: MachineClocks, link: Link) -> None:
+        self.cluster = cluster
         self.name = f"s{number}"
         self.member = bytes([number]) * 16
         self.machine = machine
@@ -102,23 +102,23 @@ class ClockServer:
     def start(self) -> None:
         now = self.machine.now
         self.incarnation += 1
-        self.started_at = self.world.time.now
+        self.started_at = self.cluster.time.now
         self.clock = CorrectedClock(now)
         self.lamport = LamportClock()
         notices = Notices()
         self.timekeeping = Timekeeping(self.name, self.clock, notices, now)
         self.bootstrap = Formation(
-            self.name, f"tcp://{self.name}:1", self.member, 3, self.world.document, notices
+            self.name, f"tcp://{self.name}:1", self.member, 3, self.cluster.document, notices
         )
         self.adjusted_at = 0.0
         self.last_timestamp: float | None = None
-        self.world.time.after(0.0, partial(self.tick, self.incarnation))
-        self.world.time.after(self.world.rng.random(), partial(self.stamp, self.incarnation))
+        self.cluster.time.after(0.0, partial(self.tick, self.incarnation))
+        self.cluster.time.after(self.cluster.rng.random(), partial(self.stamp, self.incarnation))
 
     def tick(self, incarnation: int) -> None:
         if incarnation != self.incarnation:
             return
-        time = self.world.time
+        time = self.cluster.time
         if time.now >= self.paused_until:
             now = self.machine.now
             request = self.bootstrap.tick(now)
@@ -138,12 +138,12 @@ class ClockServer:
         self.send(Addressed(request, Dialect.SERVICE, self.lamport.tick(), self.clock.read(now)))
 
     def send(self, request: Addressed) -> None:
-        self.world.to_reference(self, wire.encode(request))
+        self.cluster.to_reference(self, wire.encode(request))
 
     def receive(self, frame: bytes, incarnation: int) -> None:
         if incarnation != self.incarnation:
             return
-        time = self.world.time
+        time = self.cluster.time
         if time.now < self.paused_until:
             time.after(self.paused_until - time.now, lambda: self.receive(frame, incarnation))
             return
@@ -166,41 +166,43 @@ class ClockServer:
         self.timekeeping.adjusted(adjustment, now)
         jump = self.clock.read(now) - before
         assert self.last_timestamp is None or jump == 0.0 or jump > FAR_OFF, f"{self.name} jumped by {jump} s"
-        self.adjusted_at = self.world.time.now
+        self.adjusted_at = self.cluster.time.now
 
     def stamp(self, incarnation: int) -> None:
         """Simulate accepting a post, and check its timestamp."""
         if incarnation != self.incarnation:
             return
-        world = self.world
-        if world.time.now >= self.paused_until and self.timekeeping.settled:
-            world.exchange(self)
+        cluster = self.cluster
+        if cluster.time.now >= self.paused_until and self.timekeeping.settled:
+            cluster.exchange(self)
             self.check_timestamp()
-        world.time.after(world.rng.expovariate(1 / STAMP_INTERVAL_SECONDS), lambda: self.stamp(incarnation))
+        cluster.time.after(
+            cluster.rng.expovariate(1 / STAMP_INTERVAL_SECONDS), lambda: self.stamp(incarnation)
+        )
 
     def check_timestamp(self) -> None:
         """Check the clock against the true time."""
-        world, now = self.world, self.machine.now
+        cluster, now = self.cluster, self.machine.now
         time, bound = self.clock.read(now), self.clock.bound(now)
         assert self.last_timestamp is None or time >= self.last_timestamp, (
             f"the clock of {self.name} ran backwards"
         )
         self.last_timestamp = time
-        board = world.board_time()
+        board = cluster.board_time()
         if board is None:
             return
         if bound is None:
-            world.counts["never synchronised"] += 1
+            cluster.counts["never synchronised"] += 1
             return
-        off = board - START_WALL_TIME - world.time.now
-        assert not world.follows_ntp or abs(off) <= OFFSET_MAX_SECONDS, f"the board's time is {off} s off"
-        world.counts["stamps"] += 1
+        off = board - START_WALL_TIME - cluster.time.now
+        assert not cluster.follows_ntp or abs(off) <= OFFSET_MAX_SECONDS, f"the board's time is {off} s off"
+        cluster.counts["stamps"] += 1
         error = abs(time - board)
-        if self.adjusted_at < world.lost_at:
-            world.counts["by a time that was lost"] += 1
+        if self.adjusted_at < cluster.lost_at:
+            cluster.counts["by a time that was lost"] += 1
         elif error > bound + ROUNDING_SECONDS:
-            world.counts["outside"] += 1
-            world.worst = max(world.worst, error - bound)
+            cluster.counts["outside"] += 1
+            cluster.worst = max(cluster.worst, error - bound)
 
 
 class LyingServer(ClockServer):
@@ -425,13 +427,15 @@ class ClockCluster:
 def campaign(seeds: range, seconds: float) -> Iterator[ClockCluster]:
     """Run the seeds and yield each finished run. A failure names its seed."""
     for seed in seeds:
-        world = ClockCluster(seed, seconds)
+        cluster = ClockCluster(seed, seconds)
         try:
-            world.run()
+            cluster.run()
         except AssertionError as error:
             command = f"{PROGRAM} --seeds {seed}:{seed + 1} --minutes {seconds / 60:g}"
-            raise AssertionError(f"seed {seed}: {error}; {world.options}\nto reproduce: {command}") from error
-        yield world
+            raise AssertionError(
+                f"seed {seed}: {error}; {cluster.options}\nto reproduce: {command}"
+            ) from error
+        yield cluster
 
 
 def main(argv: list[str] | None = None) -> int:
@@ -453,11 +457,11 @@ def main(argv: list[str] | None = None) -> int:
     counts: Counter[str] = Counter()
     worst = disagreement = 0.0
     try:
-        for world in campaign(arguments.seeds, 60 * arguments.minutes):
-            counts += world.counts
-            worst = max(worst, world.worst)
-            if world.options.lan:
-                disagreement = max(disagreement, world.disagreement)
+        for cluster in campaign(arguments.seeds, 60 * arguments.minutes):
+            counts += cluster.counts
+            worst = max(worst, cluster.worst)
+            if cluster.options.lan:
+                disagreement = max(disagreement, cluster.disagreement)
     except AssertionError as error:
         print(error)
         return 1

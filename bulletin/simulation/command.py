@@ -14,8 +14,7 @@ from bulletin.core.limits import MEMBERS_MAX
 from bulletin.simulation.campaign import Outcome, Plan, run
 from bulletin.simulation.command_line import INTERRUPTED, Parser, above_zero, whole
 from bulletin.simulation.shrinker import Shrinker
-from bulletin.simulation.tier import Tier
-from bulletin.simulation.tiers import TIERS
+from bulletin.simulation.tiers import TIERS, Tier
 
 PROGRAM: Final = "python -m bulletin.simulation"
 

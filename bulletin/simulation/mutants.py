@@ -27,8 +27,7 @@ from bulletin.core.server.reads import Reads
 from bulletin.core.server.requests import Read, Request
 from bulletin.simulation.campaign import process_pool, run_seed
 from bulletin.simulation.command_line import Parser, carry_out, sigint_blocked, whole
-from bulletin.simulation.tier import Tier
-from bulletin.simulation.tiers import TIERS
+from bulletin.simulation.tiers import TIERS, Tier
 
 DEFAULT_SEEDS: Final = 300
 

@@ -6,7 +6,7 @@ from typing import Any, ClassVar, Generic, Protocol
 
 import attrs
 
-from bulletin.simulation.faults import FaultScheduler, FaultTarget
+from bulletin.simulation.fault_scheduler import FaultScheduler, FaultTarget
 from bulletin.simulation.network import Name, Network
 
 
@@ -23,7 +23,7 @@ class NetworkFaults(FaultScheduler, ABC, Generic[Name]):
     slow_delays: ClassVar[tuple[float, ...]]
     """Upper bounds for the delay of a slow network, in seconds. Each injection picks one."""
 
-    _world: NetworkFaultTarget[Name]
+    _cluster: NetworkFaultTarget[Name]
 
     @abstractmethod
     def _all_nodes(self) -> list[Name]:
@@ -38,7 +38,7 @@ class NetworkFaults(FaultScheduler, ABC, Generic[Name]):
     # Partitions
 
     def _cut_links(self, links: Iterable[tuple[Name, Name]]) -> None:
-        network, cut = self._world.network, frozenset(links)
+        network, cut = self._cluster.network, frozenset(links)
         network.cut.update(cut)
         self._undo_later(lambda: network.cut.difference_update(cut))
 
@@ -58,7 +58,7 @@ class NetworkFaults(FaultScheduler, ABC, Generic[Name]):
     # Message faults
 
     def _degrade(self, **changes: float) -> None:
-        network = self._world.network
+        network = self._cluster.network
         network.quality = attrs.evolve(network.quality, **changes)
         self._undo_later(network.reset_quality)
 

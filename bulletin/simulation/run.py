@@ -4,8 +4,8 @@ import hashlib
 from abc import ABC, abstractmethod
 from collections import Counter
 
-from bulletin.simulation.faults import FaultScheduler
-from bulletin.simulation.steps import Steps
+from bulletin.simulation.fault_scheduler import FaultScheduler
+from bulletin.simulation.recent_steps import Steps
 from bulletin.simulation.time import SimulatedTime
 from bulletin.simulation.violation import Violation
 

@@ -11,7 +11,8 @@ from typing import Any, Final
 import attrs
 
 from bulletin.simulation.campaign import Outcome, run_seed
-from bulletin.simulation.tier import Options, Tier
+from bulletin.simulation.fault_scheduler import RunOptions
+from bulletin.simulation.tiers import Tier
 
 SECONDS_MIN: Final = 0.2
 
@@ -37,7 +38,7 @@ class Shrinker:
             pass
         return self.smallest
 
-    def _try_candidates(self, candidates: Callable[[], Iterator[Options]]) -> bool:
+    def _try_candidates(self, candidates: Callable[[], Iterator[RunOptions]]) -> bool:
         """Keep the first candidate that fails in the same way, and return whether there was one."""
         for options in candidates():
             if self.should_stop():
@@ -50,7 +51,7 @@ class Shrinker:
                 return True
         return False
 
-    def _smaller(self) -> Iterator[Options]:
+    def _smaller(self) -> Iterator[RunOptions]:
         options: Any = self.smallest.options
         for number in range(len(options.faults)):
             yield attrs.evolve(options, faults=options.faults[:number] + options.faults[number + 1 :])
@@ -63,7 +64,7 @@ class Shrinker:
             yield attrs.evolve(options, seconds=round(options.seconds / 2, 2))
             yield attrs.evolve(options, seconds=round(options.seconds * 0.9, 2))
 
-    def _fewer_injections(self) -> Iterator[Options]:
+    def _fewer_injections(self) -> Iterator[RunOptions]:
         options: Any = self.smallest.options
         remaining = [
             number for number in range(1, self.smallest.injections + 1) if number not in options.skip

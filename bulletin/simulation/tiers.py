@@ -1,10 +1,60 @@
-"""The tiers that a campaign can run, by their names."""
+"""The tiers that a campaign can run, and the interface between a campaign and a tier."""
 
-from collections.abc import Mapping
-from typing import Final
+from collections.abc import Callable, Mapping
+from typing import Any, Final, Protocol
 
-from bulletin.simulation.board_tier import BOARD_TIER
-from bulletin.simulation.log_tier import LOG_TIER
-from bulletin.simulation.tier import Tier
+import attrs
+
+from bulletin.simulation.board_tier import options as board_options
+from bulletin.simulation.board_tier.cluster import BoardCluster
+from bulletin.simulation.fault_scheduler import RunOptions
+from bulletin.simulation.log_tier import options as log_options
+from bulletin.simulation.log_tier.cluster import LogCluster
+from bulletin.simulation.run import Run
+
+
+class RunFactory(Protocol):
+    """Creates the runs of a tier."""
+
+    def __call__(self, seed: int, options: Any = None, *, trace: bool = False) -> Run:
+        """Create a run, which depends only on the seed and the options. The seed supplies missing options."""
+
+
+@attrs.frozen
+class Tier:
+    """A kind of simulation, defined by how much of the system it runs.
+
+    :param name: its name on the command line.
+    :param about: a short description.
+    :param draw: derives the options of a run from a seed.
+    :param make_run: creates a run.
+    :param kinds: the fault kinds that it supports.
+    :param required_events: events that must occur in a campaign. If one never does, the faults are too weak.
+    """
+
+    name: str
+    about: str
+    draw: Callable[[int], RunOptions]
+    make_run: RunFactory
+    kinds: tuple[str, ...]
+    required_events: tuple[str, ...]
+
+
+LOG_TIER: Final = Tier(
+    "log",
+    "the replicated log and its disks",
+    log_options.LogOptions.draw,
+    LogCluster,
+    log_options.KINDS,
+    log_options.REQUIRED_EVENTS,
+)
+BOARD_TIER: Final = Tier(
+    "board",
+    "all roles with clients",
+    board_options.BoardOptions.draw,
+    BoardCluster,
+    board_options.KINDS,
+    board_options.REQUIRED_EVENTS,
+)
 
 TIERS: Final[Mapping[str, Tier]] = {tier.name: tier for tier in (LOG_TIER, BOARD_TIER)}

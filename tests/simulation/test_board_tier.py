@@ -2,7 +2,8 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.board_tier import BoardCluster, BoardOptions
+from bulletin.simulation.board_tier.cluster import BoardCluster
+from bulletin.simulation.board_tier.options import BoardOptions
 from tests.simulation.seeds import make_seed_test, regressions
 
 SEEDS = range(4)

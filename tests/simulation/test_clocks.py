@@ -14,9 +14,9 @@ SECONDS = 60.0
 class ClockTests(SynchronousTestCase):
     def test_timestamps_are_within_their_bounds_and_clocks_agree(self):
         """Reproduce a failing seed with ``python -m bulletin.simulation.clocks --seeds N:N+1``."""
-        worlds = list(campaign(range(4), 2 * SECONDS))
-        self.assertTrue(any(world.options.lies for world in worlds))
-        self.assertTrue(any(world.counts["outages"] for world in worlds))
+        clusters = list(campaign(range(4), 2 * SECONDS))
+        self.assertTrue(any(cluster.options.lies for cluster in clusters))
+        self.assertTrue(any(cluster.counts["outages"] for cluster in clusters))
 
     def test_same_seed_gives_the_same_run(self):
         first, second = ClockCluster(5, 40.0), ClockCluster(5, 40.0)

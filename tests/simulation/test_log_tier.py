@@ -2,7 +2,10 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.log_tier import LogCluster, LogOptions, RaftServer
+from bulletin.simulation.log_tier.cluster import LogCluster
+from bulletin.simulation.log_tier.liveness import check_recovery
+from bulletin.simulation.log_tier.options import LogOptions
+from bulletin.simulation.log_tier.server import RaftServer
 from tests.simulation.seeds import make_seed_test, regressions
 
 SEEDS = range(16)
@@ -40,7 +43,7 @@ class ScenarioTests(SynchronousTestCase):
 
     def assert_recovers(self, cluster: LogCluster) -> None:
         cluster.repair_all()
-        cluster.check_recovery()
+        check_recovery(cluster)
 
     # Partial partitions, after Howard and Abraham (2020)
 

@@ -38,11 +38,11 @@ class FakeCluster:
 class FakeFaults(NetworkFaults):
     slow_delays = (3.0,)
 
-    def __init__(self, world, seed=1) -> None:
-        super().__init__(world, Random(seed), lambda number: Random(f"{seed} {number}"))
+    def __init__(self, cluster, seed=1) -> None:
+        super().__init__(cluster, Random(seed), lambda number: Random(f"{seed} {number}"))
 
     def _all_nodes(self):
-        return list(self._world.names)
+        return list(self._cluster.names)
 
     def begin(self, kind, mean=1.0) -> None:
         self._schedule(kind, mean)
@@ -54,34 +54,34 @@ class FaultTests(SynchronousTestCase):
 
     def test_each_network_fault_is_injected_and_later_undone(self) -> None:
         for kind in ("split", "isolate", "one_way", "loss", "duplication", "straggling", "slow_network"):
-            world = FakeCluster()
-            FakeFaults(world).begin(kind, mean=10.0)
+            cluster = FakeCluster()
+            FakeFaults(cluster).begin(kind, mean=10.0)
             states = set()
             for tenths in range(1200):
-                world.time.run_until(tenths / 10)
-                states.add(bool(world.network.cut) or world.network.quality != NetworkQuality())
+                cluster.time.run_until(tenths / 10)
+                states.add(bool(cluster.network.cut) or cluster.network.quality != NetworkQuality())
             self.assertEqual(states, {False, True}, kind)
-            self.assertGreater(world.counts[kind], 0)
+            self.assertGreater(cluster.counts[kind], 0)
 
     def test_skipping_one_injection_leaves_the_others_unchanged(self) -> None:
         traces = []
         for skip in ((), (2,)):
-            world = FakeCluster(skip)
-            faults = FakeFaults(world)
+            cluster = FakeCluster(skip)
+            faults = FakeFaults(cluster)
             faults.begin("split")
-            world.time.run_until(10.0)
+            cluster.time.run_until(10.0)
             self.assertGreater(faults.injections, 2)
-            self.assertEqual(world.counts["split"], faults.injections - len(skip))
-            traces.append([step for step in world.steps if step[0] != "fault 2"])
+            self.assertEqual(cluster.counts["split"], faults.injections - len(skip))
+            traces.append([step for step in cluster.steps if step[0] != "fault 2"])
         self.assertEqual(*traces)
 
     def test_stopped_scheduler_neither_injects_nor_undoes_faults(self) -> None:
-        world = FakeCluster()
-        faults = FakeFaults(world)
+        cluster = FakeCluster()
+        faults = FakeFaults(cluster)
         faults.begin("isolate")
-        while not world.network.cut:
-            world.time.step()
+        while not cluster.network.cut:
+            cluster.time.step()
         faults.stop()
-        injections, cut = faults.injections, set(world.network.cut)
-        world.time.run_until(100.0)
-        self.assertEqual((faults.injections, world.network.cut), (injections, cut))
+        injections, cut = faults.injections, set(cluster.network.cut)
+        cluster.time.run_until(100.0)
+        self.assertEqual((faults.injections, cluster.network.cut), (injections, cut))

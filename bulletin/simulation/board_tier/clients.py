@@ -69,7 +69,7 @@ from bulletin.core.wire.requests import (
     Upload,
     Write,
 )
-from bulletin.simulation.faults import FaultTarget
+from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine
 
 USERS: Final = ("ana", "bia", "caio", "duda")
@@ -171,7 +171,7 @@ class ClientCluster(FaultTarget, Protocol):
 
     def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None: ...
 
-    def shown(self, stream: Stream, post: Published) -> None:
+    def on_delivered(self, stream: Stream, post: Published) -> None:
         """Report a post that was delivered to a reader."""
 
 
@@ -181,10 +181,10 @@ class SimulatedClient(Machine):
     :param loops: the maximum number of pending requests.
     """
 
-    _world: ClientCluster
+    _cluster: ClientCluster
 
-    def __init__(self, world: ClientCluster, number: int, rng: Random, loops: int) -> None:
-        super().__init__(world, number, rng)
+    def __init__(self, cluster: ClientCluster, number: int, rng: Random, loops: int) -> None:
+        super().__init__(cluster, number, rng)
         self.rng: Final = rng
         self.loops = loops
         self.caller: Caller
@@ -202,10 +202,10 @@ class SimulatedClient(Machine):
         """The upload in progress. Its steps follow in quick succession, so that a file is read right after it is posted."""
 
     def _begin(self) -> None:
-        world = self._world
+        cluster = self._cluster
         session = self.rng.randbytes(8).hex()
-        self.caller = Caller(session, len(world.brokers), 5.0, world.now, self._send)
-        self.reader = Reader(self.caller, world.now, self._on_stream_event)
+        self.caller = Caller(session, len(cluster.brokers), 5.0, cluster.now, self._send)
+        self.reader = Reader(self.caller, cluster.now, self._on_stream_event)
         retries, self.pending = self.pending, {}
         for call in retries.values():  # a client retries its pending writes after a crash
             if isinstance(call.request, Write):
@@ -232,18 +232,18 @@ class SimulatedClient(Machine):
         self.later(TICK_SECONDS, self._tick)
 
     def _send(self, broker: int, body: bytes) -> None:
-        self._world.send(self, self._world.brokers[broker], body)
+        self._cluster.send(self, self._cluster.brokers[broker], body)
 
     def received(self, sender: Machine, *parts: bytes) -> None:
         if len(parts) == 2:
             self.reader.publication(*parts)
             return
         (body,) = parts
-        index = self._world.reply_indexes.get(body)
+        index = self._cluster.reply_indexes.get(body)
         call = None if index is None else self.pending.get(replies.read(body).heading.id or "")
         if call is not None and call.index is None:
             call.index = index  # only the first reply counts
-        self.caller.receive(self._world.brokers.index(sender), [body])
+        self.caller.receive(self._cluster.brokers.index(sender), [body])
 
     # Calls
 
@@ -262,8 +262,8 @@ class SimulatedClient(Machine):
         """
         id_ = self.caller.next_id() if id_ is None else id_
         proofs = frozenset({Proof.TOKEN if token else Proof.OPEN})
-        call = Call(id_, request, self._world.time.now, token, reader, proofs)
-        self._world.calls.append(call)
+        call = Call(id_, request, self._cluster.time.now, token, reader, proofs)
+        self._cluster.calls.append(call)
         self.pending[id_] = call
         self.caller.call(request, partial(self._on_finished, call, on_done), id=id_, token=token)
         return call
@@ -271,19 +271,19 @@ class SimulatedClient(Machine):
     def administer(self, server: Any, request: Write) -> Call:
         """Send a request to a server as its local administrator. If the server crashes, no reply comes."""
         id_ = self.caller.next_id()
-        call = Call(id_, request, self._world.time.now, proofs=frozenset({Proof.ADMINISTRATOR}))
-        self._world.calls.append(call)
+        call = Call(id_, request, self._cluster.time.now, proofs=frozenset({Proof.ADMINISTRATOR}))
+        self._cluster.calls.append(call)
 
         def on_reply(body: bytes) -> None:
-            call.returned, call.outcome = self._world.time.now, replies.read(body).result
+            call.returned, call.outcome = self._cluster.time.now, replies.read(body).result
 
-        body = requests.write(request, clock=0, timestamp=self._world.now().wall, id=id_)
+        body = requests.write(request, clock=0, timestamp=self._cluster.now().wall, id=id_)
         if server.runs:
             server.later(0, lambda: server.core.ask(body, on_reply))
         return call
 
     def _on_finished(self, call: Call, on_done: Callable[[], object], finished: Finished) -> None:
-        call.returned, call.outcome = self._world.time.now, finished.outcome
+        call.returned, call.outcome = self._cluster.time.now, finished.outcome
         request, outcome = call.request, call.outcome
         assert not isinstance(outcome, Refusal) or outcome.code is not Code.MALFORMED, (
             f"S9: {request} was refused as malformed"
@@ -292,7 +292,7 @@ class SimulatedClient(Machine):
             case LoggedIn(token=token) if token and isinstance(request, Enter):
                 if request.user == PASSWORD_USERS[0] and not self._tokens:
                     administrator = Set("", ADMINISTRATOR, "", request.user, value=True)
-                    self.administer(self.rng.choice(self._world.servers), administrator)
+                    self.administer(self.rng.choice(self._cluster.servers), administrator)
                 self._tokens[request.user] = token
             case Refusal(code=Code.NOT_AUTHORIZED) if call.token:
                 self._tokens.pop(call.reader, None)
@@ -303,7 +303,7 @@ class SimulatedClient(Machine):
                     self._files[file.id].posted = True
         del self.pending[call.id]
         self.completed.append(call)
-        self._world.count_event("calls")
+        self._cluster.count_event("calls")
         on_done()
 
     def _on_stream_event(self, event: Event) -> None:
@@ -315,21 +315,21 @@ class SimulatedClient(Machine):
                     f"S14: a reader got post {post.seq} of {stream.name} after post {cursor}"
                 )
                 self.cursors[stream] = post.seq
-                self._world.shown(stream, post)
+                self._cluster.on_delivered(stream, post)
             case WasReset(stream, cursor, head):
                 raise AssertionError(f"S14: {stream.name} went back from {cursor} to {head}")
 
     # Workload
 
     def _schedule_request(self) -> None:
-        pause = self.rng.choice(self._world.options.pauses) * self.rng.random()
+        pause = self.rng.choice(self._cluster.options.pauses) * self.rng.random()
         self.later(pause, self._send_random_request)
 
     def _send_random_request(self) -> None:
-        if not self._world.is_load_running:
+        if not self._cluster.is_load_running:
             return
         if self.rng.random() < 0.03:
-            self.administer(self.rng.choice(self._world.servers), self._admin_setting())
+            self.administer(self.rng.choice(self._cluster.servers), self._admin_setting())
         if self._file is not None and self.rng.random() < 0.6:
             request, id_ = self._next_file_request(self._file), None
         else:
@@ -477,7 +477,12 @@ class SimulatedClient(Machine):
                 # Search one channel only: a global search may see permissions that are newer than its posts,
                 # whereas the model has a single state for both.
                 return Search(
-                    self._level(), user, f"client{rng.choice(self._world.clients).number}", channel, None, 50
+                    self._level(),
+                    user,
+                    f"client{rng.choice(self._cluster.clients).number}",
+                    channel,
+                    None,
+                    50,
                 )
             case 8 | 9:
                 return ShowSettings(self._level(), user, rng.choice(("", channel)))

@@ -7,15 +7,41 @@ from collections.abc import Callable
 from random import Random
 from typing import Protocol
 
-from bulletin.simulation.tier import Options
 from bulletin.simulation.time import SimulatedTime
+
+
+class RunOptions(Protocol):
+    """The options of a run, derived from its seed or given on the command line.
+
+    An implementation is an attrs class whose ``str`` summarizes the options.
+    """
+
+    @property
+    def servers(self) -> int:
+        """The number of servers."""
+
+    @property
+    def clients(self) -> int:
+        """The number of clients."""
+
+    @property
+    def seconds(self) -> float:
+        """How long faults are injected, in simulated seconds."""
+
+    @property
+    def faults(self) -> tuple[tuple[str, float], ...]:
+        """The fault kinds, each with the mean seconds between two injections."""
+
+    @property
+    def skip(self) -> frozenset[int]:
+        """The sequence numbers of injections to leave out, counted from 1."""
 
 
 class FaultTarget(Protocol):
     """The simulated cluster, as the fault scheduler sees it."""
 
     @property
-    def options(self) -> Options: ...
+    def options(self) -> RunOptions: ...
 
     @property
     def time(self) -> SimulatedTime: ...
@@ -30,15 +56,15 @@ class FaultTarget(Protocol):
 class FaultScheduler:
     """The base class of all tiers' fault injectors.
 
-    :param world: the cluster to inject faults into.
+    :param cluster: the cluster to inject faults into.
     :param timing_rng: the random generator for the times of injections.
     :param rng_for: returns the random generator for an injection, given its sequence number.
     """
 
-    _world: FaultTarget
+    _cluster: FaultTarget
 
-    def __init__(self, world: FaultTarget, timing_rng: Random, rng_for: Callable[[int], Random]) -> None:
-        self._world = world
+    def __init__(self, cluster: FaultTarget, timing_rng: Random, rng_for: Callable[[int], Random]) -> None:
+        self._cluster = cluster
         self._timing_rng = timing_rng
         self._rng_for = rng_for
         self._rng = timing_rng
@@ -62,16 +88,16 @@ class FaultScheduler:
                 self._inject(kind)
                 self._schedule(kind, mean)
 
-        self._world.time.after(self._timing_rng.expovariate(1 / mean), inject)
+        self._cluster.time.after(self._timing_rng.expovariate(1 / mean), inject)
 
     def _inject(self, kind: str) -> None:
         self.injections += 1
-        world, number = self._world, self.injections
-        if number not in world.options.skip:
+        cluster, number = self._cluster, self.injections
+        if number not in cluster.options.skip:
             self._rng = self._rng_for(number)
-            world.step(f"fault {number}", kind)
+            cluster.step(f"fault {number}", kind)
             getattr(self, f"_{kind}")()
-            world.count_event(kind)
+            cluster.count_event(kind)
 
     def _undo_later(self, action: Callable[[], object], longest: float | None = None) -> None:
         """Undo a fault after a random delay, unless :meth:`stop` is called first.
@@ -84,4 +110,4 @@ class FaultScheduler:
                 action()
 
         most = self._rng.choice((0.05, 0.4, 1.0, 2.0)) if longest is None else longest
-        self._world.time.after(most * self._rng.random(), end)
+        self._cluster.time.after(most * self._rng.random(), end)

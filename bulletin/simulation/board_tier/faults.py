@@ -1,0 +1,54 @@
+"""The faults that the board tier injects in addition to machine and network faults."""
+
+from collections.abc import Sequence
+from functools import partial
+from random import Random
+from typing import TYPE_CHECKING
+
+from bulletin.simulation.board_tier.roles import SimulatedServer
+from bulletin.simulation.machine_faults import MachineFaults
+
+if TYPE_CHECKING:
+    from bulletin.simulation.board_tier.cluster import BoardCluster
+
+
+class BoardFaults(MachineFaults):
+    """Injects the faults of the board tier."""
+
+    slow_delays = (0.02, 0.2)
+    _cluster: "BoardCluster"
+
+    def __init__(self, board: "BoardCluster", rng: Random) -> None:
+        super().__init__(board, rng, lambda _number: rng)
+
+    def begin(self) -> None:
+        for kind, mean in self._cluster.options.faults:
+            self._schedule(kind, mean)
+
+    def machines(self) -> Sequence[SimulatedServer]:
+        return self._cluster.servers
+
+    def leader(self) -> SimulatedServer | None:
+        return self._cluster.leader()
+
+    def _all_nodes(self) -> list[int]:
+        return [machine.number for machine in self._cluster.machines]
+
+    def _restart(self) -> None:
+        """Kill a broker, the reference or a client."""
+        self._fail(
+            self._rng.choice([one for one in self._cluster.machines if not isinstance(one, SimulatedServer)])
+        )
+
+    def _outage(self) -> None:
+        """Keep one server down long enough that it may need a snapshot."""
+        if all(server.runs for server in self._cluster.servers):
+            victim = self._victim()
+            victim.crash(power=False)
+            self._cluster.time.after(2.0, partial(self._undo_later, victim.start))
+
+    def _full_disk(self) -> None:
+        victim = self._rng.choice(self._cluster.servers)
+        if victim.runs:
+            victim.core.measured(0, 0)
+            self._undo_later(lambda: victim.core.measured(2**40, 0))

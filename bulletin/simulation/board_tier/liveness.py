@@ -1,0 +1,111 @@
+"""The liveness checks of the board tier, which run after the faults have stopped."""
+
+from collections.abc import Collection
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.settings import POLICY, PRIVATE
+from bulletin.core.client.caller import Unreachable
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.log.membership import Roster
+from bulletin.core.wire.replies import LoggedIn
+from bulletin.core.wire.requests import ListChannels, Login, ReadLevel, Set
+from bulletin.simulation.board_tier.clients import CHANNELS
+from bulletin.simulation.board_tier.roles import SimulatedServer
+from bulletin.simulation.quorum import minimal_quorum
+
+if TYPE_CHECKING:
+    from bulletin.simulation.board_tier.cluster import BoardCluster
+
+
+_OUTAGE_CODES: Final = frozenset(
+    (Code.NO_LEADER, Code.NO_SERVERS, Code.TIMED_OUT, Code.OVERLOADED, Code.DISK_FULL)
+)
+
+
+def check_quorum(cluster: "BoardCluster", initial_members: Roster) -> bool:
+    """Check that a minimal quorum of intact servers serves clients while the rest stay down.
+
+    Return False if there is no such quorum.
+    """
+    intact = [server for server in cluster.servers if not server.log_files.is_corrupt]
+    running = [server.disk.member for server in intact if server.runs]
+    stopped = [server.disk.member for server in intact if not server.runs]
+    members = minimal_quorum(running, stopped, [initial_members], cluster.rng)
+    if members is None:
+        return False
+    quorum = [server for server in cluster.servers if server.disk.member in members]
+    for server in cluster.servers:
+        if server.runs and server not in quorum:
+            server.crash(power=cluster.rng.random() < 0.5)
+    cluster.repair([*quorum, *cluster.machines[len(cluster.servers) :]])
+    cluster.time.run_until(max(cluster.time.now, *(server.disk_idle_at for server in quorum)))
+    cluster.wait_until(partial(_is_serving, quorum), 30.0, "L1: a quorum did not become ready")
+    for request, message in (
+        (Login("quorum"), "L2: a quorum accepted no write"),
+        (ListChannels(ReadLevel.LINEARIZABLE), "L5: a quorum answered no read"),
+    ):
+        _wait_for_answer(cluster, request, message)
+    return True
+
+
+def _is_serving(servers: Collection[SimulatedServer]) -> bool:
+    return any(server.leads for server in servers) and not any(one.core.impediment() for one in servers)
+
+
+def _wait_for_answer(cluster: "BoardCluster", request: Login | ListChannels, message: str) -> None:
+    """Retry a request until it is answered. A refusal on grounds of policy counts as an answer."""
+    until = cluster.time.now + 15.0
+    while True:
+        call = cluster.auditor.ask(request)
+        cluster.wait_until(partial(getattr, call, "outcome"), 15.0, message)
+        outcome = call.outcome
+        if not (
+            isinstance(outcome, Unreachable)
+            or (isinstance(outcome, Refusal) and outcome.code in _OUTAGE_CODES)
+        ):
+            return
+        assert cluster.time.now < until, message
+
+
+def check_recovery(cluster: "BoardCluster") -> None:
+    """Check that the repaired cluster completes all calls, converges and delivers all posts."""
+    # Wait for stalled disks first: one could still depose its leader after all servers are ready.
+    cluster.time.run_until(max(cluster.time.now, *(server.disk_idle_at for server in cluster.servers)))
+    cluster.wait_until(cluster.is_ready, 30.0, "L1: not all servers became ready")
+    cluster.is_load_running = False
+    cluster.wait_until(
+        lambda: not any(client.pending for client in cluster.clients),
+        20.0,
+        "L5: a call never completed",
+    )
+    # Lift all access restrictions, so that the probe and the readers are not refused.
+    changes = [Set("", POLICY, "", "", None), *(Set("", PRIVATE, name, "", None) for name in CHANNELS)]
+    opened = [cluster.auditor.administer(cluster.servers[0], change) for change in changes]
+    cluster.wait_until(lambda: all(call.outcome for call in opened), 6.0, "L5: an admin request got no reply")
+    probe = cluster.auditor.ask(Login("sonda"))
+    cluster.wait_until(lambda: probe.outcome, 6.0, "L5: the probe got no reply")
+    assert isinstance(probe.outcome, LoggedIn), f"L2: the probe failed: {probe.outcome}"
+    cluster.wait_until(partial(_has_converged, cluster), 20.0, "L3: the servers did not converge")
+    cluster.wait_until(partial(_have_readers_caught_up, cluster), 30.0, "S14: a reader did not catch up")
+
+
+def _has_converged(cluster: "BoardCluster") -> bool:
+    return len({(server.core.applied, server.core.written) for server in cluster.servers}) == 1
+
+
+def _heads(cluster: "BoardCluster") -> dict[str, int]:
+    board = cluster.servers[0].core.board
+    return {
+        head.name: head.seq for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)
+    }
+
+
+def _have_readers_caught_up(cluster: "BoardCluster") -> bool:
+    heads = _heads(cluster)
+    return all(
+        cursor >= heads.get(stream.name, 0) or client.reader.streams[stream].refused
+        for client in cluster.clients
+        for stream, cursor in client.cursors.items()
+    )

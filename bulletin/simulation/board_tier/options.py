@@ -1,0 +1,76 @@
+"""The options of a board-tier run, and how a seed determines them."""
+
+from random import Random
+from typing import Final
+
+import attrs
+
+from bulletin.simulation.machine import ROUND_TRIPS_SECONDS
+from bulletin.simulation.machine_faults import MachineFaults
+
+KINDS: Final = tuple(
+    kind
+    for kind in (*MachineFaults.KINDS, "restart", "full_disk", "outage")
+    if kind not in {"duplication", "straggling"}
+)
+"""The fault kinds of this tier. Duplicates and stragglers are left out, since connections are ordered."""
+
+
+SNAPSHOTS_SHARE: Final = 0.2
+"""The share of runs that exercise snapshots: short logs, and few faults besides "outage".
+
+Under many faults, logs grow too slowly to be trimmed.
+"""
+
+REQUIRED_EVENTS: Final = ("calls", "reads", "delivered", "copied", "resent", "damage_found")
+"""Events that must occur in a campaign."""
+
+
+@attrs.frozen
+class BoardOptions:
+    """The parameters of a board-tier run.
+
+    :param servers: the number of initial members.
+    :param faults: the fault kinds, each with the mean seconds between two injections.
+    :param seconds: how long faults are injected.
+    :param clients: the number of clients.
+    :param loops: the maximum number of pending requests per client.
+    :param pauses: upper bounds for a client's think time, in seconds; each request picks one.
+    :param retained: the number of log entries that a server keeps.
+    :param round_trip: the round-trip time between two servers, in seconds.
+    :param skip: the sequence numbers of injections to leave out.
+    """
+
+    servers: int
+    faults: tuple[tuple[str, float], ...]
+    seconds: float
+    clients: int
+    brokers: int = 2
+    loops: int = 3
+    pauses: tuple[float, ...] = (0.0, 0.05)
+    retained: int = 65_536
+    round_trip: float = 0.0
+    skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
+
+    @classmethod
+    def draw(cls, seed: int) -> "BoardOptions":
+        """Derive random options from a seed."""
+        rng = Random(seed)
+        share = rng.choice((0.1, 0.3, 0.6))
+        pause = rng.choice((0.5, 1.0, 3.0))
+        options = cls(
+            servers=rng.choice((1, 2, 3, 3, 3, 3, 5)),
+            faults=tuple((kind, pause) for kind in KINDS if rng.random() < share),
+            seconds=rng.uniform(3.0, 10.0),
+            clients=rng.choice((1, 3)),
+            brokers=rng.choice((1, 2)),
+            retained=rng.choice((1, 50, 65_536)),
+            round_trip=rng.choice(ROUND_TRIPS_SECONDS),
+        )
+        if rng.random() < SNAPSHOTS_SHARE:
+            return attrs.evolve(options, faults=(("outage", 1.0), *options.faults[:1]), retained=1)
+        return options
+
+    def __str__(self) -> str:
+        faults = " ".join(f"{kind}/{mean}s" for kind, mean in self.faults) or "none"
+        return f"{self.servers} servers, {self.clients} clients, {self.seconds:.1f} s, faults: {faults}"

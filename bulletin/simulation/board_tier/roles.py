@@ -1,0 +1,313 @@
+"""The servers, brokers and reference of the board tier, each on a simulated machine."""
+
+from collections.abc import Callable, Iterable
+from functools import partial
+from random import Random
+from typing import TYPE_CHECKING, Any, Final
+
+from bulletin.core.board.history import Page, PageQuery, SearchQuery
+from bulletin.core.broker import Dispatcher, Envelope
+from bulletin.core.clocks import LamportClock
+from bulletin.core.errors import Refusal
+from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.log.interface import Entry
+from bulletin.core.raft.journal import JournalDamaged
+from bulletin.core.raft.node import TICK_SECONDS
+from bulletin.core.reference.coordinator import Coordinator
+from bulletin.core.reference.registration import Record
+from bulletin.core.server.requests import Request
+from bulletin.core.server.server import Server as Core, ServerSettings
+from bulletin.core.store.interface import Opened, StoreError
+from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
+from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
+from bulletin.core.wire.replies import Result
+from bulletin.core.wire.requests import Query
+from bulletin.simulation.disk import SimulatedFiles
+from bulletin.simulation.machine import Machine, ServerMachine
+from bulletin.simulation.store import SimulatedDisk, SimulatedStore
+
+if TYPE_CHECKING:
+    from bulletin.simulation.board_tier.cluster import BoardCluster
+
+
+BROKER_TICK_SECONDS: Final = 0.05
+
+REFERENCE_TICK_SECONDS: Final = 1.0
+
+
+class RecordingStore(SimulatedStore):
+    """A store that records the last log index that a page reflects."""
+
+    read_at = 0
+
+    def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
+        super().page(query, partial(self._read, self.written, done))
+
+    def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
+        super().search(query, partial(self._read, self.written, done))
+
+    def _read(self, index: int, done: Callable[[Page], object], page: Page) -> None:
+        self.read_at = index
+        done(page)
+
+
+class InstrumentedServer(Core):
+    """The production server, instrumented to report applied entries and the log index of each read."""
+
+    def __init__(
+        self, cluster: "BoardCluster", store: RecordingStore, *arguments: Any, **options: Any
+    ) -> None:
+        self._cluster = cluster
+        self._read_at: dict[bytes, int] = {}
+        """The last log index that each request's page reflects."""
+        self._refused_at: dict[bytes, int] = {}
+        """The log index at which a request was refused after its page was read.
+
+        The next turn may apply more entries before it sends the reply.
+        """
+        self._recording_store = store
+        super().__init__(arguments[0], store, *arguments[1:], **options)
+
+    def _input(self, function: Callable[..., object], *arguments: Any) -> None:
+        if self.is_empty or function != self.reads.page_read:
+            super()._input(function, *arguments)
+            return
+        request = arguments[0].request
+        self._read_at[request.id] = self._recording_store.read_at
+        super()._input(function, *arguments)
+        if any(one is request and isinstance(result, Refusal) for one, result in self._finished):
+            self._refused_at[request.id] = self.applied
+
+    def _apply_commands(self, entry: Entry) -> int:
+        self._cluster.safety.check_applied(entry)
+        return super()._apply_commands(entry)
+
+    def _installed(self, opened: Opened) -> None:
+        self._cluster.count_event("copied")
+        super()._installed(opened)
+
+    def _answer(self, request: Request, result: Result | Refusal) -> None:
+        if isinstance(request.asked, Query):
+            page_at = self._read_at.pop(request.id, self.applied)
+            refused_at = self._refused_at.pop(request.id, self.applied)
+            self._cluster.read_at[request.id] = refused_at if isinstance(result, Refusal) else page_at
+        super()._answer(request, result)
+
+
+class SimulatedServer(ServerMachine):
+    """A simulated machine that runs a server."""
+
+    _cluster: "BoardCluster"
+
+    def __init__(self, cluster: "BoardCluster", number: int, rng: Random) -> None:
+        super().__init__(cluster, number, rng)
+        self.name = f"s{number}"
+        self.endpoint = f"tcp://127.0.0.1:{number + 1}"
+        self.disk = SimulatedDisk(rng.randbytes(16))
+        self.core: InstrumentedServer
+
+    def _begin(self) -> None:
+        cluster = self._cluster
+        self._peer_endpoints: dict[bytes, str] = {}
+        store = self._store = RecordingStore(self.disk, self.after_disk)
+        try:
+            opened = store.open()
+        except (JournalDamaged, StoreError) as error:
+            self._replace_disk(error)
+            self._begin()
+            return
+        options = cluster.options
+        settings = ServerSettings(
+            self.name,
+            self.endpoint,
+            options.servers,
+            options.brokers,
+            retained=options.retained,
+            retain_seconds=0.5 if options.retained < 65_536 else RETAIN_SECONDS,
+            look_seconds=1.0,
+        )
+        self.core = InstrumentedServer(
+            cluster,
+            store,
+            settings,
+            opened,
+            rng=self._rng,
+            soon=self._soon,
+            now=cluster.now,
+            voice=self,
+            links=self,
+        )
+        self._notify_peers(cluster.servers, is_up=True)
+        self._tick()
+
+    def _replace_disk(self, reason: object) -> None:
+        """Restart as a new, empty server, as the real store does after corruption."""
+        assert self.log_files.is_corrupt, f"S15: a torn write was mistaken for corruption: {reason}"
+        self._cluster.count_event("damage_found")
+        self.disk = SimulatedDisk(self._rng.randbytes(16))
+
+    @property
+    def log_files(self) -> SimulatedFiles:
+        return self.disk.files
+
+    def link_changed(self, peer: "SimulatedServer", is_up: bool) -> None:
+        self.core.link_changed(peer.disk.member, is_up)
+
+    def _tick(self) -> None:
+        self.core.tick()
+        self.later(TICK_SECONDS, self._tick)
+
+    def _soon(self, turn: Callable[[], None]) -> Callable[[], object]:
+        self.later(0.0003 * self._rng.random(), self._turn, turn)
+        return lambda: None
+
+    def _turn(self, turn: Callable[[], None]) -> None:
+        turn()
+        if self.runs:
+            self._cluster.safety.check_turn(self)
+
+    def _ended(self) -> None:
+        self._notify_peers(self._cluster.servers, is_up=False)
+
+    def _lose_power(self) -> None:
+        self.disk.lose_power(self._rng)
+
+    @property
+    def leads(self) -> bool:
+        """Whether this server considers itself the leader."""
+        return self.runs and not self.core.is_empty and self.core.log.leads
+
+    def received(self, sender: Machine, *parts: bytes) -> None:
+        match sender:
+            case SimulatedServer():
+                self.core.from_peer(list(parts))
+            case SimulatedBroker():
+                self.core.from_broker(self._cluster.brokers.index(sender), list(parts))
+            case _:
+                self.core.from_reference(list(parts))
+
+    # Operator log
+
+    def say(self, text: str, *, urgent: bool) -> None:  # noqa: ARG002 - only real logs use it
+        self._cluster.step(self.name, text)
+
+    def malformed(self, whose: str) -> None:
+        assert self.log_files.is_corrupt, f"received a malformed message from {whose}"
+
+    def broken(self) -> None:
+        raise  # noqa: PLE0704 - called while the exception is being handled
+
+    def stop(self, reason: str) -> None:
+        assert self._store.distrusted is not None, f"fail-stop: {self.name} stopped: {reason}"
+        self.crash(power=False)
+        self._replace_disk(reason)
+
+    # Transport
+
+    def reach(self, peers: Iterable[Any]) -> None:
+        for peer in peers:
+            self._peer_endpoints[peer.member] = peer.endpoint
+
+    def to_peers(self, frames: Iterable[Any]) -> None:
+        for frame in frames:
+            endpoint = self._peer_endpoints.get(frame.receiver)
+            for server in self._cluster.servers:
+                if server.endpoint == endpoint:
+                    self._cluster.send(self, server, peer_wire.encode(frame))
+
+    def to_brokers(self, messages: Iterable[Any]) -> None:
+        for number, message in messages:
+            if isinstance(message, broker_wire.Replies):
+                for reply in message.replies:
+                    index = self._cluster.read_at.pop(reply.id, None)
+                    if index is not None and reply.result != broker_wire.LATER:
+                        self._cluster.reply_indexes[reply.body] = index
+            self._cluster.send(self, self._cluster.brokers[number], broker_wire.TO_BROKER.encode(message))
+
+    def to_reference(self, requests: Iterable[Any]) -> None:
+        for addressed in requests:
+            self._cluster.send(self, self._cluster.reference, reference_wire.encode(addressed))
+
+    def publish(self, publications: Iterable[tuple[bytes, bytes]]) -> None:
+        for topic, body in publications:
+            for client in self._cluster.clients:
+                if topic == HEADS_TOPIC or topic in {topic_of(stream.name) for stream in client.cursors}:
+                    self._cluster.send(self, client, topic, body)
+
+
+class SimulatedBroker(Machine):
+    """A simulated machine that runs a broker."""
+
+    _cluster: "BoardCluster"
+
+    def _begin(self) -> None:
+        self.core = Dispatcher(self._rng.randbytes(8), self._cluster.now(), self._to_server, self._to_client)
+        self._tick()
+
+    def _tick(self) -> None:
+        self.core.tick(self._cluster.now())
+        self.core.turn_ended()
+        self.later(BROKER_TICK_SECONDS, self._tick)
+
+    def _ended(self) -> None:
+        pass
+
+    def _lose_power(self) -> None:
+        pass
+
+    def received(self, sender: Machine, *parts: bytes) -> None:
+        identity = f"{sender.number} {sender.incarnation}".encode()
+        if isinstance(sender, SimulatedServer):
+            self.core.server(identity, parts[0], self._cluster.now())
+        else:
+            self.core.client((identity,), parts, self._cluster.now())
+        self.core.turn_ended()
+
+    def _connected_machine(self, identity: bytes) -> Machine | None:
+        """Return the machine at the other end of a connection, or None if its process has ended."""
+        number, incarnation = map(int, identity.split())
+        machine = self._cluster.machines[number]
+        return machine if machine.incarnation == incarnation and machine.runs else None
+
+    def _to_server(self, identity: bytes, frame: bytes) -> bool:
+        server = self._connected_machine(identity)
+        if server is not None:
+            self._cluster.send(self, server, frame)
+        return server is not None
+
+    def _to_client(self, envelope: Envelope, body: bytes) -> None:
+        client = self._connected_machine(envelope[0])
+        if client is not None:
+            self._cluster.send(self, client, body)
+
+
+class SimulatedReference(Machine):
+    """A simulated machine that runs the reference."""
+
+    _cluster: "BoardCluster"
+    _record = Record((), None, None)
+
+    def _begin(self) -> None:
+        self.core = Coordinator(self._record, LamportClock(), self._rng, self._cluster.now())
+        self._tick()
+
+    def _tick(self) -> None:
+        self.core.tick(self._cluster.now())
+        self._turn()
+        self.later(REFERENCE_TICK_SECONDS, self._tick)
+
+    def _ended(self) -> None:
+        pass
+
+    def _lose_power(self) -> None:
+        pass
+
+    def received(self, sender: Machine, *parts: bytes) -> None:
+        self.core.receive((str(sender.number).encode(),), list(parts), self._cluster.now())
+        self._turn()
+
+    def _turn(self) -> None:
+        ready = self.core.ready(self._cluster.now())
+        self._record = ready.record or self._record
+        for (number,), frame in ready.replies:
+            self._cluster.send(self, self._cluster.machines[int(number)], frame)

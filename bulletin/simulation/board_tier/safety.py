@@ -1,0 +1,122 @@
+"""The safety checks of the board tier.
+
+Replies to clients are checked against a replay of the committed log (:mod:`bulletin.linearizability.log_order`).
+"""
+
+import math
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+import attrs
+
+from bulletin.core.board.commands import OperationId, Scope, decode
+from bulletin.core.client.caller import Unreachable
+from bulletin.core.client.streams import Stream
+from bulletin.core.errors import Refusal
+from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
+from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.wire.publications import Published
+from bulletin.core.wire.requests import Query
+from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
+from bulletin.simulation.board_tier.clients import Call
+from bulletin.simulation.board_tier.roles import SimulatedServer
+
+if TYPE_CHECKING:
+    from bulletin.simulation.board_tier.cluster import BoardCluster
+
+
+class BoardSafety:
+    """Checks that servers agree with each other, and that clients get correct replies."""
+
+    def __init__(self, cluster: "BoardCluster") -> None:
+        self._cluster = cluster
+        self._entries: dict[int, Entry] = {}
+        self._digests: dict[int, bytes] = {}
+        """The digest of the state machine after each log index."""
+        self._delivered_ids: dict[tuple[Stream, int], str] = {}
+
+    def check_applied(self, entry: Entry) -> None:
+        known = self._entries.setdefault(entry.index, entry)
+        same = (known.term, known.kind, known.body) == (entry.term, entry.kind, entry.body)
+        assert same, f"S4: servers applied different entries at index {entry.index}"
+
+    def check_turn(self, server: SimulatedServer) -> None:
+        core = server.core
+        if not core.is_empty:
+            digest = core.board.marks().digest
+            assert self._digests.setdefault(core.applied, digest) == digest, (
+                f"S5: servers have different states at index {core.applied}"
+            )
+
+    def check_delivered(self, stream: Stream, post: Published) -> None:
+        """Check that all readers get the same post for a sequence number."""
+        assert self._delivered_ids.setdefault((stream, post.seq), post.id) == post.id, (
+            "S14: readers got different posts for one sequence number"
+        )
+        self._cluster.count_event("delivered")
+
+    def check_history(self, document: FoundingDocument) -> None:
+        """Check every reply that clients got against a replay of the committed log."""
+        log = [
+            (position_of(index, place), decode(command))
+            for index, entry in sorted(self._entries.items())
+            if entry.kind is EntryKind.OPERATIONS
+            for place, command in enumerate(decode_batch(entry.body), 1)
+        ]
+        reads = [
+            ReadCall(
+                call.request,
+                call.invoked,
+                call.returned,
+                call.outcome,
+                position_of(call.index + 1, 0),
+                call.reader,
+                call.token,
+            )
+            for call in self._cluster.calls
+            if isinstance(call.request, Query)
+            and call.index is not None
+            and not isinstance(call.outcome, Unreachable | None)
+        ]
+        self._cluster.count_event("reads", len(reads))
+        self._cluster.count_event("resent", sum(client.caller.resent for client in self._cluster.clients))
+        anomalies = check_log_order(
+            log,
+            _merge_writes(self._cluster.calls),
+            reads,
+            users_max=document.users_max,
+            channels_max=document.channels_max,
+        )
+        assert not anomalies, f"S9: {'; '.join(map(str, anomalies[:3]))}"
+
+
+def _merge_writes(calls: Iterable[Call]) -> list[WriteCall]:
+    """Merge the calls of each operation, since clients share some operations and retry after a crash."""
+    merged: dict[tuple[str, str, str], WriteCall] = {}
+    for call in calls:
+        request = call.request
+        if isinstance(request, Query):
+            continue
+        key = request.user, call.id, repr(request)
+        known = merged.get(key)
+        outcome = None if isinstance(call.outcome, Unreachable) else call.outcome
+        if isinstance(outcome, Refusal) and not outcome.definite:
+            outcome = None
+        new = WriteCall(
+            OperationId(Scope.USER, request.user, call.id),
+            request,
+            call.invoked,
+            call.returned if outcome is not None else math.inf,
+            outcome,
+            call.proofs,
+        )
+        merged[key] = new if known is None else _merge(known, new)
+    return list(merged.values())
+
+
+def _merge(one: WriteCall, other: WriteCall) -> WriteCall:
+    """Merge two calls of one operation. A success wins; a refusal counts only if both were refused."""
+    first, second = sorted((one, other), key=lambda call: (isinstance(call.answer, Refusal), call.returned))
+    if first.answer is None and not isinstance(second.answer, Refusal):
+        first = second
+    return attrs.evolve(first, invoked=min(one.invoked, other.invoked), proofs=one.proofs | other.proofs)

@@ -1,0 +1,218 @@
+"""The cluster of the log tier: its servers, clients and operator, and the phases of a run."""
+
+from collections.abc import Callable
+from functools import partial
+from random import Random
+from typing import Any
+from unittest.mock import patch
+
+from bulletin.core.log.interface import Entry, EntryKind, encode_batch
+from bulletin.core.log.membership import FOUNDING_INDEX, Roster
+from bulletin.core.raft import leader as leaders
+from bulletin.simulation.log_tier.faults import LogFaults
+from bulletin.simulation.log_tier.liveness import check_quorum, check_recovery
+from bulletin.simulation.log_tier.options import LogOptions
+from bulletin.simulation.log_tier.safety import LogSafety
+from bulletin.simulation.log_tier.server import RaftServer, Sent
+from bulletin.simulation.network import Network
+from bulletin.simulation.run import Run
+
+
+class LogCluster(Run):
+    """One run of the log tier: Raft nodes, clients and a simulated operator.
+
+    :param seed: determines every random choice.
+    :param options: overrides the options derived from the seed.
+    """
+
+    faults: LogFaults
+
+    def __init__(self, seed: int, options: LogOptions | None = None, *, trace: bool = False) -> None:
+        super().__init__(trace=trace)
+        self._seeds = Random(seed)
+        self.options = options or LogOptions.draw(seed)
+        self.network: Network[int, Sent] = Network(self.time, Random(self._seeds.random()), self.deliver)
+        self.servers: list[RaftServer] = []
+        self.by_member: dict[bytes, RaftServer] = {}
+        self.initial_members = Roster(())
+        self.network.latency = lambda _link: self.options.round_trip / 2 / self.options.pace
+        self.is_restoring = False
+        """Whether a server runs from a stale backup and may not have heard from the leader yet."""
+        self.is_replacing = True
+        """Whether the operator is replacing lost servers."""
+        self._replacements: dict[RaftServer, RaftServer] = {}
+        """The replacement for each lost server."""
+        self.memberships: list[tuple[int, Roster]] = []
+        """The last applied membership and all those proposed since, each with its log index."""
+        self._proposed: dict[tuple[int, Any], bytes] = {}
+        """The operations that clients are waiting for, by server and ticket."""
+        self._proposal_count = 0
+        self.safety = LogSafety(self)
+        self.acknowledged: dict[bytes, int] = {}
+        initial_members = [RaftServer(self, number, Random(0)).seat for number in range(self.options.servers)]
+        self.initial_members = Roster(tuple(initial_members))
+        self.memberships.append((FOUNDING_INDEX, self.initial_members))
+        for _ in initial_members:
+            self.add()
+        self.rng = Random(self._seeds.random())
+        self.faults = LogFaults(self, Random(self._seeds.random()))
+
+    def add(self) -> RaftServer:
+        """Add and start a server that has only the bootstrap membership."""
+        server = RaftServer(self, len(self.servers), Random(self._seeds.random()))
+        self.servers.append(server)
+        self.by_member[server.seat.member] = server
+        server.start()
+        return server
+
+    def leading(self) -> list[RaftServer]:
+        """Return the servers that consider themselves leader."""
+        return [server for server in self.servers if server.runs and server.node.leads]
+
+    def leader(self) -> RaftServer | None:
+        """Return the leader with the highest term, if any."""
+        return max(self.leading(), key=lambda server: server.node.term, default=None)
+
+    def repair_all(self) -> None:
+        """Heal the network and repair all machines."""
+        self.network.heal()
+        for server in self.servers:
+            if not server.is_retired:
+                server.repair()
+
+    def _run(self) -> None:
+        with patch.object(leaders, "MESSAGE_BYTES", self.options.message_bytes):
+            for _ in range(self.options.clients):
+                self.schedule_request()
+            self._replace_lost_servers()
+            self.time.run_until(self.options.seconds)
+            self.faults.stop()
+            self.wait_until(lambda: not self.is_restoring, 1.0, "a restore from backup did not finish")
+        has_quorum = check_quorum(self)
+        for server in self.servers:
+            if server.files.is_corrupt:  # a restart reads the whole log, and finds the corruption
+                server.crash(power=False)
+        self.repair_all()
+        if has_quorum:
+            check_recovery(self)
+        else:
+            self.count_event("quorum_lost")
+            # The cluster may be unavailable, but must lose nothing.
+            self.time.run_until(self.time.now + 4.0 / self.options.pace)
+
+    def change(self, change: Callable[[Roster], Roster], leader: RaftServer | None = None) -> bool:
+        """Propose a membership change. Return False if there is no leader, or if it refuses."""
+        leader = leader or self.leader()
+        if leader is None or leader.paused_until > self.time.now:
+            return False
+        node, done = leader.node, []
+        leader.turn(lambda: done.append(node.seat(change(node.roster))))
+        if not any(done):
+            return False
+        self.memberships.append((node.journal.last, node.roster))
+        return True
+
+    def _replace_lost_servers(self) -> None:
+        """Take the next step in replacing a lost server, as an operator would, and reschedule."""
+        self.time.after(0.1, self._replace_lost_servers)
+        leader = self.leader()
+        lost = self.lost_members()
+        if leader is None or not lost or not self.is_replacing:
+            return
+        membership, victim = leader.node.roster, lost[0]
+        if victim not in self._replacements or self._replacements[victim].is_lost:
+            self._replacements[victim] = self.add()
+        spare = self._replacements[victim].seat
+        if membership.find(spare.member) is None:
+            self.change(lambda membership: membership.with_server(spare))
+        elif membership.votes(victim.seat.member) and not membership.votes(spare.member):
+            self.change(lambda membership: membership.with_server(spare, votes=True))
+        elif self.change(lambda membership: membership.without(victim.seat.member)):
+            self.count_event("replaced")
+
+    def lost_members(self) -> list[RaftServer]:
+        leader = self.leader()
+        members = [self.by_member[seat.member] for seat in leader.node.roster.members] if leader else []
+        return [server for server in members if server.is_lost]
+
+    def wait_until(self, condition: Callable[[], object], seconds: float, what: str) -> None:
+        """Wait for a condition for ``seconds`` of server time, plus a margin for stalled disks."""
+        until = self.time.now + 4.0 + seconds / self.options.pace
+        while not condition():
+            assert self.time.now < until, what
+            self.time.run_until(self.time.now + 0.1)
+
+    def schedule_request(self) -> None:
+        if self.options.clients:
+            self.time.after(
+                self.rng.choice((0.0, 0.005, 0.05)) * self.rng.random(), self._send_random_request
+            )
+
+    def _send_random_request(self) -> None:
+        leading = self.leading()
+        server = self.rng.choice(leading if leading and self.rng.random() < 0.8 else self.servers)
+        if not server.runs or self.time.now < server.paused_until:
+            self.time.after(0.02, self.schedule_request)
+        elif self.rng.random() < 0.4:
+            self.read(server)
+            self.time.after(0.02, self.schedule_request)
+        elif server.node.leads:
+            server.turn(partial(self._propose, server))
+        else:
+            self.schedule_request()
+
+    def _propose(self, server: RaftServer) -> None:
+        self._proposal_count += 1
+        key = self._proposal_count.to_bytes(8, "big")
+        body = encode_batch([key, self.rng.randbytes(self.rng.choice((1, 10, 2000)))])
+        ticket = server.node.propose(EntryKind.OPERATIONS, body)
+        if ticket is None:
+            self.time.after(0.05, self.schedule_request)
+        else:
+            self._proposed[server.number, ticket] = key
+            self.time.after(self.rng.choice((0.05, 3.0)), partial(self._give_up, (server.number, ticket)))
+
+    def _give_up(self, slot: tuple[int, Any]) -> None:
+        if self._proposed.pop(slot, None) is not None:
+            self.schedule_request()
+
+    def read(self, server: RaftServer) -> None:
+        server.turn(partial(server.node.barrier, partial(self.safety.check_read, self.safety.committed[0])))
+
+    def on_restored(self, server: RaftServer) -> None:
+        """Forget the votes and acknowledgements of a server that was restored from a stale backup."""
+        self.count_event("restored")
+        self.is_restoring = server.was_restored = server.may_need_snapshot = True
+        server.acknowledged = (0, 0)
+        self.safety.forget_votes(server)
+
+    def on_ended(self, server: RaftServer) -> None:
+        """Abandon the proposals that were pending on a server whose process has ended."""
+        for slot in [slot for slot in self._proposed if slot[0] == server.number]:
+            self._give_up(slot)
+
+    def on_applied(self, server: RaftServer, entry: Entry) -> None:
+        """Check an applied entry, track the membership, and acknowledge the client that proposed it."""
+        self.safety.check_applied(server, entry)
+        if entry.kind is EntryKind.ROSTER and entry.index > self.memberships[0][0]:
+            later = [each for each in self.memberships if each[0] > entry.index]
+            self.memberships = [(entry.index, server.state.membership), *later]
+        key = self._proposed.pop((server.number, entry.ticket), None)
+        if key is not None:
+            self.acknowledged[key] = entry.index
+            self.schedule_request()
+
+    def send(self, sender: RaftServer, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
+        """Check a server's message and send it."""
+        self.counts[kind] += 1
+        self.safety.check_message(sender, receiver, kind, term, *fields)
+        self.network.dispatch(Sent(sender.number, self.by_member[receiver].number, (kind, term, *fields)))
+
+    def deliver(self, sent: Sent) -> None:
+        server, sender = self.servers[sent.recipient], self.servers[sent.sender]
+        self.step(f"{sent.sender} -> {sent.recipient}:", *sent.fields)
+        if self._digest is not None:
+            self._digest.update(repr((self.time.now, sent)).encode())
+        if server.runs:
+            server.last_received[sent.sender, sent.fields[0]] = sent
+            server.later(0, server.turn, partial(server.node.received, sender.seat.member, *sent.fields))

@@ -1,0 +1,162 @@
+"""The safety checks of the log tier (S1, S2, …).
+
+They inspect the messages that servers send, and what each disk would hold after a power loss.
+"""
+
+from typing import TYPE_CHECKING, Any, Final
+
+from bulletin.core.log.interface import Entry, EntryKind
+from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, Roster
+from bulletin.core.raft import journal as journals
+from bulletin.core.raft.leader import Leader
+from bulletin.simulation.log_tier.server import RaftServer
+
+if TYPE_CHECKING:
+    from bulletin.simulation.log_tier.cluster import LogCluster
+
+
+SAMPLED_SHARE: Final = 0.05
+"""The share of opportunities at which the expensive checks run, such as those that read a disk."""
+
+
+class LogSafety:
+    """Checks Raft's safety invariants as a run proceeds."""
+
+    def __init__(self, cluster: "LogCluster") -> None:
+        self._cluster = cluster
+        self._leaders: dict[int, tuple[Leader, int]] = {}
+        """The leader of each term, and its last log index."""
+        self._was_leader: set[RaftServer] = set()
+        """The servers that were leader at the end of their last turn."""
+        self._votes: dict[tuple[int, int], bytes] = {}
+        """The vote of each server in each term."""
+        self._entries: dict[tuple[int, int], tuple[int, bytes]] = {}
+        """The previous entry's term and the record, for each index and term."""
+        self.committed_entries: dict[int, tuple[int, EntryKind, bytes, bytes]] = {}
+        """The committed entries, each with the digest of the state after it."""
+        self.committed = (FOUNDING_INDEX, FOUNDING_TERM)
+        """The index and term of the last entry that any server considers committed."""
+
+    def forget_votes(self, server: RaftServer) -> None:
+        self._votes = {slot: vote for slot, vote in self._votes.items() if slot[0] != server.number}
+
+    def check_started(self, server: RaftServer) -> None:
+        """Check that a restarted server still has its vote and the entries that it acknowledged."""
+        journal = server.node.journal
+        vote = self._votes.get((server.number, journal.term), journal.vote)
+        assert vote == journal.vote, f"S10: server {server.number} forgot its vote"
+        term, index = server.acknowledged
+        is_intact = journal.term > term or (journal.term == term and journal.last >= index)
+        assert is_intact, f"S6: server {server.number} restarted without entries that it had acknowledged"
+        assert journal.has_lost or not server.is_quarantined, "S6: a stale server rejoined after a restart"
+        if server.last_received:
+            self._cluster.faults.replay_old_messages(server)
+
+    def check_turn(self, server: RaftServer) -> None:
+        """Check election safety and commit safety after a server's turn."""
+        node, journal = server.node, server.node.journal
+        assert server.was_restored or not node.has_lost, "S11: a server lacks entries that it acknowledged"
+        if node.leading is not None:
+            self._was_leader.add(server)
+            leader, last = self._leaders.get(node.term, (node.leading, 0))
+            assert leader is node.leading, f"S1: term {node.term} has two leaders"
+            assert last <= journal.last, "S2: a leader removed entries from its log"
+            if not last:
+                self._check_new_leader(server)
+                self._cluster.faults.on_elected(server)
+            self._leaders[node.term] = leader, journal.last
+        elif server in self._was_leader:
+            self._was_leader.remove(server)
+            self._cluster.faults.replay_old_messages(server)
+        if node.commit > self.committed[0]:
+            term_before = self.committed[1]
+            self.committed = index, term = node.commit, journal.term_of(node.commit)
+            if not self._skips_sample():
+                # The membership may have changed after the entry.
+                memberships = node.roster, server.membership_at(index)
+                is_safe = any(
+                    self._is_durable_on_quorum(membership, index, term) for membership in memberships
+                )
+                assert is_safe, f"S6: committed entry {index} is not durable on a quorum"
+            if not self._cluster.is_restoring:
+                self._check_electability()
+            if term > term_before:
+                for superseded in (each for each in self._cluster.leading() if each.node.term < term):
+                    superseded.later(0, self._cluster.read, superseded)
+                    self._cluster.faults.replay_old_messages(superseded)
+        if not self._skips_sample() and not self._cluster.is_restoring:
+            assert node.roster == server.membership_at(journal.last), (
+                "S12: a server uses a membership that is not the latest in its log"
+            )
+            self._check_electability()
+
+    def _is_durable_on_quorum(self, membership: Roster, index: int, term: int) -> bool:
+        # A server that was restored may have acknowledged the entry before that.
+        voters = [self._cluster.by_member[seat.member] for seat in membership.voters]
+        have = sum(server.was_restored or server.has_entry(index, term) for server in voters)
+        return have > len(membership.voters) // 2
+
+    def _check_new_leader(self, server: RaftServer) -> None:
+        self._cluster.count_event("elected")
+        index, term = self.committed
+        is_late = server.node.term <= term  # its votes arrived after it had been superseded
+        assert is_late or not self._lacks_committed_entry(server), (
+            f"S4: the new leader lacks the committed entry {index}"
+        )
+
+    def _lacks_committed_entry(self, server: RaftServer) -> bool:
+        """Return whether a server lacks the last committed entry."""
+        journal, (index, term) = server.node.journal, self.committed
+        return index >= journal.first and (index > journal.last or journal.term_of(index) != term)
+
+    def _check_electability(self) -> None:
+        """Check that no server lacking a committed entry could win an election now.
+
+        Crashed servers count too, as if they had only been partitioned.
+        """
+        for server in self._cluster.servers:
+            if not server.is_lost and self._lacks_committed_entry(server):
+                journal, voters = server.node.journal, server.node.roster.voters
+                end = journal.last, journal.term_of(journal.last)
+                others = [self._cluster.by_member[seat.member] for seat in voters]
+                votes = sum(not other.is_lost and other.node._lacks_nothing(*end) for other in others)
+                assert votes <= len(voters) // 2, "S4: a server that lacks a committed entry could be elected"
+
+    def check_applied(self, server: RaftServer, entry: Entry) -> None:
+        """Check that all servers apply the same entry, with the same result, at each index."""
+        state = entry.term, entry.kind, entry.body, server.state.digest
+        assert self.committed_entries.setdefault(entry.index, state) == state, (
+            f"S5: servers diverge at index {entry.index}"
+        )
+
+    def check_read(self, committed: int, index: int) -> None:
+        assert index >= committed, "S9: a read missed an entry that was committed before it began"
+        self._cluster.count_event("reads")
+
+    def check_message(self, sender: RaftServer, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
+        """Check the vote, acknowledgement or entries in an outgoing message."""
+        if kind == "appended":
+            sender.acknowledged = max(sender.acknowledged, (term, fields[0]))
+        match kind:
+            case "vote" | "candidate":
+                vote = receiver if kind == "vote" else sender.seat.member
+                known = self._votes.setdefault((sender.number, term), vote)
+                assert known == vote, f"S10: server {sender.number} voted twice in term {term}"
+                assert self._skips_sample() or sender.has_vote(term, vote), (
+                    "S11: a vote was sent before its fsync"
+                )
+            case "appended" if fields[0] and term == sender.node.term and not self._skips_sample():
+                index = fields[0]
+                assert index < sender.node.journal.first or sender.has_entry(
+                    index, sender.node.journal.term_of(index)
+                ), "S11: an entry was acknowledged before its fsync"
+            case "append":
+                before, term_before, *_, records = fields
+                for record in records:
+                    entry = journals.check(record)
+                    known_entry = self._entries.setdefault(entry, (term_before, record))
+                    assert known_entry == (term_before, record), f"S3: the logs differ at entry {before}"
+                    before, term_before = entry
+
+    def _skips_sample(self) -> bool:
+        return self._cluster.rng.random() >= SAMPLED_SHARE

@@ -1,0 +1,209 @@
+"""A simulated server of the log tier: a Raft node, its disk, and a hash as its state."""
+
+from collections.abc import Callable
+from functools import partial
+from hashlib import blake2b
+from random import Random
+from typing import TYPE_CHECKING, Any
+
+import attrs
+
+from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.log.interface import Entry, EntryKind
+from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, Roster, Seat
+from bulletin.core.raft.journal import Journal, JournalDamaged
+from bulletin.core.raft.node import TICK_SECONDS, Node
+from bulletin.simulation.disk import SimulatedFiles
+from bulletin.simulation.machine import ServerMachine
+from bulletin.simulation.network import Packet
+from bulletin.storage.tables import goes_on
+
+if TYPE_CHECKING:
+    from bulletin.simulation.log_tier.cluster import LogCluster
+
+
+@attrs.frozen
+class Sent(Packet[int]):
+    """A message between two servers."""
+
+    fields: tuple[Any, ...]
+
+
+@attrs.frozen
+class AppliedDigest:
+    """A stand-in for the state machine: a hash chain over the applied entries."""
+
+    index: int
+    term: int
+    membership: Roster
+    digest: bytes = b""
+
+
+class RaftServer(ServerMachine):
+    """A simulated machine that runs a Raft node."""
+
+    _cluster: "LogCluster"
+
+    def __init__(self, cluster: "LogCluster", number: int, rng: Random) -> None:
+        super().__init__(cluster, number, rng)
+        self.sync_seconds = cluster.options.sync_seconds
+        self.seat = Seat(bytes([number + 1]) * 16, f"s{number}", f"tcp://127.0.0.1:{number + 1}", number + 1)
+        self.files = SimulatedFiles(self._sync)
+        self.state = self.synced = AppliedDigest(FOUNDING_INDEX, FOUNDING_TERM, cluster.initial_members)
+        """The applied state in memory, and the last one that was synced to disk."""
+        self.node: Node
+        self.is_retired = False
+        self.was_restored = self.is_quarantined = False
+        self.acknowledged = (0, 0)
+        """The term and index of the last entry that this server acknowledged."""
+        self.may_need_snapshot = number >= cluster.options.servers
+        """Whether this server was ever outside the membership, so that no log was retained for it."""
+        self.last_received: dict[tuple[int, str], Sent] = {}
+        """The last message received, by sender and kind."""
+        Journal(self.files).begin(FOUNDING_INDEX, FOUNDING_TERM)
+
+    def start(self) -> None:
+        if not self.is_retired:
+            super().start()
+
+    @property
+    def log_files(self) -> SimulatedFiles:
+        return self.files
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether the server is known to have lost data and must be replaced."""
+        return self.is_retired or self.node.has_lost
+
+    def _begin(self) -> None:
+        self._turn_due = self._awaits_snapshot = False
+        self._run_or_retire(self._open)
+
+    def _open(self) -> None:
+        cluster, state = self._cluster, self.state
+        journal = Journal(self.files)
+        if not goes_on(journal, state.index, state.term):
+            assert self.files.is_corrupt, "S8: the log lacks entries that were applied"
+            raise JournalDamaged
+        send_message, retain = partial(cluster.send, self), cluster.options.retain_seconds
+        self.node = Node(
+            self.seat.member,
+            journal,
+            state.membership,
+            state.index,
+            self._rng,
+            self._clock,
+            send_message,
+            retain,
+        )
+        cluster.safety.check_started(self)
+        self._notify_peers(cluster.servers, is_up=True)
+        self._tick_seconds = TICK_SECONDS / cluster.options.pace
+        self.later(self._tick_seconds * self._rng.random(), self._tick)
+
+    def _run_or_retire(self, action: Callable[[], object]) -> None:
+        """Run an action, and retire this server if the action finds its log corrupt."""
+        try:
+            action()
+        except JournalDamaged:
+            assert self.files.is_corrupt, "S15: a torn write was mistaken for corruption"
+            self._cluster.count_event("damage_found")
+            self.retire()
+
+    def retire(self) -> None:
+        """Stop this server permanently."""
+        self.is_retired = True
+        self.crash(power=False)
+
+    def link_changed(self, peer: "RaftServer", is_up: bool) -> None:
+        self.turn(partial(self.node.link_changed, peer.seat.member, is_up))
+
+    def _clock(self) -> float:
+        return self._cluster.time.now * self._cluster.options.pace
+
+    def _ended(self) -> None:
+        self._cluster.on_ended(self)
+        self._notify_peers(self._cluster.servers, is_up=False)
+
+    def _lose_power(self) -> None:
+        self.files.lose_power(self._rng)
+        self.state = self.synced
+
+    def _sync(self, done: Callable[[], object]) -> None:
+        self.after_disk(self.turn, done)
+
+    def _tick(self) -> None:
+        self.turn(self.node.tick)
+        self.later(self._tick_seconds, self._tick)
+
+    def turn(self, event: Callable[[], object]) -> None:
+        """Handle an event, and schedule one turn for all events that arrive together."""
+        self._run_or_retire(event)
+        if self.runs and not self._turn_due:
+            self._turn_due = True
+            self.later(0.0005 * self._rng.random(), self._run_or_retire, self._turn)
+
+    def _turn(self) -> None:
+        self._turn_due = False
+        node = self.node
+        node.turn_ended()
+        for entry in node.take():
+            self._apply(entry)
+        self._cluster.safety.check_turn(self)
+        if self._rng.random() < 0.05:
+            self.trim()
+        if node.source is not None and not self._awaits_snapshot:
+            self._awaits_snapshot = True
+            self.later(0.2 * self._rng.random(), self._install_snapshot, node.source)
+            self._cluster.faults.on_snapshot_started(self._cluster.by_member[node.source])
+
+    def trim(self) -> None:
+        """Sync the applied state and trim the log."""
+        self.synced = self.state
+        self.node.trim(min(self.synced.index, self.node.journal.last - self._cluster.options.retained))
+        if self._cluster.options.retain_seconds == RETAIN_SECONDS and not self.may_need_snapshot:
+            for peer in self._cluster.servers:
+                is_held = self.node.journal.first - 1 <= peer.node.journal.last
+                assert is_held or peer.may_need_snapshot or peer.is_lost, (
+                    "L6: a peer can't catch up from the log"
+                )
+
+    def _apply(self, entry: Entry) -> None:
+        state = self.state
+        assert entry.index == state.index + 1, "S4: an entry was skipped"
+        digest = blake2b(state.digest + entry.body, digest_size=16).digest()
+        membership = Roster.decode(entry.body) if entry.kind is EntryKind.ROSTER else state.membership
+        before, after = ({seat.member for seat in one.voters} for one in (state.membership, membership))
+        assert len(before ^ after) <= 1, "S12: more than one voter changed at once"
+        self.state = AppliedDigest(entry.index, entry.term, membership, digest)
+        self._cluster.on_applied(self, entry)
+
+    def _install_snapshot(self, source: bytes) -> None:
+        """Install a snapshot of another server's applied state."""
+        self._awaits_snapshot = False
+        other = self._cluster.by_member[source]
+        if self.node.source == source and other.runs and other.state.index >= self.node.snapshot_index:
+            self._cluster.count_event("copied")
+            state = other.state
+            self.crash(power=False)
+            self.state = self.synced = state
+            self._run_or_retire(lambda: Journal(self.files).begin(state.index, state.term))
+            self.start()
+
+    def membership_at(self, last: int) -> Roster:
+        """Return the latest membership in the log up to an index."""
+        for index in range(last, self.state.index, -1):
+            data = self.node.journal.data(index)
+            if data[0] == EntryKind.ROSTER:
+                return Roster.decode(data[1:])
+        return self.state.membership
+
+    def has_vote(self, term: int, vote: bytes) -> bool:
+        """Return whether a vote would survive a power loss."""
+        journal = Journal(self.files.after_power_cut(), read_only=True)
+        return self.files.is_corrupt or journal.term > term or (journal.term, journal.vote) == (term, vote)
+
+    def has_entry(self, index: int, term: int) -> bool:
+        """Return whether a log entry would survive a power loss."""
+        journal = Journal(self.files.after_power_cut(), read_only=True)
+        return self.files.is_corrupt or index < journal.first or goes_on(journal, index, term)
