@@ -1,6 +1,6 @@
-"""Passwords, roles and other settings as users are told that they work (docs/protocol.md): the model's own rules.
+"""The model's own rules for passwords, roles and other settings, written from the protocol documentation.
 
-A setting is a value under (what, whose, which).  Time is that of the commands.
+Each setting is stored under the key ``(what, whose, which)``. All times come from the commands.
 """
 
 from typing import Any, Final
@@ -24,125 +24,129 @@ RANKS_NEEDED: Final = {
     "arquivado": OWNER,
     "removido": OWNER,
 }
-"""Who changes what of a channel."""
+"""The minimum rank needed to change each channel setting."""
 
 
-def proof_of(command: Command) -> Proof:
-    """How a command's name was proven when its server took it."""
+def auth_method_of(command: Command) -> Proof:
+    """Return how a command's user was authenticated when the server accepted it."""
     return Proof.TOKEN if isinstance(command.proof, bytes) else command.proof
 
 
 @attrs.frozen
-class Asker:
-    """Who asks.
+class Requester:
+    """The user on whose behalf a request is made.
 
-    :param user: as claimed, if it is not proven.
+    :param user: the user's name, which is only a claim unless it is authenticated.
     """
 
     user: str
     proof: Proof
 
     @property
-    def proven(self) -> bool:
-        """Whether that is known."""
+    def is_authenticated(self) -> bool:
         return self.proof in (Proof.TOKEN, Proof.ADMINISTRATOR)
 
 
 @attrs.define(eq=False)
 class Accounts:
-    """All settings."""
+    """The model of all settings, and the permission checks that depend on them."""
 
     values: dict[tuple[str, str, str], Any] = attrs.Factory(dict)
 
     def get(self, what: str, whose: str = "", which: str = "") -> Any:
-        """A value, or None."""
+        """Return a setting's value, or None if it is not set."""
         return self.values.get((what, whose, which))
 
     def of(self, what: str, whose: str = "") -> dict[str, Any]:
-        """All values of a setting, by whom or what they are about."""
+        """Return all values of a setting, keyed by ``which``."""
         return {key[2]: value for key, value in self.values.items() if key[:2] == (what, whose)}
 
-    def _rank(self, asker: Asker, channel: str) -> int:
-        if asker.proof is Proof.ADMINISTRATOR or (asker.proven and self.get("administrador", "", asker.user)):
+    def _rank(self, requester: Requester, channel: str) -> int:
+        if requester.proof is Proof.ADMINISTRATOR or (
+            requester.is_authenticated and self.get("administrador", "", requester.user)
+        ):
             return OWNER
-        return RANKS[self.get("papel", channel, asker.user)] if asker.proven else 0
+        return RANKS[self.get("papel", channel, requester.user)] if requester.is_authenticated else 0
 
-    # What is refused
+    # Permission checks
 
-    def asker(self, command: Command) -> Asker:
-        """Who asks; a token that has ended proves nothing."""
+    def requester_of(self, command: Command) -> Requester:
+        """Return a command's requester. An expired or revoked token does not authenticate."""
         token = command.proof
         if not isinstance(token, bytes) or self.get("ficha", command.user, token.hex()) is not None:
-            return Asker(command.user, proof_of(command))
+            return Requester(command.user, auth_method_of(command))
         is_webhook = (
             command.kind is Kind.PUBLISH and self.get("gancho", command.target, token.hex()) == command.user
         )
-        return Asker(command.user, Proof.WEBHOOK if is_webhook else Proof.ENDED)
+        return Requester(command.user, Proof.WEBHOOK if is_webhook else Proof.ENDED)
 
     def is_webhook_name(self, name: str) -> bool:
-        """Whether a webhook posts under this name."""
+        """Return whether a webhook posts under this name."""
         return any(key[0] == "gancho" and value == name for key, value in self.values.items())
 
     def is_legacy_token(self, user: str, token: str) -> bool:
-        """Whether a user has this token, and it can only post as a webhook."""
+        """Return whether this is one of the user's old-style webhook tokens, which can only post."""
         device: str = (self.get("ficha", user, token) or [""])[0]
         return device == "webhook"
 
     def _muted(self, user: str, channel: str, time: float) -> bool:
         return any((self.get("silenciado", where, user) or 0.0) > time for where in ("", channel))
 
-    def writes(self, asker: Asker, command: Command) -> Code | None:
-        """Why somebody may not write this, or use this name; None: they may."""
-        if asker.proof is Proof.ADMINISTRATOR:
+    def write_refusal(self, requester: Requester, command: Command) -> Code | None:
+        """Return the error code that forbids this write or this use of a name, or None if it is allowed."""
+        if requester.proof is Proof.ADMINISTRATOR:
             return None
-        free = not self.get("senha", asker.user) and self.get("politica") in (None, "aberto")
-        if asker.proof is Proof.ENDED or (asker.proof is Proof.OPEN and not free):
+        is_open = not self.get("senha", requester.user) and self.get("politica") in (None, "aberto")
+        if requester.proof is Proof.ENDED or (requester.proof is Proof.OPEN and not is_open):
             return Code.NOT_AUTHORIZED
-        if asker.proof is Proof.OPEN and self.is_webhook_name(asker.user):
+        if requester.proof is Proof.OPEN and self.is_webhook_name(requester.user):
             return Code.NAME_IN_USE
         if command.kind in (Kind.LOGIN, Kind.SET, Kind.CANCEL_UPLOAD, Kind.WEBHOOK):
             return None
         channel = command.target if command.kind in (Kind.PUBLISH, Kind.AMEND, Kind.REACT) else ""
-        if self._muted(asker.user, channel, command.time):
+        if self._muted(requester.user, channel, command.time):
             return Code.MUTED
         outside = (
             self.get("privado", channel)
-            and not self._rank(asker, channel)
-            and asker.proof is not Proof.WEBHOOK
+            and not self._rank(requester, channel)
+            and requester.proof is not Proof.WEBHOOK
         )
         return Code.FORBIDDEN if outside or self.get("arquivado", channel) else None
 
-    def writes_text(self, asker: Asker, channel: str, time: float) -> Code | None:
-        """Why somebody may not write a topic or title that they may change otherwise; None: they may."""
-        if asker.proof is not Proof.ADMINISTRATOR and self._muted(asker.user, channel, time):
+    def text_refusal(self, requester: Requester, channel: str, time: float) -> Code | None:
+        """Return the error code that forbids writing a topic or title despite sufficient rank, or None."""
+        if requester.proof is not Proof.ADMINISTRATOR and self._muted(requester.user, channel, time):
             return Code.MUTED
         return (
             Code.FORBIDDEN
-            if self.get("arquivado", channel) and self._rank(asker, channel) < MODERATOR
+            if self.get("arquivado", channel) and self._rank(requester, channel) < MODERATOR
             else None
         )
 
-    def manages_webhooks(self, asker: Asker, channel: str) -> bool:
-        """Whether somebody may create, list and revoke the webhooks of a channel, or (without one) of the board."""
+    def can_manage_webhooks(self, requester: Requester, channel: str) -> bool:
+        """Return whether the requester may manage the webhooks of a channel, or of the board if it is empty."""
         is_common = (
             channel != ""
             and not self.get("privado", channel)
             and "dono" not in self.of("papel", channel).values()
         )
-        return is_common or self._rank(asker, channel) == OWNER
+        return is_common or self._rank(requester, channel) == OWNER
 
-    def change_webhook(self, asker: Asker, command: Command) -> Code | None:
-        """Create or revoke a webhook, whose value here is its name; or say why not."""
+    def change_webhook(self, requester: Requester, command: Command) -> Code | None:
+        """Create or revoke a webhook, or return the error code that forbids it.
+
+        The model stores a webhook's name as the value of its setting.
+        """
         change, channel = WebhookChange.unpack(command.detail), command.target
-        if not self.manages_webhooks(asker, channel):
+        if not self.can_manage_webhooks(requester, channel):
             return Code.FORBIDDEN
         if change.name:
-            refused = self.writes(asker, attrs.evolve(command, kind=Kind.PUBLISH))
+            refused = self.write_refusal(requester, attrs.evolve(command, kind=Kind.PUBLISH))
             refused = refused or (Code.NAME_IN_USE if self.get("senha", change.name) else None)
             if refused is None:
                 self.values["gancho", channel, change.id] = change.name
             return refused
-        if self._rank(asker, channel) < OWNER and self._muted(asker.user, channel, command.time):
+        if self._rank(requester, channel) < OWNER and self._muted(requester.user, channel, command.time):
             return Code.MUTED
         key = "gancho", channel, change.id
         for what, user, token in self.values:
@@ -150,55 +154,60 @@ class Accounts:
                 key = what, user, token
         return Code.NO_SUCH_WEBHOOK if self.values.pop(key, None) is None else None
 
-    def amends(self, asker: Asker, author: str, channel: str, text: str, *, owned: bool) -> bool:
-        """Whether somebody may edit or delete a post.
+    def can_edit_or_delete(
+        self, requester: Requester, author: str, channel: str, text: str, *, owned: bool
+    ) -> bool:
+        """Return whether the requester may edit or delete a post.
 
         :param channel: empty for a private message.
-        :param text: empty: it is deleted.
-        :param owned: whether the post's secret came along.
+        :param text: the new text, or an empty string for a deletion.
+        :param owned: whether the request carried the post's secret.
         """
-        own = asker.user == author and (asker.proof is Proof.TOKEN or owned)
-        return own or (not text and channel != "" and self._rank(asker, channel) >= MODERATOR)
+        own = requester.user == author and (requester.proof is Proof.TOKEN or owned)
+        return own or (not text and channel != "" and self._rank(requester, channel) >= MODERATOR)
 
-    def sets(self, asker: Asker, change: Change) -> bool:
-        """Whether somebody may change a setting."""
+    def can_set(self, requester: Requester, change: Change) -> bool:
+        """Return whether the requester may change a setting."""
         channel = change.whose
-        if self._rank(asker, "") == OWNER:
+        if self._rank(requester, "") == OWNER:
             return True
         if change.what in ("lido", "ficha"):
-            return asker.proven and asker.user == change.whose
+            return requester.is_authenticated and requester.user == change.whose
         if change.what not in RANKS_NEEDED or not channel:
             return False
         if change.what == "topico" and "dono" not in self.of("papel", channel).values():
             return not self.get("privado", channel)
-        rank = self._rank(asker, channel)
+        rank = self._rank(requester, channel)
         if change.what == "silenciado" and rank == MODERATOR:
-            return self._rank(Asker(change.which, Proof.TOKEN), channel) < OWNER
-        leaves = change.what == "papel" and change.which == asker.user and change.value is None
-        return rank >= RANKS_NEEDED[change.what] or (leaves and asker.proven)
+            return self._rank(Requester(change.which, Proof.TOKEN), channel) < OWNER
+        leaves = change.what == "papel" and change.which == requester.user and change.value is None
+        return rank >= RANKS_NEEDED[change.what] or (leaves and requester.is_authenticated)
 
-    def reads_channel(self, reader: str, channel: str) -> bool:
-        """Whether somebody may read a channel; ``reader`` is empty for who has proven no name."""
+    def can_read_channel(self, reader: str, channel: str) -> bool:
+        """Return whether a user may read a channel. ``reader`` is empty for an unauthenticated request."""
         if not reader and self.get("politica") == "convite":
             return False
         return not self.get("privado", channel) or self.get("papel", channel, reader) is not None
 
-    def reads_inbox(self, reader: str, inbox: str) -> bool:
-        """Whether somebody may read an inbox."""
+    def can_read_inbox(self, reader: str, inbox: str) -> bool:
+        """Return whether a user may read an inbox."""
         if not reader and self.get("politica") == "convite":
             return False
         return not self.get("senha", inbox) or reader == inbox
 
-    # What changes
+    # State changes
 
-    def remove(self, channel: str) -> None:
-        """A channel is deleted: nothing is settled of it any more, but that, and which posts are gone."""
+    def remove_channel(self, channel: str) -> None:
+        """Drop a deleted channel's settings, except the deletion marker and the range of removed posts."""
         for what, whose, which in list(self.values):
             if whose == channel and what not in ("removido", "apagado_ate"):
                 del self.values[what, whose, which]
 
-    def enter(self, user: str, entrance: Entrance, time: float) -> bool:
-        """Somebody logs in with a password that was checked; False: it is another one by now, or this new user was not invited."""
+    def apply_login(self, user: str, entrance: Entrance, time: float) -> bool:
+        """Apply a password login that the server has verified.
+
+        Return False if the password has changed since, or if a new user lacks a required invitation.
+        """
         verifier = self.get("senha", user)
         if entrance.known != (b"" if verifier is None else secret_hash(verifier)):
             return False
@@ -207,17 +216,17 @@ class Accounts:
         tokens = self.of("ficha", user)
         if entrance.verifier:
             self.values["senha", user, ""] = entrance.verifier
-            ended = list(tokens)
+            revoked = list(tokens)
         else:
             oldest_first = sorted(tokens, key=lambda token: (tokens[token][1], token))
-            ended = oldest_first[: max(0, len(tokens) + 1 - TOKENS_MAX)]
-        for token in ended:
+            revoked = oldest_first[: max(0, len(tokens) + 1 - TOKENS_MAX)]
+        for token in revoked:
             del self.values["ficha", user, token]
         self.values["ficha", user, entrance.token] = [entrance.device, time, entrance.until]
         return True
 
     def set(self, change: Change, time: float) -> None:
-        """A setting has another value."""
+        """Apply a change of a setting."""
         key = change.what, change.whose, change.which
         if change.value is None:
             self.values.pop(key, None)

@@ -1,4 +1,4 @@
-"""The ways in which a history can break a promise, by name."""
+"""The kinds of consistency anomalies that the checkers report."""
 
 from collections.abc import Iterable
 from enum import Enum
@@ -7,58 +7,58 @@ import attrs
 
 
 class Kind(Enum):
-    """What went wrong; the value is what a person reads.  Worst first."""
+    """A kind of anomaly, in order of decreasing severity. The value is its name in reports."""
 
     LOST_WRITE = "lost write"
-    """It was acknowledged, and is not there."""
+    """An acknowledged write is missing."""
 
     INVENTED_WRITE = "invented write"
-    """It is there, and nobody asked for it."""
+    """A write exists that no client requested."""
 
     MOVED_WRITE = "moved write"
-    """It was acknowledged at another place than it has."""
+    """A write has a different position than the one that was acknowledged."""
 
     CHANGED_WRITE = "changed write"
-    """It is there, and is not what was sent, acknowledged or shown."""
+    """A write differs from what was sent, acknowledged or read earlier."""
 
     REFUSED_WRITE = "refused write"
-    """It was refused for good, and is there."""
+    """A write that was definitely refused took effect."""
 
     DUPLICATE = "duplicate"
-    """It took effect twice, or was shown to one reader twice."""
+    """A write took effect twice, or was delivered to one reader twice."""
 
     GAP = "gap"
-    """Numbers are missing, or given twice."""
+    """Sequence numbers are missing or repeated."""
 
     WRONG_ANSWER = "wrong answer"
-    """No board answers so at that place of the order."""
+    """A reply differs from the model's reply at that point in the order."""
 
     STALE_READ = "stale read"
-    """A read does not show a write that had returned before it began."""
+    """A read misses a write that had completed before the read began."""
 
     NONMONOTONIC = "nonmonotonic"
-    """A read shows less than one that had returned before it began; or a clock, or a reader's numbers, go back."""
+    """A read shows less than an earlier read, or a clock or a reader's sequence numbers go backwards."""
 
     FUTURE_READ = "future read"
-    """A read shows a write that was asked for only after it."""
+    """A read shows a write that was invoked only after the read had completed."""
 
     REORDERED = "reordered"
-    """A write comes after one that was asked for only when it had returned."""
+    """A write is ordered after one that was invoked only after the first had completed."""
 
     SKIP = "skip"
-    """A reader was shown what follows a post, and not the post."""
+    """A reader received a later post without receiving the one before it."""
 
     UNOBSERVED = "unobserved"
-    """A reader that stayed to the end was not shown the last posts."""
+    """A reader that stayed subscribed to the end did not receive the last posts."""
 
 
 @attrs.frozen
 class Anomaly:
-    """One broken promise.
+    """One violation found in a history.
 
-    :param kind: its name.
-    :param where: the channel, inbox or list that it is about; for a person.
-    :param what: a sentence, without its end.
+    :param kind: the kind of anomaly.
+    :param where: the channel, inbox or listing that it concerns.
+    :param what: a description, without a final full stop.
     """
 
     kind: Kind
@@ -72,6 +72,6 @@ class Anomaly:
 _RANKS = {kind: rank for rank, kind in enumerate(Kind)}
 
 
-def worst_first(found: Iterable[Anomaly]) -> list[Anomaly]:
-    """The same, in the order of their kinds; among equals, as they were found."""
-    return sorted(found, key=lambda anomaly: _RANKS[anomaly.kind])
+def worst_first(anomalies: Iterable[Anomaly]) -> list[Anomaly]:
+    """Sort anomalies by severity, keeping the order of those of the same kind."""
+    return sorted(anomalies, key=lambda anomaly: _RANKS[anomaly.kind])

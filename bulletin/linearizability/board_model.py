@@ -1,7 +1,7 @@
-"""The board as its users are told that it is: the sequential model that a log is replayed on.
+"""A sequential model of the board's documented behaviour, on which a log is replayed.
 
-Every operation is remembered for ever here, so a log in which an id comes back after more operations than servers
-remember (:data:`~bulletin.core.limits.OPERATIONS_REMEMBERED`) is not for it.
+The model's deduplication window is unbounded. It therefore cannot check a log in which an id recurs after
+more than :data:`~bulletin.core.limits.OPERATIONS_REMEMBERED` operations.
 """
 
 import math
@@ -63,18 +63,18 @@ from bulletin.core.wire.requests import (
     Upload,
     Write,
 )
-from bulletin.linearizability.accounts import Accounts, Asker, proof_of
+from bulletin.linearizability.accounts import Accounts, Requester, auth_method_of
 
 
 @attrs.frozen
-class Made:
-    """What a write comes to.
+class WriteOutcome:
+    """The outcome of a write according to the model.
 
-    :param refused: why not, or None.
-    :param existing: of a login or a channel: whether it was there before.
-    :param seq: of a post, new or changed; of a file, how many pieces there are; else 0.
-    :param clock: the board's, after it.
-    :param secret: of a post that is changed: hash of what takes the place of a password, or empty.
+    :param refused: the error code, or None on success.
+    :param existing: for a login or a channel creation, whether the name already existed.
+    :param seq: the sequence number of a new or changed post, the piece count of a file, or 0.
+    :param clock: the board's logical clock after the write.
+    :param secret: for an edit or deletion, the hash of the post's secret, or empty.
     """
 
     refused: Code | None = None
@@ -85,10 +85,10 @@ class Made:
 
 
 @attrs.frozen
-class Kept:
-    """A post as the model keeps it.
+class ModelPost:
+    """A post in the model.
 
-    :param message: None: it was deleted.
+    :param message: the text, or None if the post was deleted.
     """
 
     seq: int
@@ -102,12 +102,12 @@ class Kept:
 
 
 @attrs.define
-class Stored:
-    """A file.
+class ModelFile:
+    """An uploaded file in the model.
 
-    :param owner: empty for all names that are not proven.
-    :param stream: the channel or inbox of the post that names it; empty before there is such a post.
-    :param touched: when it got its last piece.
+    :param owner: the uploader, or an empty string for all unauthenticated users.
+    :param stream: the stream of the post that it is attached to, or empty until there is one.
+    :param touched: when its latest piece arrived.
     """
 
     owner: str
@@ -119,29 +119,29 @@ class Stored:
     touched: float = 0.0
 
     @property
-    def whole(self) -> bool:
+    def is_complete(self) -> bool:
         return len(self.pieces) >= pieces_in(self.size)
 
 
-Asked: TypeAlias = tuple[Kind, str, str, str, Any]
-"""What of a command is the client's: kind, user, target, text, and of a change what it is about."""
+RequestContent: TypeAlias = tuple[Kind, str, str, str, Any]
+"""The client-supplied part of a command: kind, user, target, text and details."""
 
 
-def asked(command: Command) -> Asked:
-    """What makes two commands with one id the same request."""
-    about: Any = None
+def content_of_command(command: Command) -> RequestContent:
+    """Return the content that makes two commands with the same id the same request."""
+    details: Any = None
     if command.kind is Kind.SET:
-        about = Change.unpack(command.detail)
+        details = Change.unpack(command.detail)
     elif command.kind is Kind.AMEND:
-        amendment = Amendment.unpack(command.detail)
-        about = amendment.inbox, amendment.seq
+        edit = Amendment.unpack(command.detail)
+        details = edit.inbox, edit.seq
     elif command.kind is not Kind.LOGIN and command.detail:
-        about = command.detail
-    return command.kind, command.user, command.target, command.message, about
+        details = command.detail
+    return command.kind, command.user, command.target, command.message, details
 
 
-def asked_by(request: Write) -> Asked:  # noqa: C901 - one case for each operation
-    """The same, of what a client has sent."""
+def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one case for each operation
+    """Return the same content as :func:`content_of_command`, for a request as the client sent it."""
     match request:
         case Login(user):
             return Kind.LOGIN, user, "", "", None
@@ -187,9 +187,10 @@ def _extras(request: Publish | Send) -> bytes | None:
 
 @attrs.define(eq=False)
 class BoardModel:
-    """One board, one operation after the other.
+    """A board that applies operations one at a time.
 
-    :param users_max: users at most; :param channels_max: channels at most.
+    :param users_max: the maximum number of users.
+    :param channels_max: the maximum number of channels.
     """
 
     users_max: int
@@ -198,111 +199,115 @@ class BoardModel:
     channels: list[str] = attrs.field(init=False, factory=list)
     clock: int = attrs.field(init=False, default=0)
     accounts: Accounts = attrs.field(init=False, factory=Accounts)
-    _posts: dict[str, list[Kept]] = attrs.field(init=False, factory=dict)
+    _posts: dict[str, list[ModelPost]] = attrs.field(init=False, factory=dict)
     _secrets: dict[tuple[str, int], bytes] = attrs.field(init=False, factory=dict)
-    _of_webhooks: set[tuple[str, int]] = attrs.field(init=False, factory=set)
-    """Posts that no user has written, by channel and number."""
-    _files: dict[str, Stored] = attrs.field(init=False, factory=dict)
+    _webhook_posts: set[tuple[str, int]] = attrs.field(init=False, factory=set)
+    """The channel and sequence number of each post made by a webhook."""
+    _files: dict[str, ModelFile] = attrs.field(init=False, factory=dict)
     _kinds: dict[str, StreamKind] = attrs.field(init=False, factory=dict)
-    brief: set[str] = attrs.field(factory=set)
-    """Channels that do not keep all posts, did not for a while, or will be deleted: their posts may go while a page is read."""
-    _done: dict[OperationId, tuple[Asked, Made]] = attrs.field(init=False, factory=dict)
+    ephemeral: set[str] = attrs.field(factory=set)
+    """Channels that ever had limited retention or will be deleted. Their posts may vanish during a read."""
+    _outcomes: dict[OperationId, tuple[RequestContent, WriteOutcome]] = attrs.field(init=False, factory=dict)
 
-    def apply(self, command: Command) -> Made:
-        """The next operation of the log; what its client is to be told."""
-        first = self._done.get(command.operation)
+    def apply(self, command: Command) -> WriteOutcome:
+        """Apply the next operation of the log, and return the outcome that its client should see."""
+        first = self._outcomes.get(command.operation)
         if first is not None:
-            content, made = first
-            return made if content == asked(command) else Made(Code.ID_REUSED, clock=self.clock)
+            content, outcome = first
+            return (
+                outcome
+                if content == content_of_command(command)
+                else WriteOutcome(Code.ID_REUSED, clock=self.clock)
+            )
         self.clock = max(self.clock + 1, command.clock)
-        made = attrs.evolve(self._run(command), clock=self.clock)
-        self._done[command.operation] = asked(command), made
-        return made
+        outcome = attrs.evolve(self._run(command), clock=self.clock)
+        self._outcomes[command.operation] = content_of_command(command), outcome
+        return outcome
 
-    def _run(self, command: Command) -> Made:
-        asker = self.accounts.asker(command)
-        refused = self.accounts.writes(asker, command)
+    def _run(self, command: Command) -> WriteOutcome:
+        requester = self.accounts.requester_of(command)
+        refused = self.accounts.write_refusal(requester, command)
         changes = {
             Kind.SET: self._set,
-            Kind.AMEND: self._amend,
+            Kind.AMEND: self._edit_or_delete,
             Kind.REACT: self._react,
             Kind.UPLOAD: self._upload,
             Kind.CANCEL_UPLOAD: self._cancel_upload,
             Kind.WEBHOOK: self._webhook,
         }
         if command.kind in changes:
-            return Made(refused) if refused else changes[command.kind](asker, command)
+            return WriteOutcome(refused) if refused else changes[command.kind](requester, command)
         if command.kind in _POSTS:
-            due, missing = _POSTS[command.kind]
-            if self._there(command.target) is not due:
-                return Made(missing)
-        if asker.proof is Proof.WEBHOOK:  # its name is not registered
-            return Made(refused) if refused else self._post_by_webhook(command)
+            expected, missing = _POSTS[command.kind]
+            if self._kind_of(command.target) is not expected:
+                return WriteOutcome(missing)
+        if requester.proof is Proof.WEBHOOK:  # a webhook's name is not registered as a user
+            return WriteOutcome(refused) if refused else self._post_by_webhook(command)
         creates = command.kind is Kind.CREATE_CHANNEL
         name, kind = (command.target, StreamKind.CHANNEL) if creates else (command.user, StreamKind.INBOX)
-        unfit = self._unfit(name, kind)
-        if unfit is not None:
-            return Made(unfit)
+        name_refusal = self._name_refusal(name, kind)
+        if name_refusal is not None:
+            return WriteOutcome(name_refusal)
         if command.kind is Kind.LOGIN and command.detail and self.accounts.is_webhook_name(command.user):
             refused = Code.NAME_IN_USE
         elif command.kind is Kind.LOGIN and command.detail:
             entrance = Entrance.unpack(command.detail)
-            enters = self.accounts.enter(command.user, entrance, command.time)
-            refused = None if enters else Code.NOT_AUTHORIZED
+            is_accepted = self.accounts.apply_login(command.user, entrance, command.time)
+            refused = None if is_accepted else Code.NOT_AUTHORIZED
         extras = Extras.unpack(command.detail) if command.kind in _POSTS and command.detail else Extras()
-        refused = refused or self._refuse_extras(asker, command, extras)
+        refused = refused or self._extras_refusal(requester, command, extras)
         if refused is not None:
-            return Made(refused)
-        existing = self._enter(name, kind)
-        if creates and not existing and proof_of(command) is Proof.TOKEN:
+            return WriteOutcome(refused)
+        existing = self._register(name, kind)
+        if creates and not existing and auth_method_of(command) is Proof.TOKEN:
             self.accounts.values["papel", name, command.user] = "dono"
-        return self._post(command, extras) if command.kind in _POSTS else Made(existing=existing)
+        return self._post(command, extras) if command.kind in _POSTS else WriteOutcome(existing=existing)
 
-    def _refuse_extras(self, asker: Asker, command: Command, extras: Extras) -> Code | None:
-        """A post answers an earlier one, and has files of its sender that are whole, and that no other post has."""
+    def _extras_refusal(self, requester: Requester, command: Command, extras: Extras) -> Code | None:
+        """Check that a reply refers to an existing post, and that attachments are complete, unused and the sender's."""
         if command.kind is Kind.PUBLISH and extras.reply > len(self._posts[command.target]):
             return Code.NO_SUCH_POST
-        for file in (self._files.get(named[0]) for named in extras.files):
-            if file is None or file.stream or file.gone or file.owner != _owner(asker):
+        for file in (self._files.get(referenced[0]) for referenced in extras.files):
+            if file is None or file.stream or file.gone or file.owner != _owner(requester):
                 return Code.NO_SUCH_FILE
-            if not file.whole:
+            if not file.is_complete:
                 return Code.NO_SUCH_FILE
         return None
 
-    def _post(self, command: Command, extras: Extras) -> Made:
+    def _post(self, command: Command, extras: Extras) -> WriteOutcome:
         posts = self._posts[command.target]
         received = max(command.time, posts[-1].received) if posts else max(command.time, 0.0)
         sent = command.id, command.user, command.message
-        kept = Kept(len(posts) + 1, *sent, self.clock, received, None, extras.reply)
-        posts.append(kept)
-        self._secrets[command.target, kept.seq] = extras.secret
-        for named in extras.files:
-            file = self._files[named[0]]
-            file.stream, file.seq = command.target, kept.seq
-        return Made(seq=kept.seq)
+        post = ModelPost(len(posts) + 1, *sent, self.clock, received, None, extras.reply)
+        posts.append(post)
+        self._secrets[command.target, post.seq] = extras.secret
+        for referenced in extras.files:
+            file = self._files[referenced[0]]
+            file.stream, file.seq = command.target, post.seq
+        return WriteOutcome(seq=post.seq)
 
-    def _post_by_webhook(self, command: Command) -> Made:
-        made = self._post(command, Extras())
-        self._of_webhooks.add((command.target, len(self._posts[command.target])))
-        return made
+    def _post_by_webhook(self, command: Command) -> WriteOutcome:
+        outcome = self._post(command, Extras())
+        self._webhook_posts.add((command.target, len(self._posts[command.target])))
+        return outcome
 
-    def _upload(self, asker: Asker, command: Command) -> Made:
-        """A piece: the next one, or one that is there already."""
-        piece, owner = Piece.unpack(command.detail), _owner(asker)
-        file = self._files.get(command.target, Stored(owner, piece.size))
+    def _upload(self, requester: Requester, command: Command) -> WriteOutcome:
+        """Apply an upload piece, which must be the next one or a duplicate."""
+        piece, owner = Piece.unpack(command.detail), _owner(requester)
+        file = self._files.get(command.target, ModelFile(owner, piece.size))
         known = len(file.pieces)
         if file.gone or (file.owner, file.size) != (owner, piece.size) or piece.number > known + 1:
-            return Made(Code.NO_SUCH_FILE)
+            return WriteOutcome(Code.NO_SUCH_FILE)
         if not known and not self._make_room(owner, piece, command):
-            return Made(Code.NO_SPACE)
+            return WriteOutcome(Code.NO_SPACE)
         if piece.number > known:
             file.pieces.append(command.message)
             file.touched = max(file.touched, command.time)
         self._files[command.target] = file
-        return Made(seq=len(file.pieces))
+        return WriteOutcome(seq=len(file.pieces))
 
     def _make_room(self, owner: str, piece: Piece, command: Command) -> bool:
-        """Whether a new file fits, if necessary without idle uploads.  These go only if that is enough."""
+        """Return whether a new file fits. Idle uploads are evicted, but only if that frees enough space."""
         setting, default = ("espaco_conta", OWN_FILES_BYTES) if owner else ("espaco_aberto", OPEN_FILES_BYTES)
         own = [file for _, file in sorted(self._files.items()) if file.owner == owner and not file.gone]
         free: int = (self.accounts.get(setting) or default) - sum(file.size for file in own)
@@ -312,53 +317,53 @@ class BoardModel:
             if command.revision
             and file.size
             and not file.stream
-            and file.touched + (600 if file.whole else 30) <= command.time
+            and file.touched + (600 if file.is_complete else 30) <= command.time
         ]
         if free + sum(file.size for file in idle) < piece.size:
             return False
-        for file in sorted(idle, key=lambda file: (file.whole, file.touched)):
+        for file in sorted(idle, key=lambda file: (file.is_complete, file.touched)):
             if free < piece.size:
                 file.gone = True
                 free += file.size
         return True
 
-    def _cancel_upload(self, asker: Asker, command: Command) -> Made:
+    def _cancel_upload(self, requester: Requester, command: Command) -> WriteOutcome:
         file = self._files.get(command.target)
         if file is not None and not file.gone:
-            if file.stream or file.owner != _owner(asker):
-                return Made(Code.NO_SUCH_FILE)
+            if file.stream or file.owner != _owner(requester):
+                return WriteOutcome(Code.NO_SUCH_FILE)
             file.gone = True
-        return Made()
+        return WriteOutcome()
 
-    def _webhook(self, asker: Asker, command: Command) -> Made:
-        if command.target and self._there(command.target) is not StreamKind.CHANNEL:
-            return Made(Code.NO_SUCH_CHANNEL)
-        return Made(self.accounts.change_webhook(asker, command))
+    def _webhook(self, requester: Requester, command: Command) -> WriteOutcome:
+        if command.target and self._kind_of(command.target) is not StreamKind.CHANNEL:
+            return WriteOutcome(Code.NO_SUCH_CHANNEL)
+        return WriteOutcome(self.accounts.change_webhook(requester, command))
 
     def _drop_files(self, stream: str, seqs: range) -> None:
-        """Posts are gone, and so are their files."""
+        """Remove the attachments of removed posts."""
         for file in self._files.values():
             if file.stream == stream and file.seq in seqs:
                 file.gone = True
 
-    def _there(self, name: str) -> StreamKind | None:
-        """What a name is now: a channel that was deleted is none, and yet keeps its name from users."""
+    def _kind_of(self, name: str) -> StreamKind | None:
+        """Return the kind of stream that a name has now. A deleted channel has none, but its name stays reserved."""
         return None if self.accounts.get("removido", name) else self._kinds.get(name)
 
-    def _unfit(self, name: str, kind: StreamKind) -> Code | None:
-        """Why a name can't be that of a user, or of a channel."""
-        if kind is StreamKind.CHANNEL and self._titled(name, besides=name):
+    def _name_refusal(self, name: str, kind: StreamKind) -> Code | None:
+        """Return the error code that forbids a name for a user or a channel, or None."""
+        if kind is StreamKind.CHANNEL and self._has_title(name, besides=name):
             return Code.NAME_IN_USE
-        there = self._kinds.get(name)
-        if there is not None:
-            return None if there is kind else Code.NAME_IN_USE
+        existing_kind = self._kinds.get(name)
+        if existing_kind is not None:
+            return None if existing_kind is kind else Code.NAME_IN_USE
         names, most = (
             (self.users, self.users_max) if kind is StreamKind.INBOX else (self.channels, self.channels_max)
         )
         return Code.FULL if len(names) >= most else None
 
-    def _enter(self, name: str, kind: StreamKind) -> bool:
-        """A name is there from now on; whether it was before."""
+    def _register(self, name: str, kind: StreamKind) -> bool:
+        """Register a name, and return whether it already existed."""
         if name in self._kinds:
             return not self.accounts.values.pop(("removido", name, ""), False)
         (self.users if kind is StreamKind.INBOX else self.channels).append(name)
@@ -366,94 +371,99 @@ class BoardModel:
         self._posts[name] = []
         return False
 
-    def _amend(self, asker: Asker, command: Command) -> Made:
-        """What was deleted stays so.  Who wrote a post is what the board has, whatever the command says."""
-        amendment = Amendment.unpack(command.detail)
-        kind = StreamKind.INBOX if amendment.inbox else StreamKind.CHANNEL
-        posts = self._posts[command.target] if self._there(command.target) is kind else []
-        if not self._gone(command.target) < amendment.seq <= len(posts):
-            return Made(Code.NO_SUCH_POST)
-        post = posts[amendment.seq - 1]
-        channel = "" if amendment.inbox else command.target
-        is_heir = (command.target, post.seq) in self._of_webhooks and post.user == asker.user
-        author = "" if is_heir else post.user
-        if not self.accounts.amends(asker, author, channel, command.message, owned=amendment.owned):
-            return Made(Code.FORBIDDEN)
+    def _edit_or_delete(self, requester: Requester, command: Command) -> WriteOutcome:
+        """Apply an edit or deletion. A deleted post stays deleted, and its author comes from the stored post."""
+        edit = Amendment.unpack(command.detail)
+        kind = StreamKind.INBOX if edit.inbox else StreamKind.CHANNEL
+        posts = self._posts[command.target] if self._kind_of(command.target) is kind else []
+        if not self._removed_through(command.target) < edit.seq <= len(posts):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        post = posts[edit.seq - 1]
+        channel = "" if edit.inbox else command.target
+        shares_webhook_name = (
+            command.target,
+            post.seq,
+        ) in self._webhook_posts and post.user == requester.user
+        author = "" if shares_webhook_name else post.user
+        if not self.accounts.can_edit_or_delete(
+            requester, author, channel, command.message, owned=edit.owned
+        ):
+            return WriteOutcome(Code.FORBIDDEN)
         if not command.message:
             self._drop_files(command.target, range(post.seq, post.seq + 1))
         if post.message is not None:
             message, edited = (command.message, command.time) if command.message else (None, None)
-            posts[amendment.seq - 1] = attrs.evolve(post, message=message, edited=edited)
-        return Made(seq=amendment.seq, secret=self._secrets[command.target, post.seq])
+            posts[edit.seq - 1] = attrs.evolve(post, message=message, edited=edited)
+        return WriteOutcome(seq=edit.seq, secret=self._secrets[command.target, post.seq])
 
-    def _react(self, asker: Asker, command: Command) -> Made:
+    def _react(self, requester: Requester, command: Command) -> WriteOutcome:
         reaction = Reaction.unpack(command.detail)
         kind = StreamKind.INBOX if reaction.inbox else StreamKind.CHANNEL
-        posts = self._posts[command.target] if self._there(command.target) is kind else []
-        if not self._gone(command.target) < reaction.seq <= len(posts):
-            return Made(Code.NO_SUCH_POST)
-        if reaction.inbox and asker.user != command.target:
-            return Made(Code.FORBIDDEN)
-        return Made(seq=reaction.seq)
+        posts = self._posts[command.target] if self._kind_of(command.target) is kind else []
+        if not self._removed_through(command.target) < reaction.seq <= len(posts):
+            return WriteOutcome(Code.NO_SUCH_POST)
+        if reaction.inbox and requester.user != command.target:
+            return WriteOutcome(Code.FORBIDDEN)
+        return WriteOutcome(seq=reaction.seq)
 
-    def _set(self, asker: Asker, command: Command) -> Made:
+    def _set(self, requester: Requester, command: Command) -> WriteOutcome:
         change = Change.unpack(command.detail)
-        refused = self._refuse(asker, change, command)
+        refused = self._setting_refusal(requester, change, command)
         if refused is not None:
-            return Made(refused)
+            return WriteOutcome(refused)
         self.accounts.set(change, command.time)
         if change.what == "guardar_posts":
-            self.brief.add(change.whose)
+            self.ephemeral.add(change.whose)
         if change.what == "removido" and change.value:
-            self.accounts.remove(change.whose)
+            self.accounts.remove_channel(change.whose)
             self.accounts.values["apagado_ate", change.whose, ""] = len(self._posts[change.whose])
         if change.what in ("apagado_ate", "removido"):
-            self._drop_files(change.whose, range(self._gone(change.whose) + 1))
-        return Made()
+            self._drop_files(change.whose, range(self._removed_through(change.whose) + 1))
+        return WriteOutcome()
 
-    def _refuse(self, asker: Asker, change: Change, command: Command) -> Code | None:
-        """Why a setting can't be changed so."""
+    def _setting_refusal(self, requester: Requester, change: Change, command: Command) -> Code | None:
+        """Return the error code that forbids a change of a setting, or None."""
         of_user = change.what in ("lido", "ficha", "senha")
-        if change.whose and not of_user and self._there(change.whose) is not StreamKind.CHANNEL:
+        if change.whose and not of_user and self._kind_of(change.whose) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
-        named = [change.which] if change.what in ("papel", "silenciado", "administrador") else []
+        referenced = [change.which] if change.what in ("papel", "silenciado", "administrador") else []
         is_muted = change.which in self.accounts.of("silenciado", change.whose)
         if change.what == "silenciado" and (is_muted or self.accounts.is_webhook_name(change.which)):
-            named = []
-        for user in [change.whose] * of_user + named:
+            referenced = []
+        for user in [change.whose] * of_user + referenced:
             if self._kinds.get(user) is not StreamKind.INBOX:
                 return Code.NO_SUCH_USER
-        if not self.accounts.sets(asker, change):
+        if not self.accounts.can_set(requester, change):
             return Code.FORBIDDEN
         is_text = command.revision and change.what in ("topico", "titulo")
-        refused = self.accounts.writes_text(asker, change.whose, command.time) if is_text else None
-        return refused or self._refuse_value(change)
+        refused = self.accounts.text_refusal(requester, change.whose, command.time) if is_text else None
+        return refused or self._value_refusal(change)
 
-    def _refuse_value(self, change: Change) -> Code | None:
+    def _value_refusal(self, change: Change) -> Code | None:
         value: Any = change.value
         if change.what == "apagado_ate":
             last = len(self._posts[change.whose])
-            return None if self._gone(change.whose) < value <= last else Code.NO_SUCH_POST
+            return None if self._removed_through(change.whose) < value <= last else Code.NO_SUCH_POST
         if change.what == "titulo" and value != change.whose:
-            return Code.NAME_IN_USE if value in self._kinds or self._titled(value, change.whose) else None
+            return Code.NAME_IN_USE if value in self._kinds or self._has_title(value, change.whose) else None
         right = change.value and change.what in ("administrador", "papel")
         return Code.NO_PASSWORD if right and not self.accounts.get("senha", change.which) else None
 
-    def _titled(self, title: str | None, besides: str) -> bool:
-        """Whether another channel has a title."""
+    def _has_title(self, title: str | None, besides: str) -> bool:
+        """Return whether another channel has this title."""
         titles = (self.accounts.get("titulo", channel) for channel in self.channels if channel != besides)
         return title is not None and title in titles
 
-    def _gone(self, stream: str) -> int:
-        """The last post that is not kept any more, or 0."""
+    def _removed_through(self, stream: str) -> int:
+        """Return the sequence number of the last post removed by retention, or 0."""
         return self.accounts.get("apagado_ate", stream) or 0
 
     # Reads
 
-    def missing(self, query: Query, reader: str = "") -> Code | None:
-        """The refusal that a read gets here, or None.
+    def read_refusal(self, query: Query, reader: str = "") -> Code | None:
+        """Return the error code that a read must get in the current state, or None.
 
-        :param reader: who asks, if that is proven.
+        :param reader: the authenticated user, or an empty string.
         """
         forbidden = Code.FORBIDDEN if reader else Code.NOT_AUTHORIZED
         channel = query.channel if isinstance(query, ShowSettings | Search) else None
@@ -461,92 +471,100 @@ class BoardModel:
         if isinstance(query, ShowSettings | ListWebhooks) and not invited:
             return Code.NOT_AUTHORIZED
         if isinstance(query, ListWebhooks):
-            return self._unlistable(query.channel, reader, forbidden)
+            return self._webhook_list_refusal(query.channel, reader, forbidden)
         if isinstance(query, Download):
-            return self._unreadable(query.file, reader, forbidden)
+            return self._download_refusal(query.file, reader, forbidden)
         if isinstance(query, History):
             page = query.query
             if page.kind is StreamKind.INBOX:
                 users = [page.stream] if page.partner is None else [page.stream, page.partner]
                 if not all(self._kinds.get(user) is StreamKind.INBOX for user in users):
                     return Code.NO_SUCH_USER
-                return None if self._sides(page, reader) else forbidden
+                return None if self._readable_sides(page, reader) else forbidden
             channel = page.stream
         if channel:
-            if self._there(channel) is not StreamKind.CHANNEL:
+            if self._kind_of(channel) is not StreamKind.CHANNEL:
                 return Code.NO_SUCH_CHANNEL
-            return None if self.accounts.reads_channel(reader, channel) else forbidden
+            return None if self.accounts.can_read_channel(reader, channel) else forbidden
         return None if invited else Code.NOT_AUTHORIZED
 
-    def _unlistable(self, channel: str, reader: str, forbidden: Code) -> Code | None:
-        """Why webhooks can't be listed, or None."""
-        if channel and self._there(channel) is not StreamKind.CHANNEL:
+    def _webhook_list_refusal(self, channel: str, reader: str, forbidden: Code) -> Code | None:
+        """Return the error code that forbids listing webhooks, or None."""
+        if channel and self._kind_of(channel) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
-        asker = Asker(reader, Proof.TOKEN if reader else Proof.OPEN)
-        return None if self.accounts.manages_webhooks(asker, channel) else forbidden
+        requester = Requester(reader, Proof.TOKEN if reader else Proof.OPEN)
+        return None if self.accounts.can_manage_webhooks(requester, channel) else forbidden
 
-    def _unreadable(self, id_: str, reader: str, forbidden: Code) -> Code | None:
-        """Why a file can't be read, or None.  Readers of the post may read it, and so may the sender of a private message."""
+    def _download_refusal(self, id_: str, reader: str, forbidden: Code) -> Code | None:
+        """Return the error code that forbids a download, or None.
+
+        Readers of the post may download its files, and so may the sender of a private message.
+        """
         file = self._files.get(id_)
         if file is None or not file.stream or file.gone:
             return Code.NO_SUCH_FILE
         inbox = self._kinds[file.stream] is StreamKind.INBOX
-        reads = self.accounts.reads_inbox if inbox else self.accounts.reads_channel
+        reads = self.accounts.can_read_inbox if inbox else self.accounts.can_read_channel
         sent = inbox and reader != "" and reader == file.owner
         return None if sent or reads(reader, file.stream) else forbidden
 
-    def _sides(self, page: PageQuery, reader: str) -> list[tuple[str, str | None]]:
-        """What somebody may read of an inbox or a conversation: inboxes, and whose messages there; None: everybody's."""
+    def _readable_sides(self, page: PageQuery, reader: str) -> list[tuple[str, str | None]]:
+        """Return the ``(inbox, sender)`` pairs of a query that a user may read. None stands for any sender."""
         if page.partner is None:
-            return [(page.stream, None)] if self.accounts.reads_inbox(reader, page.stream) else []
+            return [(page.stream, None)] if self.accounts.can_read_inbox(reader, page.stream) else []
         both = dict.fromkeys([(page.stream, page.partner), (page.partner, page.stream)])
         return [
             (inbox, sender)
             for inbox, sender in both
-            if self.accounts.reads_inbox(reader, inbox) or (reader != "" and reader == sender)
+            if self.accounts.can_read_inbox(reader, inbox) or (reader != "" and reader == sender)
         ]
 
-    def disagrees(self, query: Query, result: Result, reader: str = "") -> str | None:
-        """What is wrong with the answer to a read, in words, or None: the board as it is now answers so.
+    def compare_read(self, query: Query, result: Result, reader: str = "") -> str | None:
+        """Describe how the reply to a read differs from the model, or return None if it matches.
 
-        Lists and pages may be cut short for their size, if they have something and say that they go on.
+        A listing or page may be truncated for size, provided that it is not empty and sets ``more``.
         """
         match query, result:
             case ListUsers(_, after), UserNames(names, more):
-                return self._listing(self.users, StreamKind.INBOX, after, names, more=more)
+                return self._compare_listing(self.users, StreamKind.INBOX, after, names, more=more)
             case ListChannels(_, after), ChannelNames(names, more, _, titles, archived):
-                if not all(self.accounts.reads_channel(reader, name) for name in (*titles, *archived)):
-                    return "it has the title or state of a channel that the reader may not read"
-                return self._listing(self.channels, StreamKind.CHANNEL, after, names, more=more)
+                if not all(self.accounts.can_read_channel(reader, name) for name in (*titles, *archived)):
+                    return "the reply reveals the title or state of a channel that the reader may not read"
+                return self._compare_listing(self.channels, StreamKind.CHANNEL, after, names, more=more)
             case ListWebhooks(_, _, channel), WebhookList(webhooks):
                 listed = {webhook.id: webhook.name for webhook in webhooks}
                 expected = self.accounts.of("gancho", channel)
-                return None if listed == expected else f"it has {listed}, where {expected} is due"
+                return None if listed == expected else f"got {listed}, expected {expected}"
             case Download(_, _, id_, since), FileRead(_, _, size, pieces, more):
                 file = self._files[id_]
                 left = file.pieces[since or 0 :]
                 if size != file.size:
-                    return f"it has a file of {size} bytes, where {file.size} are due"
-                return _cut(left, list(pieces), more=more, limit=len(left))
+                    return f"got a file of {size} bytes, expected {file.size}"
+                return _compare_prefix(left, list(pieces), more=more, limit=len(left))
             case History(_, page), (Page(posts, more) | PublishedPage(posts, more)):
-                return self._page(page, posts, reader, more=more)
+                return self._compare_page(page, posts, reader, more=more)
             case Search(), (Page(posts, more) | PublishedPage(posts, more)):
-                return _cut(self._found(query, reader), list(map(_kept, posts)), more=more, limit=query.limit)
+                return _compare_prefix(
+                    self._search(query, reader),
+                    list(map(_to_model_post, posts)),
+                    more=more,
+                    limit=query.limit,
+                )
             case ShowSettings(), SettingsShown(settings):
-                due = self._settings(query, reader)
-                wrong = {what for what, value in due.items() if settings.get(what) != value}
-                return f"it has {settings}, where {due} is due" if wrong else None
-        return f"a {type(result).__name__} is no answer to a {type(query).__name__}"
+                expected = self._settings(query, reader)
+                wrong = {what for what, value in expected.items() if settings.get(what) != value}
+                return f"got {settings}, expected {expected}" if wrong else None
+        return f"a {type(result).__name__} is not a valid reply to a {type(query).__name__}"
 
-    def _listing(
+    def _compare_listing(
         self, names: list[str], kind: StreamKind, after: str | None, listed: tuple[str, ...], *, more: bool
     ) -> str | None:
         if after is not None and self._kinds.get(after) is not kind:
-            due: list[str] = []
+            expected: list[str] = []
         else:
-            due = names if after is None else names[names.index(after) + 1 :]
-            due = [name for name in due if self._there(name)]
-        return _cut(due, list(listed), more=more, limit=len(due))
+            expected = names if after is None else names[names.index(after) + 1 :]
+            expected = [name for name in expected if self._kind_of(name)]
+        return _compare_prefix(expected, list(listed), more=more, limit=len(expected))
 
     def _settings(self, query: ShowSettings, reader: str) -> dict[str, Any]:
         get, of, channel = self.accounts.get, self.accounts.of, query.channel
@@ -558,64 +576,66 @@ class BoardModel:
                 "silenciado": of("silenciado", channel),
             }
         user = query.user or reader
-        due = {
+        expected = {
             "politica": get("politica") or "aberto",
             "silenciado": of("silenciado"),
             "senha": get("senha", user) is not None,
         }
         if reader == user:
-            due["lido"] = of("lido", user)
-        elif due["senha"]:
-            due["lido"] = due["ficha"] = None
-        return due
+            expected["lido"] = of("lido", user)
+        elif expected["senha"]:
+            expected["lido"] = expected["ficha"] = None
+        return expected
 
-    def _found(self, query: Search, reader: str) -> list[Kept]:
-        """Posts with a word that begins with the text, which has to be one word, newest first."""
-        found: list[Kept] = []
+    def _search(self, query: Search, reader: str) -> list[ModelPost]:
+        """Return the posts with a word that starts with the query's single word, newest first."""
+        actual: list[ModelPost] = []
         for stream, posts in self._posts.items():
             private = self._kinds[stream] is StreamKind.INBOX
             if query.channel not in (None, stream) or not (
-                private or self.accounts.reads_channel(reader, stream)
+                private or self.accounts.can_read_channel(reader, stream)
             ):
                 continue
-            found += [
+            actual += [
                 post
-                for post in posts[self._gone(stream) :]
+                for post in posts[self._removed_through(stream) :]
                 if (not private or (reader != "" and reader in (stream, post.user)))
                 and (query.before is None or post.clock < query.before)
                 and any(word.startswith(query.text) for word in (post.message or "").split())
             ]
-        return sorted(found, key=lambda post: -post.clock)
+        return sorted(actual, key=lambda post: -post.clock)
 
-    def _page(
+    def _compare_page(
         self, query: PageQuery, shown: Iterable[Post | Published], reader: str, *, more: bool
     ) -> str | None:
         if query.partner is None:
-            due = self._posts.get(query.stream, [])
-            first = max(self._gone(query.stream), query.since or 0)
-            end = len(due) if query.before is None else max(0, query.before - 1)
-            due = due[first:end]
+            expected = self._posts.get(query.stream, [])
+            first = max(self._removed_through(query.stream), query.since or 0)
+            end = len(expected) if query.before is None else max(0, query.before - 1)
+            expected = expected[first:end]
         else:
-            due = self._conversation(query, reader)
+            expected = self._conversation(query, reader)
             if query.since is not None:
                 since = query.since
-                due = [post for post in due if post.clock > since]
+                expected = [post for post in expected if post.clock > since]
             if query.before is not None:
                 before = query.before
-                due = [post for post in due if post.clock < before]
-        found = [_kept(post) for post in shown]
-        if query.stream in self.brief and (query.since is not None or not more):
-            oldest = min((post.seq for post in found), default=math.inf)
-            due = [post for post in due if post.seq >= oldest]  # others may go while the page is read
+                expected = [post for post in expected if post.clock < before]
+        actual = [_to_model_post(post) for post in shown]
+        if query.stream in self.ephemeral and (query.since is not None or not more):
+            oldest = min((post.seq for post in actual), default=math.inf)
+            expected = [
+                post for post in expected if post.seq >= oldest
+            ]  # older posts may be removed during the read
         if query.since is None:
-            due, found = due[::-1], found[::-1]
-        return _cut(due, found, more=more, limit=query.limit)
+            expected, actual = expected[::-1], actual[::-1]
+        return _compare_prefix(expected, actual, more=more, limit=query.limit)
 
-    def _conversation(self, query: PageQuery, reader: str) -> list[Kept]:
-        """What two users wrote to each other (or one to themselves), by clock; as far as somebody may read it."""
+    def _conversation(self, query: PageQuery, reader: str) -> list[ModelPost]:
+        """Return the messages between two users that the reader may see, in clock order."""
         posts = [
             post
-            for inbox, sender in self._sides(query, reader)
+            for inbox, sender in self._readable_sides(query, reader)
             for post in self._posts.get(inbox, [])
             if post.user == sender
         ]
@@ -626,31 +646,35 @@ _POSTS: Final = {
     Kind.PUBLISH: (StreamKind.CHANNEL, Code.NO_SUCH_CHANNEL),
     Kind.SEND: (StreamKind.INBOX, Code.NO_SUCH_USER),
 }
-"""Where posts go, and what is said if that is not there."""
+"""For each kind of post, the kind of its stream and the error code if that stream does not exist."""
 
 
-def _owner(asker: Asker) -> str:
-    """Whose files somebody's are."""
-    return "" if asker.proof is Proof.OPEN else asker.user
+def _owner(requester: Requester) -> str:
+    """Return the owner under which a requester's files are stored."""
+    return "" if requester.proof is Proof.OPEN else requester.user
 
 
-def _kept(post: Post | Published) -> Kept:
+def _to_model_post(post: Post | Published) -> ModelPost:
     message = None if post.deleted else post.message or ""
-    return Kept(post.seq, post.id, post.user, message, post.clock, post.received, post.edited, post.reply)
+    return ModelPost(
+        post.seq, post.id, post.user, message, post.clock, post.received, post.edited, post.reply
+    )
 
 
-_SHOWN: Final = 200
+_SHOWN_CHARACTERS: Final = 200
 
 
-def _cut(due: list[Kept] | list[str], found: list[Kept] | list[str], *, more: bool, limit: int) -> str | None:
-    """Whether ``found`` is ``due`` in its order, up to ``limit``, or cut short and saying so."""
-    if found != due[: len(found)]:
-        wrong = next((pair for pair in zip(found, due, strict=False) if pair[0] != pair[1]), None)
+def _compare_prefix(
+    expected: list[ModelPost] | list[str], actual: list[ModelPost] | list[str], *, more: bool, limit: int
+) -> str | None:
+    """Describe how ``actual`` differs from ``expected``, allowing a truncation that ``more`` announces."""
+    if actual != expected[: len(actual)]:
+        wrong = next((pair for pair in zip(actual, expected, strict=False) if pair[0] != pair[1]), None)
         if wrong is None:
-            return f"it has {len(found)}, of which there are {len(due)}"
-        return f"it has {wrong[0]!s:.{_SHOWN}} where {wrong[1]!s:.{_SHOWN}} belongs"
-    if len(found) > limit:
-        return f"it has {len(found)}, where {limit} were asked for"
-    if more is not (len(found) < len(due)):
-        return f"it has {len(found)} of {len(due)}, and says that it does{'' if more else ' not'} go on"
-    return "it is empty, and says that it goes on" if more and not found and limit else None
+            return f"got {len(actual)} items, but only {len(expected)} exist"
+        return f"got {wrong[0]!s:.{_SHOWN_CHARACTERS}}, expected {wrong[1]!s:.{_SHOWN_CHARACTERS}}"
+    if len(actual) > limit:
+        return f"got {len(actual)} items, but the limit is {limit}"
+    if more is not (len(actual) < len(expected)):
+        return f"got {len(actual)} of {len(expected)} items with more={more}"
+    return "got no items with more=True" if more and not actual and limit else None

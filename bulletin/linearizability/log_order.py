@@ -1,8 +1,8 @@
-"""Log order: every call has its place in the log; the log is replayed, and every answer compared.
+"""White-box checker: replays the committed log on the model, and compares every reply with it.
 
-For whoever can look inside.  A write's place is the first one of its id in the log; a read's is the last operation
-that the server had applied when it answered, to memory for listings, to the tables for pages.  A write that timed out
-counts if it is in the log.
+A write takes effect at the first log position with its id. A read takes effect after the last operation that
+its server had applied when it replied: in memory for listings, and in the tables for pages. A write that
+timed out counts if it is in the log.
 """
 
 from collections.abc import Iterable, Sequence
@@ -44,24 +44,30 @@ from bulletin.core.wire.requests import (
     Write,
 )
 from bulletin.linearizability import anomaly
-from bulletin.linearizability.accounts import proof_of
+from bulletin.linearizability.accounts import auth_method_of
 from bulletin.linearizability.anomaly import Anomaly, worst_first
-from bulletin.linearizability.board_model import Asked, BoardModel, Made, asked, asked_by
-from bulletin.linearizability.real_time import NEVER, Effect, out_of_time
+from bulletin.linearizability.board_model import (
+    BoardModel,
+    RequestContent,
+    WriteOutcome,
+    content_of_command,
+    content_of_request,
+)
+from bulletin.linearizability.real_time import NEVER, Effect, check_real_time
 
 BOARD: Final = "board"
 
 
 @attrs.frozen
 class WriteCall:
-    """A write, all sendings of one id together.
+    """A write, with all attempts under one id combined.
 
-    :param operation: its id.
-    :param request: what was asked.
-    :param invoked: when it was sent first, in seconds of one monotonic clock.
-    :param returned: when its answer came; infinity where none did.
-    :param answer: as the client took it, or None.
-    :param proofs: how the sendings proved the user's name.
+    :param operation: the operation id.
+    :param request: the request that was sent.
+    :param invoked: the time of the first attempt, on one monotonic clock.
+    :param returned: when the reply arrived, or infinity if none did.
+    :param answer: the reply as the client decoded it, or None.
+    :param proofs: the ways in which the attempts authenticated the user.
     """
 
     operation: OperationId
@@ -74,16 +80,17 @@ class WriteCall:
 
 @attrs.frozen
 class ReadCall:
-    """A read that was answered; what was not has no effect, and needs no place here.
+    """A read that got a reply. Unanswered reads have no effect, and are not recorded.
 
-    :param query: what was asked.
-    :param invoked: when it was sent; when its answer came: ``returned``.
-    :param answer: as the client took it.
-    :param position: of the last operation that the answer reflects; 0: none.  An empty local page may be of a place
-        where its stream is still to begin: whether there is such a stream is looked up in memory, before the page is read
-        from tables that may not have come as far, and a local read waits for nothing.  The same goes for the right to read.
-    :param reader: who asked, if that is proven.
-    :param token: by what, or empty.
+    :param query: the request that was sent.
+    :param invoked: when the request was sent.
+    :param returned: when the reply arrived.
+    :param answer: the reply as the client decoded it.
+    :param position: the position of the last operation that the reply reflects, or 0. An empty local page may
+        reflect a position before its stream existed: the stream is looked up in memory, the page is read from
+        tables that may lag, and a local read does not wait for them. The same holds for read permission.
+    :param reader: the authenticated user, or an empty string.
+    :param token: the token that was sent, or an empty string.
     """
 
     query: Query
@@ -105,11 +112,11 @@ _STATE_CODES: Final = {
     Code.FULL,
     Code.ID_REUSED,
 }
-"""Refusals of writes that only the replicated state can give: they are answers from a place in the log."""
+"""Error codes that only the state machine produces, so a write refused with one must be in the log."""
 
-_RIGHTS_CODES: Final = {Code.NOT_AUTHORIZED, Code.FORBIDDEN}
-_READ_CODES: Final = _STATE_CODES | _RIGHTS_CODES
-"""The same for reads."""
+_PERMISSION_CODES: Final = {Code.NOT_AUTHORIZED, Code.FORBIDDEN}
+_READ_CODES: Final = _STATE_CODES | _PERMISSION_CODES
+"""Error codes of reads that depend on the replicated state."""
 
 
 def check_log_order(
@@ -120,77 +127,82 @@ def check_log_order(
     users_max: int,
     channels_max: int,
 ) -> list[Anomaly]:
-    """Every broken promise of a board, given its log.
+    """Return all anomalies in a history, given the committed log.
 
-    :param log: position and command of each operation, in order, repetitions included; from the very first.
-    :param writes: all that were sent.
-    :param reads: those that were answered.  Local ones are compared with the state at their position, but may be late.
-    :param users_max: users at most, as the founding document has it.
-    :param channels_max: channels at most.
+    :param log: the position and command of every operation from the first on, including duplicates.
+    :param writes: all writes that were sent.
+    :param reads: the reads that got a reply. Local reads must match the state at their position, but may be
+        stale.
+    :param users_max: the maximum number of users, from the bootstrap document.
+    :param channels_max: the maximum number of channels.
     """
     changes = (Change.unpack(command.detail) for _, command in log if command.kind is Kind.SET)
     deleted = {change.whose for change in changes if change.what == "removido"}
     replay = _Replay(BoardModel(users_max, channels_max, deleted))
-    reads_left = sorted(reads, key=lambda read: read.position)
+    reads_left = sorted(reads, key=lambda read_call: read_call.position)
     at = 0
     for position, command in log:
         while at < len(reads_left) and reads_left[at].position < position:
-            replay.read(reads_left[at])
+            replay.check_read(reads_left[at])
             at += 1
         replay.apply(position, command)
-    for read in reads_left[at:]:
-        replay.read(read)
+    for read_call in reads_left[at:]:
+        replay.check_read(read_call)
     for write in writes:
-        replay.judge(write)
-    return worst_first(replay.end())
+        replay.check_write(write)
+    return worst_first(replay.finish())
 
 
 @attrs.define(eq=False)
 class _Replay:
-    """The walk along the log, and what it found."""
+    """The state of a log replay, and the anomalies found so far."""
 
     model: BoardModel
-    _found: list[Anomaly] = attrs.field(init=False, factory=list)
+    _anomalies: list[Anomaly] = attrs.field(init=False, factory=list)
     _effects: list[Effect] = attrs.field(init=False, factory=list)
-    _made: dict[tuple[OperationId, Asked], tuple[int, Made, Proof]] = attrs.field(init=False, factory=dict)
-    _tokens: dict[str, tuple[int, Made, str]] = attrs.field(init=False, factory=dict)
-    """Logins with a password, by the ids of the tokens.  All tries of one give the same token: the first that succeeds counts."""
-    _entered: set[str] = attrs.field(init=False, factory=set)
-    _called: set[tuple[OperationId, Asked]] = attrs.field(init=False, factory=set)
+    _outcomes: dict[tuple[OperationId, RequestContent], tuple[int, WriteOutcome, Proof]] = attrs.field(
+        init=False, factory=dict
+    )
+    _tokens: dict[str, tuple[int, WriteOutcome, str]] = attrs.field(init=False, factory=dict)
+    """Password logins by token id. All attempts of a login yield the same token; the first success counts."""
+    _logged_in: set[str] = attrs.field(init=False, factory=set)
+    _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
     _early: list[ReadCall] = attrs.field(init=False, factory=list)
 
     def apply(self, position: int, command: Command) -> None:
         if position <= self._last:
-            self._note(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
+            self._report(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
         self._last = position
-        made = self.model.apply(command)
+        outcome = self.model.apply(command)
         if command.kind is Kind.LOGIN and command.detail:
             token = Entrance.unpack(command.detail).token
             if token not in self._tokens or self._tokens[token][1].refused is not None:
-                self._tokens[token] = position, made, command.user
+                self._tokens[token] = position, outcome, command.user
         else:
-            self._made.setdefault((command.operation, asked(command)), (position, made, proof_of(command)))
+            self._outcomes.setdefault(
+                (command.operation, content_of_command(command)), (position, outcome, auth_method_of(command))
+            )
         early, self._early = self._early, []
         for call in early:
-            if self._missing(call) is None:
+            if self._read_refusal(call) is None:
                 what = f"a {type(call.query).__name__} read at {call.position}"
                 self._effects.append(Effect(what, call.invoked, call.returned, position))
             else:
                 self._early.append(call)
 
-    def read(self, call: ReadCall) -> None:
-        """Compare a read's answer with the state that it reflects."""
+    def check_read(self, call: ReadCall) -> None:
+        """Compare a read's reply with the state that it reflects."""
         local = call.query.level is ReadLevel.LOCAL
-        missing = self._missing(call)
-        allowed_later = missing in _RIGHTS_CODES and not isinstance(call.answer, Refusal)
-        if allowed_later or (local and _shows_nothing(call.answer) and missing is not None):
+        missing = self._read_refusal(call)
+        allowed_later = missing in _PERMISSION_CODES and not isinstance(call.answer, Refusal)
+        if allowed_later or (local and _is_empty_page(call.answer) and missing is not None):
             self._early.append(call)
         else:
-            self._judge_read(call, self._last)
+            self._compare_read(call, self._last)
 
-    def _missing(self, call: ReadCall) -> Code | None:
-        """The refusal that a read gets here, or None."""
+    def _read_refusal(self, call: ReadCall) -> Code | None:
+        """Return the error code that a read must get in the current state, or None."""
         accounts, token = self.model.accounts, token_id(call.token)
         is_valid = accounts.get("ficha", call.reader, token) and not accounts.is_legacy_token(
             call.reader, token
@@ -198,137 +210,145 @@ class _Replay:
         return (
             Code.NOT_AUTHORIZED
             if call.token and not is_valid
-            else self.model.missing(call.query, call.reader)
+            else self.model.read_refusal(call.query, call.reader)
         )
 
-    def _judge_read(self, call: ReadCall, after: int) -> None:
-        """Hold it against the state of the moment.
+    def _compare_read(self, call: ReadCall, after: int) -> None:
+        """Compare a read's reply with the model's current state.
 
-        :param after: the last operation that it reflects: entries without any make no difference between two places.
+        :param after: the position of the last operation that the reply reflects. Log entries without
+            operations do not separate two positions.
         """
         what = f"a {type(call.query).__name__} read at {call.position}"
-        missing = self._missing(call)
+        missing = self._read_refusal(call)
         if isinstance(call.answer, Refusal):
             if call.answer.code is not missing and call.answer.code in _READ_CODES:
-                self._note(anomaly.Kind.WRONG_ANSWER, f"{what} was refused as {call.answer.word}")
+                self._report(anomaly.Kind.WRONG_ANSWER, f"{what} was refused as {call.answer.word}")
             if call.answer.code not in _READ_CODES:
-                return  # Refused for itself: it saw nothing.
+                return  # This refusal does not depend on the state, so the read observed nothing.
         elif missing is not None:
-            self._note(anomaly.Kind.WRONG_ANSWER, f"{what} was answered, where {missing.value.code} is due")
+            self._report(anomaly.Kind.WRONG_ANSWER, f"{what} succeeded, expected {missing.value.code}")
         else:
-            wrong = self.model.disagrees(call.query, call.answer, call.reader)
+            wrong = self.model.compare_read(call.query, call.answer, call.reader)
             if wrong is not None:
                 where = call.query.query.stream if isinstance(call.query, History) else BOARD
-                self._found.append(Anomaly(anomaly.Kind.WRONG_ANSWER, where, f"{what}: {wrong}"))
-        # A local read may be late, yet nothing can be seen before it was asked for.
+                self._anomalies.append(Anomaly(anomaly.Kind.WRONG_ANSWER, where, f"{what}: {wrong}"))
+        # A local read may be stale, but it cannot see a write that was invoked after it returned.
         before = None if call.query.level is ReadLevel.LOCAL else after + 1
         self._effects.append(Effect(what, call.invoked, call.returned, after, before))
 
-    def judge(self, call: WriteCall) -> None:
-        """Compare a write's answer with what its operation came to."""
+    def check_write(self, call: WriteCall) -> None:
+        """Compare a write's reply with the outcome of its operation in the model."""
         what = f"{type(call.request).__name__} {call.operation.id}"
         if isinstance(call.request, Enter):
-            self._judge_login(call, call.request, what)
+            self._check_login(call, call.request, what)
             return
-        key = call.operation, asked_by(call.request)
+        key = call.operation, content_of_request(call.request)
         self._called.add(key)
-        done = self._made.get(key)
+        applied = self._outcomes.get(key)
         answer = call.answer
-        if done is None:
-            if answer is None or (isinstance(answer, Refusal) and not _from_the_log(call.request, answer)):
+        if applied is None:
+            if answer is None or (isinstance(answer, Refusal) and not _is_from_log(call.request, answer)):
                 return
             word = f"refused as {answer.word}" if isinstance(answer, Refusal) else "acknowledged"
-            self._note(anomaly.Kind.LOST_WRITE, f"{what} was {word}, and is not in the log")
+            self._report(anomaly.Kind.LOST_WRITE, f"{what} was {word}, but is not in the log")
             return
-        position, made, proof = done
+        position, outcome, proof = applied
         if proof not in call.proofs and not (proof is Proof.ENDED and Proof.TOKEN in call.proofs):
-            self._note(
+            self._report(
                 anomaly.Kind.INVENTED_WRITE,
-                f"{what} at {position} has a proof that its client did not send: {proof}",
+                f"{what} at {position} has an authentication that its client did not send: {proof}",
             )
         returned = call.returned if answer is not None else NEVER
         if isinstance(answer, Refusal):
-            of_log = _from_the_log(call.request, answer)
-            # One sending may have looked for the post before it or its stream was there, and another one later.
+            is_from_log = _is_from_log(call.request, answer)
+            # One attempt may have looked for the post before it or its stream existed, and another one later.
             missing = answer.code in {Code.NO_SUCH_POST, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER}
             early = isinstance(call.request, Amend | React) and missing
-            wrong = answer.code is not made.refused and not early
-            if answer.definite and wrong and (of_log or not made.refused):
-                kind = anomaly.Kind.WRONG_ANSWER if made.refused else anomaly.Kind.REFUSED_WRITE
-                self._note(kind, f"{what} was refused as {answer.word}, and is in the log at {position}")
-            if answer.code is not made.refused or not of_log:
-                returned = NEVER  # Another sending may have been refused so before this one came to the log.
+            wrong = answer.code is not outcome.refused and not early
+            if answer.definite and wrong and (is_from_log or not outcome.refused):
+                kind = anomaly.Kind.WRONG_ANSWER if outcome.refused else anomaly.Kind.REFUSED_WRITE
+                self._report(kind, f"{what} was refused as {answer.word}, but is in the log at {position}")
+            if answer.code is not outcome.refused or not is_from_log:
+                returned = NEVER  # Another attempt may have been refused before this one reached the log.
         elif answer is not None:
-            self._judge_success(call.request, answer, (position, made, proof), call.operation.id)
+            self._check_success(call.request, answer, (position, outcome, proof), call.operation.id)
         self._effects.append(Effect(f"{what} at {position}", call.invoked, returned, position, writes=True))
 
-    def _judge_success(self, request: Write, answer: Result, done: tuple[int, Made, Proof], id_: str) -> None:
-        position, made, proof = done
-        wrong = _wrong(answer, made, position, id_)
+    def _check_success(
+        self, request: Write, answer: Result, applied: tuple[int, WriteOutcome, Proof], id_: str
+    ) -> None:
+        position, outcome, proof = applied
+        wrong = _compare_success(answer, outcome, position, id_)
         secret = request.secret if isinstance(request, Amend) and proof is Proof.OPEN else None
-        if secret is not None and secret_hash(secret.encode()) != made.secret:
-            wrong = "it came without the post's secret"
+        if secret is not None and secret_hash(secret.encode()) != outcome.secret:
+            wrong = "it succeeded without the post's secret"
         if wrong is not None:
             what = f"{type(request).__name__} {id_} at {position}"
-            self._note(anomaly.Kind.WRONG_ANSWER, f"{what}: {wrong}")
+            self._report(anomaly.Kind.WRONG_ANSWER, f"{what}: {wrong}")
 
-    def _judge_login(self, call: WriteCall, request: Enter, what: str) -> None:
-        """A login with a password is found by its token: each of its tries has an id of its own."""
-        self._entered.add(request.user)
+    def _check_login(self, call: WriteCall, request: Enter, what: str) -> None:
+        """Check a password login, which is matched by its token because each attempt has its own id."""
+        self._logged_in.add(request.user)
         if not isinstance(call.answer, LoggedIn):
             return
-        position, made, user = self._tokens.get(token_id(call.answer.token), (0, Made(), ""))
-        if user != request.user or made.refused is not None:
-            self._note(
-                anomaly.Kind.LOST_WRITE, f"{what} was acknowledged with a token that the log does not give"
+        position, outcome, user = self._tokens.get(token_id(call.answer.token), (0, WriteOutcome(), ""))
+        if user != request.user or outcome.refused is not None:
+            self._report(
+                anomaly.Kind.LOST_WRITE, f"{what} was acknowledged with a token that is not in the log"
             )
         else:
             at = f"{what} at {position}"
             self._effects.append(Effect(at, call.invoked, call.returned, position, writes=True))
 
-    def end(self) -> list[Anomaly]:
+    def finish(self) -> list[Anomaly]:
         for call in self._early:
-            self._judge_read(call, call.position)
+            self._compare_read(call, call.position)
         for position, _, user in self._tokens.values():
-            if user not in self._entered:
-                self._note(anomaly.Kind.INVENTED_WRITE, f"nobody asked for the login of {user} at {position}")
-        for key, (position, _, _) in self._made.items():
-            if key not in self._called and not _by_a_server(key[1]):
-                what = f"id {key[0].id} is in the log at {position}, and nobody sent it"
-                self._note(anomaly.Kind.INVENTED_WRITE, what)
-        return self._found + out_of_time(BOARD, self._effects)
+            if user not in self._logged_in:
+                self._report(
+                    anomaly.Kind.INVENTED_WRITE, f"no client requested the login of {user} at {position}"
+                )
+        for key, (position, _, _) in self._outcomes.items():
+            if key not in self._called and not _is_server_issued(key[1]):
+                what = f"id {key[0].id} is in the log at {position}, but no client sent it"
+                self._report(anomaly.Kind.INVENTED_WRITE, what)
+        return self._anomalies + check_real_time(BOARD, self._effects)
 
-    def _note(self, kind: anomaly.Kind, what: str) -> None:
-        self._found.append(Anomaly(kind, BOARD, what))
+    def _report(self, kind: anomaly.Kind, what: str) -> None:
+        self._anomalies.append(Anomaly(kind, BOARD, what))
 
 
-def _by_a_server(command: Asked) -> bool:
-    """Whether servers ask for it themselves."""
+def _is_server_issued(command: RequestContent) -> bool:
+    """Return whether servers issue this command themselves."""
     return isinstance(command[-1], Change) and command[-1].what == "apagado_ate"
 
 
-def _shows_nothing(answer: Result | Refusal) -> bool:
+def _is_empty_page(answer: Result | Refusal) -> bool:
     return isinstance(answer, Page | PublishedPage) and not answer.posts and not answer.more
 
 
-def _from_the_log(request: Write, refusal: Refusal) -> bool:
-    """Before a post is changed, it is read; that may be refused, too."""
+def _is_from_log(request: Write, refusal: Refusal) -> bool:
+    """Return whether a refusal must have come from applying the log.
+
+    Edits and reactions are exempt, since the server reads the post first, and that read can be refused too.
+    """
     return refusal.code in _STATE_CODES and not isinstance(request, Amend | React)
 
 
-def _wrong(answer: Result, made: Made, position: int, id_: str) -> str | None:
-    """What is wrong with the answer of success to a write, or None."""
-    if made.refused is not None:
-        return f"it was acknowledged, where {made.refused.value.code} is due"
+def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: str) -> str | None:
+    """Describe how a successful reply to a write differs from the model, or return None if it matches."""
+    if outcome.refused is not None:
+        return f"succeeded, expected {outcome.refused.value.code}"
     match answer:
-        case LoggedIn(existing) | ChannelCreated(existing) if not made.seq:
-            return None if existing is made.existing else f"it was told existing={existing}"
-        case PieceStored(seq) | Amended(seq) if made.seq:
-            return None if seq == made.seq else f"it was told seq {seq}, where {made.seq} is due"
-        case Noted() | WebhookCreated() if not made.seq:
+        case LoggedIn(existing) | ChannelCreated(existing) if not outcome.seq:
+            return None if existing is outcome.existing else f"got existing={existing}"
+        case PieceStored(seq) | Amended(seq) if outcome.seq:
+            return None if seq == outcome.seq else f"got seq {seq}, expected {outcome.seq}"
+        case Noted() | WebhookCreated() if not outcome.seq:
             return None
-        case Posted(given, seq, receipt) if made.seq:
-            told = (given, seq, receipt.index)
-            due = (id_, made.seq, index_of(position))
-            return None if told == due else f"it was told id, seq and index {told}, where {due} are due"
-    return f"a {type(answer).__name__} is no answer to it"
+        case Posted(reply_id, seq, receipt) if outcome.seq:
+            actual = (reply_id, seq, receipt.index)
+            expected = (id_, outcome.seq, index_of(position))
+            return None if actual == expected else f"got id, seq and index {actual}, expected {expected}"
+    return f"a {type(answer).__name__} is not a valid reply to it"

@@ -1,7 +1,8 @@
-"""Black box: users or channels, a set that only grows, with a listing in the order of growth.
+"""Black-box checker for users or channels: a grow-only set that is listed in order of creation.
 
-Nothing is ever removed, so a name has one birth, and its place in the final listing says which one.  A listing shows
-the names up to some birth; an answer that needs a name comes after it, one that misses it before.
+Each name is created once, and its position in the final listing identifies that creation. A listing shows the
+names up to some creation. A reply that sees a name comes after its creation, and one that misses it comes
+before.
 """
 
 from collections import defaultdict
@@ -10,18 +11,18 @@ from collections.abc import Iterable, Sequence
 import attrs
 
 from bulletin.linearizability.anomaly import Anomaly, Kind, worst_first
-from bulletin.linearizability.real_time import NEVER, Effect, out_of_time
+from bulletin.linearizability.real_time import NEVER, Effect, check_real_time
 
 
 @attrs.frozen
 class Registration:
-    """A login, a channel's creation, or what else brings a name into being where it is not there.
+    """A call that creates a name if it does not exist, such as a login or a channel creation.
 
-    :param name: the user's or the channel's.
-    :param invoked: monotonic seconds when it was sent first.
-    :param returned: when its answer came; infinity where none did.
-    :param existing: what it was told about the name: whether it was there before.  None: nothing (no answer came; or it
-        was a post, which registers its sender and does not say so).
+    :param name: the name of the user or channel.
+    :param invoked: the monotonic time of the first attempt.
+    :param returned: when the reply arrived, or infinity if none did.
+    :param existing: whether the reply said that the name already existed. None if there was no reply, or if
+        the call was a post, which registers its sender without saying so.
     """
 
     name: str
@@ -31,8 +32,8 @@ class Registration:
 
 
 @attrs.frozen
-class Sight:
-    """An answer that shows whether a name was there, such as a page, or the refusal ``canal_inexistente``."""
+class Observation:
+    """A reply that reveals whether a name existed, such as a page or the error ``canal_inexistente``."""
 
     name: str
     invoked: float
@@ -42,11 +43,11 @@ class Sight:
 
 @attrs.frozen
 class Listing:
-    """A linearizable listing that was answered.
+    """A linearizable listing that got a reply.
 
-    :param names: as listed.
+    :param names: the names that it returned.
     :param after: the name after which it began, or None.
-    :param more: whether it said that it goes on.
+    :param more: whether it reported further names.
     """
 
     names: tuple[str, ...]
@@ -61,91 +62,97 @@ def check_names(
     final: Sequence[str],
     registrations: Iterable[Registration],
     listings: Iterable[Listing] = (),
-    sights: Iterable[Sight] = (),
+    sights: Iterable[Observation] = (),
 ) -> list[Anomaly]:
-    """Every broken promise about the names of one kind.
+    """Return all anomalies in the history of one kind of name.
 
-    :param kind: what they are (``users``, ``channels``), for a person.
-    :param final: the complete listing, read when all was quiet.
-    :param registrations: all that may have brought a name into being, but for what was refused for good.
-    :param listings: those that were answered.
-    :param sights: what other answers show.
+    :param kind: a label for reports: ``users`` or ``channels``.
+    :param final: the complete listing, read after all writes had finished.
+    :param registrations: all calls that may have created a name, except definitely refused ones.
+    :param listings: the listings that got a reply.
+    :param sights: other replies that reveal whether a name existed.
     """
-    found: list[Anomaly] = []
-    place: dict[str, int] = {}
+    anomalies: list[Anomaly] = []
+    positions: dict[str, int] = {}
     for number, name in enumerate(final, 1):
-        if name in place:
-            found.append(Anomaly(Kind.DUPLICATE, kind, f"{name} is listed twice"))
-        place.setdefault(name, number)
+        if name in positions:
+            anomalies.append(Anomaly(Kind.DUPLICATE, kind, f"{name} is listed twice"))
+        positions.setdefault(name, number)
     effects: list[Effect] = []
-    found += _births(kind, place, registrations, effects)
-    for sight in sights:
-        number = place.get(sight.name, 0)
-        if sight.there and not number:
-            found.append(Anomaly(Kind.LOST_WRITE, kind, f"an answer had {sight.name}, which is not there"))
-        elif sight.there:
-            effects.append(Effect(f"an answer with {sight.name}", sight.invoked, sight.returned, number))
+    anomalies += _check_creations(kind, positions, registrations, effects)
+    for observation in sights:
+        number = positions.get(observation.name, 0)
+        if observation.there and not number:
+            anomalies.append(
+                Anomaly(Kind.LOST_WRITE, kind, f"a reply showed {observation.name}, which is missing")
+            )
+        elif observation.there:
+            effects.append(
+                Effect(f"a reply with {observation.name}", observation.invoked, observation.returned, number)
+            )
         elif number:
-            what = f"an answer without {sight.name}"
-            effects.append(Effect(what, sight.invoked, sight.returned, None, number))
+            what = f"a reply without {observation.name}"
+            effects.append(Effect(what, observation.invoked, observation.returned, None, number))
     for listing in listings:
-        found += _listing(kind, final, place, listing, effects)
-    return worst_first(found + out_of_time(kind, effects))
+        anomalies += _check_listing(kind, final, positions, listing, effects)
+    return worst_first(anomalies + check_real_time(kind, effects))
 
 
-def _births(
-    kind: str, place: dict[str, int], registrations: Iterable[Registration], effects: list[Effect]
+def _check_creations(
+    kind: str, positions: dict[str, int], registrations: Iterable[Registration], effects: list[Effect]
 ) -> list[Anomaly]:
-    """Each name came into being by a call that could bring it about; what was acknowledged is there."""
+    """Check that some call could have created each name, and that every acknowledged name exists."""
     calls: defaultdict[str, list[Registration]] = defaultdict(list)
     for call in registrations:
         calls[call.name].append(call)
-    found = [
-        Anomaly(Kind.LOST_WRITE, kind, f"{name} was acknowledged, and is not there")
-        for name in sorted({*calls} - {*place})
+    anomalies = [
+        Anomaly(Kind.LOST_WRITE, kind, f"{name} was acknowledged, but is missing")
+        for name in sorted({*calls} - {*positions})
         if any(call.returned < NEVER for call in calls[name])
     ]
-    for name, number in place.items():
+    for name, number in positions.items():
         if all(call.existing for call in calls[name]):
-            found.append(Anomaly(Kind.INVENTED_WRITE, kind, f"{name} is there, and nobody brought it about"))
+            anomalies.append(Anomaly(Kind.INVENTED_WRITE, kind, f"{name} exists, but no call created it"))
             continue
         what = f"the registration of {name}"
-        makers = [call for call in calls[name] if call.existing is False]
-        if len(makers) > 1:
-            found.append(Anomaly(Kind.DUPLICATE, kind, f"{len(makers)} were told that {name} was not there"))
+        creators = [call for call in calls[name] if call.existing is False]
+        if len(creators) > 1:
+            anomalies.append(
+                Anomaly(Kind.DUPLICATE, kind, f"{len(creators)} calls were told that they created {name}")
+            )
         effects += [
             Effect(what, call.invoked, call.returned, number, writes=call.existing is False)
             for call in calls[name]
         ]
-        if not makers:
-            # Whoever brought it into being, it was not before the first who could have.
+        if not creators:
+            # The creator is unknown, but the creation cannot precede the earliest candidate.
             first = min(call.invoked for call in calls[name] if not call.existing)
             effects.append(Effect(what, first, NEVER, number, writes=True))
-    return found
+    return anomalies
 
 
-def _listing(
-    kind: str, final: Sequence[str], place: dict[str, int], listing: Listing, effects: list[Effect]
+def _check_listing(
+    kind: str, final: Sequence[str], positions: dict[str, int], listing: Listing, effects: list[Effect]
 ) -> list[Anomaly]:
-    """A listing is a stretch of the final one, and ends at the name that was then the last, or says that it does not."""
+    """Check that a listing is a slice of the final one, and reaches the newest name unless it sets ``more``."""
     what = "a listing" if listing.after is None else f"a listing after {listing.after}"
-    start = 0 if listing.after is None else place.get(listing.after)
+    start = 0 if listing.after is None else positions.get(listing.after)
     if start is None:
-        # After a name that never was there, there is nothing; the listing shows nothing else.
+        # A listing after a name that never existed must be empty, and says nothing about the order.
         wrong = bool(listing.names) or listing.more
-        return [Anomaly(Kind.WRONG_ANSWER, kind, f"{what}, which is none, has names")] if wrong else []
+        return (
+            [Anomaly(Kind.WRONG_ANSWER, kind, f"{what}, which does not exist, is not empty")] if wrong else []
+        )
     shown = len(listing.names)
     if tuple(final[start : start + shown]) != listing.names:
-        return [
-            Anomaly(Kind.WRONG_ANSWER, kind, f"{what} is none of the order in which they came into being")
-        ]
+        return [Anomaly(Kind.WRONG_ANSWER, kind, f"{what} is not in order of creation")]
     end = start + shown
     if listing.more and (not shown or end == len(final)):
-        return [Anomaly(Kind.WRONG_ANSWER, kind, f"{what} says that it goes on, with nothing shown or left")]
+        return [Anomaly(Kind.WRONG_ANSWER, kind, f"{what} sets more, but is empty or complete")]
     if shown or listing.after is None:
         after, before = (end + 1, None) if listing.more else (end, end + 1)
-        effects.append(Effect(f"{what} of {end}", listing.invoked, listing.returned, after, before))
+        effects.append(Effect(f"{what} that ends at {end}", listing.invoked, listing.returned, after, before))
     else:
-        # Nothing, either because nothing followed yet, or because the name itself was not there.
-        effects.append(Effect(f"{what} of none", listing.invoked, listing.returned, None, end + 1))
+        # The listing is empty either because nothing followed yet, or because the name did not exist yet.
+        effects.append(Effect(f"{what} that is empty", listing.invoked, listing.returned, None, end + 1))
     return []

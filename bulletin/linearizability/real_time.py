@@ -1,11 +1,12 @@
-"""Whether an order that is known could have been that of real time.
+"""Checks that a known order of writes is consistent with real time.
 
-The order is one of *steps*, numbered, not necessarily without gaps: the writes.  Each call took effect at a moment
-between its invocation and its return; steps in their order.  A call that is a step took effect at it; another one
-after some step, and before some later one, where that is known.
+The writes are numbered *steps*, possibly with gaps. Each call takes effect at some moment between its
+invocation and its return. A write takes effect at its step. Any other call takes effect after one step and
+before a later one, as far as these are known.
 
-Walking up the steps with the earliest possible moment of each, ``moment = max(moment, invoked)`` over what cannot come
-after it, the order is possible exactly if no moment passes the return of a call that cannot come before it.
+The check walks up the steps and tracks the earliest possible moment of each: the latest invocation among the
+calls that cannot come after it. The order is possible if and only if no such moment is later than the return
+of a call that cannot come before it.
 """
 
 from collections import defaultdict
@@ -17,19 +18,19 @@ import attrs
 from bulletin.linearizability.anomaly import Anomaly, Kind
 
 NEVER: Final = float("inf")
-"""When a call returned that did not."""
+"""The return time of a call that never returned."""
 
 
 @attrs.frozen
 class Effect:
-    """Where in the order a call took effect.
+    """The position in the order at which a call took effect.
 
-    :param what: names the call, for a person.
-    :param invoked: when it was sent first, in seconds of one monotonic clock.
-    :param returned: when its answer came, or :data:`NEVER`.
-    :param after: the last step that is not after it; its own, if it is one.  None: not known.
-    :param before: the first step that is after it; None: not known.
-    :param writes: whether it is the step ``after``.
+    :param what: a label for reports.
+    :param invoked: the time of the first attempt, on one monotonic clock.
+    :param returned: when the reply arrived, or :data:`NEVER`.
+    :param after: the last step before the call, or its own step if it is a write. None if unknown.
+    :param before: the first step after the call, or None if unknown.
+    :param writes: whether the call is the step ``after`` itself.
     """
 
     what: str
@@ -46,11 +47,11 @@ _KINDS: Final = {
     (True, False): Kind.FUTURE_READ,
     (True, True): Kind.REORDERED,
 }
-"""By whether the call that came too late writes, and whether the one that had returned by then does."""
+"""The kind of anomaly, by whether the late call writes and whether the call that had already returned does."""
 
 
-def out_of_time(where: str, effects: Iterable[Effect]) -> list[Anomaly]:
-    """What makes the order impossible: each call that was invoked too late for its place, with the first that shows it."""
+def check_real_time(where: str, effects: Iterable[Effect]) -> list[Anomaly]:
+    """Return an anomaly for each call that was invoked too late for its position in the order."""
     not_after: defaultdict[int, list[Effect]] = defaultdict(list)
     not_before: defaultdict[int, list[Effect]] = defaultdict(list)
     for effect in effects:
@@ -70,14 +71,14 @@ def out_of_time(where: str, effects: Iterable[Effect]) -> list[Anomaly]:
             if latest is not None and latest.invoked > effect.returned:
                 first, times = blamed.get(latest, (effect, 0))
                 blamed[latest] = (first, times + 1)
-    return [_sentence(where, late, first, times) for late, (first, times) in blamed.items()]
+    return [_make_anomaly(where, late, first, times) for late, (first, times) in blamed.items()]
 
 
-def _sentence(where: str, late: Effect, first: Effect, times: int) -> Anomaly:
+def _make_anomaly(where: str, late: Effect, first: Effect, times: int) -> Anomaly:
     further = f" (and {times - 1} more)" if times > 1 else ""
     return Anomaly(
         _KINDS[late.writes, first.writes],
         where,
-        f"{late.what} was asked for at {late.invoked:.6f}, when {first.what}, which does not come before it, "
-        f"had returned at {first.returned:.6f}{further}",
+        f"{late.what} was invoked at {late.invoked:.6f}, but {first.what}, which is not ordered before it, "
+        f"had already returned at {first.returned:.6f}{further}",
     )

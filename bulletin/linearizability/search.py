@@ -1,7 +1,7 @@
-"""Exhaustive search for a linearization: trusts nothing, and is for about a dozen calls at a time.
+"""Exhaustive search for a linearization. It assumes no order, and is practical for about a dozen calls.
 
-Wing and Gong's search (1993) takes one call after the other that no other call, still left, returned before; Lowe's
-memo (2017) remembers which set of calls, with which state after them, leads nowhere.
+Following Wing and Gong (1993), it repeatedly picks a call that no remaining call returned before. Following
+Lowe (2017), it memoizes the pairs of call set and state that lead nowhere.
 """
 
 from collections.abc import Callable, Hashable, Sequence
@@ -9,34 +9,35 @@ from typing import Protocol, TypeVar
 
 
 class Interval(Protocol):
-    """A call, as far as the search looks at it."""
+    """The time span of a call."""
 
     @property
     def invoked(self) -> float:
-        """When it was sent."""
+        """When the request was sent."""
 
     @property
     def returned(self) -> float:
-        """When its answer came; infinity where none did."""
+        """When the reply arrived, or infinity if none did."""
 
 
 C = TypeVar("C", bound=Interval)
 S = TypeVar("S", bound=Hashable)
 
 
-def linearizable(
+def is_linearizable(
     calls: Sequence[C],
     initial: S,
     step: Callable[[S, C], S | None],
     *,
     optional: Callable[[C], bool] = lambda call: call.returned == float("inf"),
 ) -> bool:
-    """Whether some order, in which calls that did not overlap keep theirs, explains every answer.
+    """Return whether some order of the calls that respects real time explains every reply.
 
     :param calls: the history.
-    :param initial: the state before it.
-    :param step: the state after a call, or None: in that state, this is not its answer.
-    :param optional: whether a call may never have taken effect; those that never returned, unless told otherwise.
+    :param initial: the initial state.
+    :param step: returns the state after a call, or None if the call's reply is impossible in that state.
+    :param optional: returns whether a call may never have taken effect. By default, these are the calls that
+        never returned.
     """
     needed = frozenset(number for number, call in enumerate(calls) if not optional(call))
     dead_ends: set[tuple[frozenset[int], S]] = set()

@@ -1,7 +1,7 @@
-"""Black box: the posts and reads of channels and inboxes, each stream by itself, from what clients noted.
+"""Black-box checker for the posts and reads of each channel and inbox, based on what clients recorded.
 
-Posts return their ``seq``, so the order of a stream is forced: the final history, read back once all is quiet, says
-which posts there are, and the walk along their numbers is exact.  A post that never returned counts if it is there.
+Each post returns its ``seq``, which fixes the order of its stream. The final history, read after all writes
+have finished, says which posts exist. A post that never returned counts if it is in that history.
 """
 
 from collections import defaultdict
@@ -12,21 +12,21 @@ from typing import Protocol, TypeVar
 import attrs
 
 from bulletin.linearizability.anomaly import Anomaly, Kind, worst_first
-from bulletin.linearizability.real_time import NEVER, Effect, out_of_time
+from bulletin.linearizability.real_time import NEVER, Effect, check_real_time
 
 
 @attrs.frozen
-class Post:
-    """A post to a channel, or a message to a user.
+class PostCall:
+    """A client's attempt to post to a channel or to a user.
 
-    :param stream: the channel's name or the receiver's; the two never are the same.
-    :param id: of the operation; unique in the recording, whoever sent it.
-    :param invoked: monotonic seconds when it was sent first.
-    :param returned: when its acknowledgement came; infinity where none did.
-    :param seq: as acknowledged, or None.
-    :param clock: as acknowledged, or None where it was not noted.
-    :param text: what was sent, or whatever else stands for it (a hash); None: not noted.
-    :param refused: whether it was refused for good (``definitivo``).
+    :param stream: the name of the channel or of the recipient, which share one namespace.
+    :param id: the operation id, which is unique across all clients.
+    :param invoked: the monotonic time of the first attempt.
+    :param returned: when the acknowledgement arrived, or infinity if none did.
+    :param seq: the acknowledged sequence number, or None.
+    :param clock: the acknowledged logical clock, or None if it was not recorded.
+    :param text: the text or a hash of it, or None if it was not recorded.
+    :param refused: whether the post was definitely refused (``definitivo``).
     """
 
     stream: str
@@ -40,15 +40,15 @@ class Post:
 
 
 @attrs.frozen
-class Read:
-    """A linearizable read that was answered.
+class StreamRead:
+    """A linearizable read that got a reply.
 
-    :param stream: as for a post.
-    :param invoked: monotonic seconds when it was sent.
-    :param returned: when its answer came.
-    :param head: the highest ``seq`` that there certainly was; 0 for none.
-    :param newest: whether ``head`` is known to be the stream's last post (the newest page; or any, without ``more``).
-    :param shown: ``(seq, id)`` of what it showed, as far as noted.
+    :param stream: the name of the channel or inbox.
+    :param invoked: the monotonic time at which it was sent.
+    :param returned: when the reply arrived.
+    :param head: the highest ``seq`` that the reply proves to exist, or 0.
+    :param newest: whether ``head`` was the stream's last post, as on the newest page or one without ``more``.
+    :param shown: the ``(seq, id)`` of the returned posts, as far as they were recorded.
     """
 
     stream: str
@@ -60,8 +60,8 @@ class Read:
 
 
 @attrs.frozen
-class Stored:
-    """One post as the final history of its stream has it; the fields are those of :class:`Post` and the history's."""
+class StoredPost:
+    """A post in the final history of its stream."""
 
     stream: str
     seq: int
@@ -72,14 +72,14 @@ class Stored:
 
 
 @attrs.frozen
-class Followed:
-    """What a reader that subscribed to a stream was shown, in order.
+class Subscription:
+    """The posts that were delivered to one subscriber of a stream, in order.
 
-    :param reader: its name, for a person.
-    :param stream: as for a post.
+    :param reader: the subscriber's name, for reports.
+    :param stream: the name of the channel or inbox.
     :param since: the ``seq`` after which it began.
     :param shown: ``(seq, id)`` of each post.
-    :param to_the_end: whether it was still there, and had time, when the last post had been made.
+    :param to_the_end: whether it stayed subscribed long enough to receive the last post.
     """
 
     reader: str
@@ -89,39 +89,39 @@ class Followed:
     to_the_end: bool = False
 
 
-class _OfStream(Protocol):
+class _HasStream(Protocol):
     @property
     def stream(self) -> str: ...
 
 
-T = TypeVar("T", bound=_OfStream)
+T = TypeVar("T", bound=_HasStream)
 
 
 def check_streams(
-    posts: Iterable[Post],
-    reads: Iterable[Read],
-    stored: Iterable[Stored],
-    followed: Iterable[Followed] = (),
+    posts: Iterable[PostCall],
+    reads: Iterable[StreamRead],
+    stored: Iterable[StoredPost],
+    followed: Iterable[Subscription] = (),
 ) -> list[Anomaly]:
-    """Every broken promise, stream by stream.
+    """Return all anomalies in the histories of the streams, each of which is checked separately.
 
-    :param posts: all posts that were asked for; what was refused for good may be left out.
-    :param reads: those that were answered; linearizable ones only.
-    :param stored: the final history of all streams, complete.
-    :param followed: what readers were shown.
+    :param posts: all posts that were attempted. Definitely refused ones may be left out.
+    :param reads: the linearizable reads that got a reply.
+    :param stored: the complete final history of all streams.
+    :param followed: the posts delivered to subscribers.
     """
-    found: list[Anomaly] = []
-    final, asked = _by_stream(stored), _by_stream(posts)
+    anomalies: list[Anomaly] = []
+    final, attempted = _by_stream(stored), _by_stream(posts)
     seen, readers = _by_stream(reads), _by_stream(followed)
-    for stream in sorted({*final, *asked, *seen, *readers}):
+    for stream in sorted({*final, *attempted, *seen, *readers}):
         rows = sorted(final[stream], key=lambda row: row.seq)
-        found += _order(stream, rows)
-        found += _acknowledged(stream, asked[stream], rows)
-        found += _pages(stream, seen[stream], rows)
-        found += _real_time(stream, asked[stream], seen[stream], rows)
+        anomalies += _check_order(stream, rows)
+        anomalies += _check_acknowledged(stream, attempted[stream], rows)
+        anomalies += _check_reads(stream, seen[stream], rows)
+        anomalies += _check_real_time(stream, attempted[stream], seen[stream], rows)
         for reader in readers[stream]:
-            found += _reader(reader, rows)
-    return worst_first(found)
+            anomalies += _check_subscriber(reader, rows)
+    return worst_first(anomalies)
 
 
 def _by_stream(items: Iterable[T]) -> defaultdict[str, list[T]]:
@@ -131,80 +131,90 @@ def _by_stream(items: Iterable[T]) -> defaultdict[str, list[T]]:
     return grouped
 
 
-def _order(stream: str, rows: Sequence[Stored]) -> list[Anomaly]:
-    """Numbers 1, 2, 3, …; each id once; clocks rise; the board's time never falls."""
-    found = []
+def _check_order(stream: str, rows: Sequence[StoredPost]) -> list[Anomaly]:
+    """Check that sequence numbers have no gaps, ids are unique, clocks increase, and time never decreases."""
+    anomalies = []
     ids: set[str] = set()
     for expected, row in enumerate(rows, 1):
         if row.seq != expected:
-            found.append(Anomaly(Kind.GAP, stream, f"the history has seq {row.seq} where {expected} belongs"))
+            anomalies.append(
+                Anomaly(Kind.GAP, stream, f"the history has seq {row.seq} instead of {expected}")
+            )
             break
     for row in rows:
         if row.id in ids:
-            found.append(Anomaly(Kind.DUPLICATE, stream, f"the history has id {row.id} twice"))
+            anomalies.append(Anomaly(Kind.DUPLICATE, stream, f"the history has id {row.id} twice"))
         ids.add(row.id)
     for before, after in pairwise(rows):
         if after.clock <= before.clock:
-            found.append(Anomaly(Kind.NONMONOTONIC, stream, f"the clock does not rise at seq {after.seq}"))
+            anomalies.append(
+                Anomaly(Kind.NONMONOTONIC, stream, f"the clock does not increase at seq {after.seq}")
+            )
         if after.received < before.received:
-            found.append(Anomaly(Kind.NONMONOTONIC, stream, f"the board's time falls at seq {after.seq}"))
-    return found
+            anomalies.append(
+                Anomaly(Kind.NONMONOTONIC, stream, f"the board's time decreases at seq {after.seq}")
+            )
+    return anomalies
 
 
-def _acknowledged(stream: str, posts: Sequence[Post], rows: Sequence[Stored]) -> list[Anomaly]:
-    """Every acknowledged post is there, as it was acknowledged; nothing is there that nobody sent."""
-    found = []
-    place = {row.id: row for row in rows}
+def _check_acknowledged(stream: str, posts: Sequence[PostCall], rows: Sequence[StoredPost]) -> list[Anomaly]:
+    """Check that every acknowledged post is stored unchanged, and that every stored post was sent."""
+    anomalies = []
+    by_id = {row.id: row for row in rows}
     sent = {post.id for post in posts}
     for post in posts:
-        row = place.get(post.id)
+        row = by_id.get(post.id)
         if row is None:
             if post.seq is not None:
-                what = f"id {post.id} was acknowledged as seq {post.seq}, and is not there"
-                found.append(Anomaly(Kind.LOST_WRITE, stream, what))
+                what = f"id {post.id} was acknowledged as seq {post.seq}, but is missing"
+                anomalies.append(Anomaly(Kind.LOST_WRITE, stream, what))
             continue
         if post.refused:
-            what = f"id {post.id} was refused for good, and is seq {row.seq}"
-            found.append(Anomaly(Kind.REFUSED_WRITE, stream, what))
+            what = f"id {post.id} was definitely refused, but is seq {row.seq}"
+            anomalies.append(Anomaly(Kind.REFUSED_WRITE, stream, what))
         if post.seq not in {None, row.seq}:
-            what = f"id {post.id} was acknowledged as seq {post.seq}, and is seq {row.seq}"
-            found.append(Anomaly(Kind.MOVED_WRITE, stream, what))
+            what = f"id {post.id} was acknowledged as seq {post.seq}, but is seq {row.seq}"
+            anomalies.append(Anomaly(Kind.MOVED_WRITE, stream, what))
         if post.clock not in {None, row.clock}:
-            what = f"id {post.id} was acknowledged with clock {post.clock}, and has {row.clock}"
-            found.append(Anomaly(Kind.CHANGED_WRITE, stream, what))
+            what = f"id {post.id} was acknowledged with clock {post.clock}, but has {row.clock}"
+            anomalies.append(Anomaly(Kind.CHANGED_WRITE, stream, what))
         if None not in {post.text, row.text} and post.text != row.text:
-            found.append(
+            anomalies.append(
                 Anomaly(Kind.CHANGED_WRITE, stream, f"the text of id {post.id} is not what was sent")
             )
     for row in rows:
         if row.id not in sent:
-            what = f"seq {row.seq} has id {row.id}, which nobody sent"
-            found.append(Anomaly(Kind.INVENTED_WRITE, stream, what))
-    return found
+            what = f"seq {row.seq} has id {row.id}, which no client sent"
+            anomalies.append(Anomaly(Kind.INVENTED_WRITE, stream, what))
+    return anomalies
 
 
-def _pages(stream: str, reads: Sequence[Read], rows: Sequence[Stored]) -> list[Anomaly]:
-    """What a read showed is what the history holds at that number for ever after."""
+def _check_reads(stream: str, reads: Sequence[StreamRead], rows: Sequence[StoredPost]) -> list[Anomaly]:
+    """Check that every post that a read returned has the same sequence number in the final history."""
     id_at = {row.seq: row.id for row in rows}
-    found = []
+    anomalies = []
     head = max(id_at, default=0)
     for read in reads:
         if read.head > head and not read.shown:
-            found.append(Anomaly(Kind.LOST_WRITE, stream, f"a read found seq {read.head}; there are {head}"))
+            anomalies.append(
+                Anomaly(
+                    Kind.LOST_WRITE, stream, f"a read found seq {read.head}, but the history ends at {head}"
+                )
+            )
         for seq, id_ in read.shown:
             if seq not in id_at:
-                what = f"a read showed id {id_} as seq {seq}, which is not there"
-                found.append(Anomaly(Kind.LOST_WRITE, stream, what))
+                what = f"a read showed id {id_} as seq {seq}, which is missing"
+                anomalies.append(Anomaly(Kind.LOST_WRITE, stream, what))
             elif id_at[seq] != id_:
                 what = f"a read showed id {id_} as seq {seq}, which is id {id_at[seq]}"
-                found.append(Anomaly(Kind.CHANGED_WRITE, stream, what))
-    return found
+                anomalies.append(Anomaly(Kind.CHANGED_WRITE, stream, what))
+    return anomalies
 
 
-def _real_time(
-    stream: str, posts: Sequence[Post], reads: Sequence[Read], rows: Sequence[Stored]
+def _check_real_time(
+    stream: str, posts: Sequence[PostCall], reads: Sequence[StreamRead], rows: Sequence[StoredPost]
 ) -> list[Anomaly]:
-    """A post takes effect at its number, a read after the last one that it found and before the next."""
+    """Check real-time order: a post takes effect at its number, and a read between its head and the next post."""
     by_id = {post.id: post for post in posts}
     effects = []
     for row in rows:
@@ -214,33 +224,33 @@ def _real_time(
     for read in reads:
         before = read.head + 1 if read.newest else None
         effects.append(Effect(f"a read of {read.head}", read.invoked, read.returned, read.head, before))
-    return out_of_time(stream, effects)
+    return check_real_time(stream, effects)
 
 
-def _reader(reader: Followed, rows: Sequence[Stored]) -> list[Anomaly]:
-    """A reader is shown each post once, in order, and none is left out."""
-    found = []
+def _check_subscriber(reader: Subscription, rows: Sequence[StoredPost]) -> list[Anomaly]:
+    """Check that a subscriber received each post exactly once and in order."""
+    anomalies = []
     id_at = {row.seq: row.id for row in rows}
     seen: set[int] = set()
     last = reader.since
 
-    def note(kind: Kind, what: str) -> None:
-        found.append(Anomaly(kind, reader.stream, f"{reader.reader} {what}"))
+    def report(kind: Kind, what: str) -> None:
+        anomalies.append(Anomaly(kind, reader.stream, f"{reader.reader} {what}"))
 
     for seq, id_ in reader.shown:
         if seq in seen:
-            note(Kind.DUPLICATE, f"was shown seq {seq} twice")
+            report(Kind.DUPLICATE, f"received seq {seq} twice")
         elif seq <= last:
-            note(Kind.NONMONOTONIC, f"was shown seq {seq} after {last}")
+            report(Kind.NONMONOTONIC, f"received seq {seq} after {last}")
         elif seq > last + 1:
-            note(Kind.SKIP, f"was shown seq {seq} after {last}")
+            report(Kind.SKIP, f"received seq {seq} after {last}")
         if seq not in id_at:
-            note(Kind.LOST_WRITE, f"was shown id {id_} as seq {seq}, which is not there")
+            report(Kind.LOST_WRITE, f"received id {id_} as seq {seq}, which is missing")
         elif id_at[seq] != id_:
-            note(Kind.CHANGED_WRITE, f"was shown id {id_} as seq {seq}, which is id {id_at[seq]}")
+            report(Kind.CHANGED_WRITE, f"received id {id_} as seq {seq}, which is id {id_at[seq]}")
         seen.add(seq)
         last = max(last, seq)
     head = max(id_at, default=0)
     if reader.to_the_end and last < head:
-        note(Kind.UNOBSERVED, f"was shown no post after seq {last}; there are {head}")
-    return found
+        report(Kind.UNOBSERVED, f"received no post after seq {last}, but the history ends at {head}")
+    return anomalies

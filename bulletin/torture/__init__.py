@@ -1,36 +1,37 @@
-"""Tests a real board: real processes under load and faults, checked against the promises in docs/guarantees.md.
+"""Jepsen-style tests: real processes under load and injected faults, checked against the documented guarantees.
 
 ::
 
-    command.py    options, namespaces, the line of figures
+    command         options, namespaces, and the final statistics
        │
-    campaign.py ── a board (board.py) on hosts (network.py), each role a process
-       │  ├──────── load.py      writer.py, reader.py, registrar.py, follower.py  ──► record.py
-       │  ├──────── storm.py     faults/ at random from a seed; a supervisor's work
-       │  ├──────── watch.py     digests, leaders, memory, once a second
-       │  └──────── pulse.py     whether the machine itself keeps up
+    campaign ────── a cluster of processes (cluster) in network namespaces (network)
+       │  ├──────── workload       writer, reader, registrar, subscriber  ──►  recording
+       │  ├──────── nemesis        injects random faults/, and restarts roles that exit
+       │  ├──────── monitor        digests, leaders and memory, once a second
+       │  └──────── machine_lag    detects stalls of the machine itself
        ▼
-    verdict.py: bulletin.linearizability on the record, shelves.py and receipts.py on the disks, the logs
+    final_checks    bulletin.linearizability on the recording, disk_check and receipts on the disks
 
-``abilities.py`` finds out what this machine can do.  The command starts itself again in namespaces for network, mounts and
-processes, so that everything that a campaign makes ends with it, however it ends; ``interruption.py`` passes signals on to
-it.  ``lag.py`` is the process of a slow link, ``flood.py`` that of a flood; ``disk.c`` is preloaded into servers and makes
-their disks misbehave.  ``calls.py`` is a plain ZeroMQ client, ``waiting.py`` waits for conditions.
+``capabilities`` detects what this machine supports. The command re-executes itself in network, mount and PID
+namespaces, so that everything it creates disappears when it exits; ``signal_forwarding`` passes interruptions
+on. ``slow_link`` and ``flood`` are helper processes, and ``disk.c`` is preloaded into servers to inject disk
+faults. ``raw_client`` is a minimal ZeroMQ client, and ``waiting`` polls for conditions.
 
 Principles:
 
-- *The board is not trusted.*  Clients record their calls and the answers; checkers compare these with what can be read back.
-- *No more faults at once than the board must tolerate*: otherwise, errors would prove nothing.  Some faults stop everything;
-  even after these, nothing may be lost.
-- *A seed decides the faults, not their effects.*  Real processes and a busy machine are not repeatable: a seed that
-  failed may pass the next time.  Tests that must be repeatable belong in :mod:`bulletin.simulation`.
-- *The campaign does an operator's work*: it starts roles again that have ended.
+- *The cluster is not trusted.* Clients record their calls and replies, and checkers compare these with
+  what can be read back.
+- *Faults stay within the cluster's fault tolerance*, or errors would prove nothing. A few faults stop
+  everything, and even these must lose no data.
+- *A seed determines the faults, but not their effects.* Real processes are not deterministic, so a seed
+  that failed may pass the next time. Tests that must be reproducible belong in :mod:`bulletin.simulation`.
+- *The campaign acts as the supervisor*, and restarts roles that exit.
 
-Traps:
+Pitfalls:
 
-- If a link is cut in one direction, TCP soon stands still in both, since the acknowledgements are lost, too.
-- A client's error is excused only while a fault explains it, or the machine does: then a small synced write of this program
-  took longer than an election.
-- Most faults excuse errors, but not delays: a refusal has to come in time.  A client that repeats a request does so by a new
-  socket, so it may miss a refusal that comes by the old one.  But it always hears of a request that took effect.
+- A one-way partition soon stalls TCP in both directions, since acknowledgements are lost too.
+- A client error is excused only during a fault that explains it, or while the machine stalls for longer
+  than an election timeout.
+- Most faults excuse errors but not delays: a refusal must arrive in time. A client retries on a new socket,
+  so it may miss a refusal sent to the old one. It always gets the reply to a request that took effect.
 """

@@ -1,4 +1,4 @@
-"""The command; see the package."""
+"""Entry point of ``python -m bulletin.torture``."""
 
 import sys
 
@@ -6,8 +6,8 @@ from bulletin.simulation.command_line import carry_out
 
 
 def main() -> int:
-    """Load the command, and run it."""
-    from bulletin.torture.command import main as command  # noqa: PLC0415 - Ctrl-C may come meanwhile
+    """Import the command lazily and run it."""
+    from bulletin.torture.command import main as command  # noqa: PLC0415 - Ctrl-C may arrive during this slow import
 
     return command()
 

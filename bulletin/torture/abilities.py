@@ -1,7 +1,7 @@
-"""Finds out which faults are possible on this machine, and why others are not.
+"""Detects which faults this machine can inject, and why it cannot inject the others.
 
-The command enters namespaces by starting itself again in them (:func:`enter`).  Everything that it makes there, such as links and
-mounts, ends with it.
+The command re-executes itself in new Linux namespaces (:func:`enter_namespaces`), so that the links and
+mounts it creates disappear with it.
 """
 
 import os
@@ -18,43 +18,43 @@ import attrs
 
 from bulletin.torture import interruption, lag
 
-INSIDE: Final = "TORTURE_INSIDE"
-"""The variable that tells the command that it is in namespaces of its own."""
+NAMESPACE_VARIABLE: Final = "TORTURE_INSIDE"
+"""The environment variable that is empty inside the namespaces, or says why they are unavailable."""
 
 _PROGRAMS: Final = ("ip", "unshare", "nsenter", "mount")
 
 
 @attrs.frozen
-class Abilities:
-    """For each thing that a fault needs: the reason why it is not available, or None.
+class Capabilities:
+    """For each capability that faults need, the reason why it is unavailable, or None.
 
-    :param network: hosts in namespaces, and links between them that can be cut.
-    :param slow_links: devices that hold packets back.
-    :param mounts: small file systems of the servers' own.
-    :param disk_orders: a library that makes a disk misbehave.
+    :param network: network namespaces with links that can be cut.
+    :param slow_links: TUN devices that delay packets.
+    :param mounts: a small private file system for each server.
+    :param disk_faults: the preloaded library that injects disk faults.
     """
 
     network: str | None
     slow_links: str | None
     mounts: str | None
-    disk_orders: str | None
+    disk_faults: str | None
 
 
-def _tried(*command: str) -> str | None:
-    """Why a command fails, or None."""
+def _failure_of(*command: str) -> str | None:
+    """Run a command, and return why it failed, or None if it succeeded."""
     try:
-        done = subprocess.run(command, capture_output=True, check=False, text=True, timeout=30)
+        result = subprocess.run(command, capture_output=True, check=False, text=True, timeout=30)
     except (OSError, subprocess.TimeoutExpired) as error:
         return str(error)
-    return None if done.returncode == 0 else done.stderr.strip() or f"status {done.returncode}"
+    return None if result.returncode == 0 else result.stderr.strip() or f"status {result.returncode}"
 
 
-def _way_in() -> list[str] | str:
-    """The command that enters new namespaces, or the reason why that is not possible."""
+def _unshare_command() -> list[str] | str:
+    """Return the command that enters new namespaces, or a string that says why this is impossible."""
     missing = [program for program in _PROGRAMS if shutil.which(program) is None]
     if missing:
         return f"these programs are missing: {', '.join(missing)}"
-    way = [
+    unshare = [
         "unshare",
         "--net",
         "--mount",
@@ -66,37 +66,41 @@ def _way_in() -> list[str] | str:
         "--mount-proc",
     ]
     if os.geteuid():
-        way.append("--map-root-user")
-    tried = _tried(*way, "ip", "rule", "add", "from", "10.99.1.2", "to", "10.99.2.2", "blackhole")
-    return way if tried is None else f"there are no namespaces here ({tried})"
+        unshare.append("--map-root-user")
+    failure = _failure_of(*unshare, "ip", "rule", "add", "from", "10.99.1.2", "to", "10.99.2.2", "blackhole")
+    return unshare if failure is None else f"namespaces are unavailable ({failure})"
 
 
-def enter(arguments: Sequence[str]) -> int | None:
-    """Run this command in its own namespaces, if possible.  Returns its exit status, or None: go on here."""
-    if INSIDE in os.environ:
-        if not os.environ[INSIDE]:
-            interruption.heed()
+def enter_namespaces(arguments: Sequence[str]) -> int | None:
+    """Re-execute this command in new namespaces and return its exit status.
+
+    Return None if the caller should run the campaign itself: it is already inside, or namespaces are
+    unavailable.
+    """
+    if NAMESPACE_VARIABLE in os.environ:
+        if not os.environ[NAMESPACE_VARIABLE]:
+            interruption.watch_parent()
         return None
-    way = _way_in()
-    if isinstance(way, str):
-        os.environ[INSIDE] = way
+    unshare = _unshare_command()
+    if isinstance(unshare, str):
+        os.environ[NAMESPACE_VARIABLE] = unshare
         return None
-    command = [*way, "--", sys.executable, "-m", "bulletin.torture", *arguments]
-    return interruption.run(command, os.environ | {INSIDE: ""})
+    command = [*unshare, "--", sys.executable, "-m", "bulletin.torture", *arguments]
+    return interruption.run(command, os.environ | {NAMESPACE_VARIABLE: ""})
 
 
-def find_out() -> Abilities:
-    """Try everything; after :func:`enter`."""
-    network = os.environ.get(INSIDE, "nobody tried") or None
-    return Abilities(
+def detect_capabilities() -> Capabilities:
+    """Probe all capabilities. Call this after :func:`enter_namespaces`."""
+    network = os.environ.get(NAMESPACE_VARIABLE, "namespaces were not probed") or None
+    return Capabilities(
         network=network,
-        slow_links=network or _devices(),
-        mounts=network or _mounts(),
-        disk_orders=None if shutil.which("cc") or shutil.which("gcc") else "there is no C compiler",
+        slow_links=network or _probe_tun(),
+        mounts=network or _probe_mounts(),
+        disk_faults=None if shutil.which("cc") or shutil.which("gcc") else "there is no C compiler",
     )
 
 
-def _devices() -> str | None:
+def _probe_tun() -> str | None:
     try:
         os.close(lag.open_device("probe"))
     except OSError as error:
@@ -104,22 +108,24 @@ def _devices() -> str | None:
     return None
 
 
-def _mounts() -> str | None:
+def _probe_mounts() -> str | None:
     with tempfile.TemporaryDirectory(prefix="bulletin-mount-") as folder:
-        tried = _tried("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", folder)
-        if tried is None:
-            tried = _tried("umount", folder)
-    return tried
+        failure = _failure_of("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", folder)
+        if failure is None:
+            failure = _failure_of("umount", folder)
+    return failure
 
 
-def netem() -> bool:
-    """Whether ``tc netem`` works here.  If not, slow links are simulated all the same."""
-    tried = _tried("unshare", "--net", "tc", "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms")
-    return tried is None
+def has_netem() -> bool:
+    """Return whether ``tc netem`` works here. Slow links do not depend on it."""
+    failure = _failure_of(
+        "unshare", "--net", "tc", "qdisc", "add", "dev", "lo", "root", "netem", "delay", "1ms"
+    )
+    return failure is None
 
 
 def compile_library(target: Path) -> None:
-    """Compile the library that makes the disks of servers misbehave.
+    """Compile the library that injects disk faults into servers.
 
     :raises subprocess.CalledProcessError: the compiler fails.
     """
@@ -130,7 +136,7 @@ def compile_library(target: Path) -> None:
 
 
 def mount(folder: Path, mebibytes: int) -> None:
-    """Mount a small file system at a new folder.  It ends with the namespace.
+    """Mount a small tmpfs on a new directory. It disappears with the namespace.
 
     :raises subprocess.CalledProcessError: it cannot be mounted.
     """

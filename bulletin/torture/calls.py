@@ -1,4 +1,4 @@
-"""A plain ZeroMQ client, as docs/protocol.md describes one: it shares nothing with the board but the wire."""
+"""A minimal ZeroMQ client written from the protocol documentation. It shares no code with the product."""
 
 import secrets
 import time
@@ -8,18 +8,19 @@ import msgpack
 import zmq
 
 Reply = dict[str, Any]
-"""The inner map of a reply."""
+"""The ``dados`` map of a reply."""
 
 RECONNECT_MILLISECONDS = 50, 200
-"""The first and the longest pause before a socket connects again."""
+"""The initial and the maximum reconnect interval."""
 
 
-def patient_socket(
+def reconnecting_socket(
     context: "zmq.Context[zmq.Socket[bytes]]", kind: int, endpoint: str, **options: int
 ) -> "zmq.Socket[bytes]":
-    """A socket that reconnects until it is closed, and then drops what was not sent.
+    """Return a socket that keeps reconnecting, and that drops unsent messages when it is closed.
 
-    :param options: of libzmq, by their names in small letters.  They are set before the socket connects, since most have no effect later.
+    :param options: libzmq socket options by their lowercase names. They are set before connecting, since most
+        have no effect afterwards.
     """
     socket = context.socket(kind)
     for name, value in options.items():
@@ -31,10 +32,11 @@ def patient_socket(
 
 
 class Caller:
-    """A client like a REQ socket: it sends one request at a time, matches the reply by id, and can repeat the request.
+    """A blocking client that sends one request at a time, matches the reply by id, and can retry.
 
-    :param endpoint: the broker's, for clients.
-    :param resend_after: seconds without an answer after which the request is repeated by a new socket; None: never.
+    :param endpoint: the broker's client endpoint.
+    :param resend_after: the seconds without a reply after which the request is retried on a new socket, or
+        None to never retry.
     """
 
     def __init__(
@@ -46,24 +48,25 @@ class Caller:
         self.socket = self._connect()
 
     def _connect(self) -> "zmq.Socket[bytes]":
-        return patient_socket(self.context, zmq.DEALER, self.endpoint)
+        return reconnecting_socket(self.context, zmq.DEALER, self.endpoint)
 
-    def call(self, operation: str, fields: Reply, patience: float) -> Reply | None:
-        """The inner map of the reply, or None after ``patience`` seconds without one.
+    def call(self, operation: str, fields: Reply, timeout: float) -> Reply | None:
+        """Send a request and return the reply, or None after ``timeout`` seconds.
 
-        After a repetition, a refusal with ``tente_em`` is not definite, since it concerns only one of the attempts.
+        After a retry, a refusal with ``tente_em`` is marked as not definite, since it concerns only one
+        attempt.
         """
         fields = {"id": secrets.token_hex(12), **fields, "timestamp": time.time(), "clock": 0}
         body = msgpack.packb({"opcao": operation, "dados": fields})
-        deadline = time.monotonic() + patience
+        deadline = time.monotonic() + timeout
         self.socket.send_multipart([b"", body])
         sent = time.monotonic()
-        again = False
+        was_retried = False
         while (left := deadline - time.monotonic()) > 0:
             if self.socket.poll(int(min(left, 0.1) * 1000)):
                 reply: Reply = msgpack.unpackb(self.socket.recv_multipart()[-1])["dados"]
                 if reply.get("id") == fields["id"]:
-                    if again and "tente_em" in reply:
+                    if was_retried and "tente_em" in reply:
                         reply["definitivo"] = False
                     return reply
             elif self.resend_after is not None and time.monotonic() - sent > self.resend_after:
@@ -71,9 +74,8 @@ class Caller:
                 self.socket = self._connect()
                 self.socket.send_multipart([b"", body])
                 sent = time.monotonic()
-                again = True
+                was_retried = True
         return None
 
     def close(self) -> None:
-        """Close its socket."""
         self.socket.close()

@@ -1,4 +1,4 @@
-"""One campaign: a board, load on it, faults, and the verdict at the end."""
+"""One torture campaign: it starts a cluster, applies load and faults, and checks the results."""
 
 import time
 from collections.abc import Callable
@@ -11,48 +11,48 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board.outcome import StreamKind
-from bulletin.linearizability.streams import Stored
+from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import registrar, verdict
-from bulletin.torture.abilities import Abilities, compile_library, mount, unmount
+from bulletin.torture.abilities import Capabilities, compile_library, mount, unmount
 from bulletin.torture.cluster import Board, NotReadyError
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.faults import KINDS
-from bulletin.torture.faults.changes import DRIFTS, OFFSETS, set_option
-from bulletin.torture.faults.fault import Scene, copy_directory
+from bulletin.torture.faults.changes import CLOCK_DRIFTS_PPM, CLOCK_OFFSETS_SECONDS, set_option
+from bulletin.torture.faults.fault import FaultContext, copy_directory
 from bulletin.torture.faults.processes import SHORT_RETAIN_SECONDS
-from bulletin.torture.load import JOIN_SECONDS, Load, LoadError
-from bulletin.torture.machine_lag import Pulse
-from bulletin.torture.nemesis import Storm
+from bulletin.torture.load import JOIN_TIMEOUT_SECONDS, Load, LoadError
+from bulletin.torture.machine_lag import StallDetector
+from bulletin.torture.nemesis import Nemesis
 from bulletin.torture.network import Network
-from bulletin.torture.reader import UnreadableError, whole_history, whole_listing
-from bulletin.torture.record import Record
+from bulletin.torture.reader import UnreadableError, read_full_listing, whole_history
+from bulletin.torture.record import Recording
 from bulletin.torture.verdict import Spans
 from bulletin.torture.waiting import InVainError, until
-from bulletin.torture.watch import Watch, alarms
+from bulletin.torture.watch import Monitor, check_logs
 
 STEP_SECONDS: Final = 0.1
 
-SETTLE_SECONDS: Final = 90.0
-"""Maximum time after the last fault until all servers have the same state, and followers have read everything."""
+SETTLE_TIMEOUT_SECONDS: Final = 90.0
+"""How long servers may take to converge, and subscribers to catch up, after the last fault."""
 
-ROOM_MIB: Final = 1024
-"""The size of a server's own file system."""
+DISK_SIZE_MIB: Final = 1024
+"""The size of each server's private file system."""
 
-RETAINED: Final = (None, None, 20, 200, 2000)
-"""Entries that servers keep of their logs, if the command line does not say; the seed chooses.  None: the default."""
+RETAIN_CHOICES: Final = (None, None, 20, 200, 2000)
+"""The values of ``--retain`` from which the seed picks one. None stands for the servers' default."""
 
 
 @attrs.frozen
 class Plan:
     """The settings of a campaign.
 
-    :param seconds: for how long faults come.
-    :param seed: decides which faults come.
-    :param servers: how many there are.
-    :param kinds: names of faults, all of which are possible here.
-    :param folder: a new one, for data and logs.
-    :param retain: entries that the servers keep of their logs; None: the seed decides.
-    :param abilities: what this machine can do.
+    :param seconds: how long faults are injected.
+    :param seed: determines the sequence of faults.
+    :param servers: the number of servers.
+    :param kinds: the names of the faults to inject, all of which are possible on this machine.
+    :param folder: a new directory for data and logs.
+    :param retain: the number of log entries that servers keep, or None to let the seed decide.
+    :param capabilities: what this machine can do.
     :param etcd: whether the log is in etcd.
     """
 
@@ -62,7 +62,7 @@ class Plan:
     kinds: tuple[str, ...]
     folder: Path
     retain: int | None
-    abilities: Abilities
+    capabilities: Capabilities
     etcd: bool = False
 
 
@@ -70,175 +70,184 @@ class Plan:
 class Outcome:
     """The result of a campaign.
 
-    :param figures: printed as its last line.
-    :param broken: promises that were broken, in words.
+    :param statistics: the statistics that are printed as the last line.
+    :param violations: a description of each violation.
     """
 
-    figures: dict[str, Any]
-    broken: list[str]
+    statistics: dict[str, Any]
+    violations: list[str]
 
 
 class Campaign:
-    """A board under load and faults.
+    """Runs a cluster under load and faults, and checks it afterwards.
 
-    :param plan: its settings.
-    :param tell: called with a line about each event.
+    :param plan: the campaign's settings.
+    :param on_log: called with each line of the campaign's log.
     """
 
-    def __init__(self, plan: Plan, tell: Callable[[str], None]) -> None:
+    def __init__(self, plan: Plan, on_log: Callable[[str], None]) -> None:
         self.plan = plan
         rng = Random(plan.seed)
-        self._tell = tell
-        self._begun = monotonic()
+        self._on_log = on_log
+        self._started = monotonic()
         self._log = (plan.folder / "campaign.log").open("w")
-        self.network = Network() if plan.abilities.network is None else None
+        self.network = Network() if plan.capabilities.network is None else None
         log = EtcdMembers(plan.folder, self.network) if plan.etcd else None
         self.board = Board(plan.folder, plan.servers, hosts=self.network, log=log)
-        retained = rng.choice(RETAINED) if plan.retain is None else plan.retain
+        retained = rng.choice(RETAIN_CHOICES) if plan.retain is None else plan.retain
         self.retained = retained
-        self.scene = Scene(self.board, plan.abilities, self.network, self.say)
+        self.context = FaultContext(self.board, plan.capabilities, self.network, self.log_event)
         self._set_up_servers(rng, retained)
-        self.storm = Storm(self.scene, {kind: KINDS[kind] for kind in plan.kinds}, plan.seed)
-        self.watch = Watch(self.board)
-        self.pulse = Pulse(plan.folder / "pulse")
+        self.nemesis = Nemesis(self.context, {kind: KINDS[kind] for kind in plan.kinds}, plan.seed)
+        self.monitor = Monitor(self.board)
+        self.stall_detector = StallDetector(plan.folder / "pulse")
         self._writers, self._rate = rng.randint(3, 8), rng.choice((3.0, 10.0, 30.0))
-        self.load: Load | None = None
+        self.workload: Load | None = None
         self._names: dict[StreamKind, list[str]] = {}
-        """All users and all channels, as listed at the end."""
+        """The final listings of users and channels."""
         self._disks_read = 0
-        self._judged_seconds = 0.0
+        self._check_seconds = 0.0
 
-    def say(self, sentence: str) -> None:
-        """Write a line into the campaign's log, and pass it to ``tell``."""
-        line = f"{monotonic() - self._begun:8.2f} s  {sentence}"
+    def log_event(self, message: str) -> None:
+        """Append a line to the campaign's log, and pass it to ``on_log``."""
+        line = f"{monotonic() - self._started:8.2f} s  {message}"
         self._log.write(line + "\n")
         self._log.flush()
-        self._tell(line)
+        self._on_log(line)
 
     def _set_up_servers(self, rng: Random, retained: int | None) -> None:
         plan, library = self.plan, self.plan.folder / "disk.so"
-        if plan.abilities.disk_orders is None:
+        if plan.capabilities.disk_faults is None:
             compile_library(library)
         for server in self.board.servers:
             set_option(server, "--retain-seconds", str(SHORT_RETAIN_SECONDS))
             if retained is not None:
                 set_option(server, "--retain", str(retained))
             if "clock" in plan.kinds:
-                set_option(server, "--clock-offset", str(rng.choice(OFFSETS)))
-                set_option(server, "--clock-drift", str(rng.choice(DRIFTS)))
-            if plan.abilities.disk_orders is None:
-                orders = self.scene.orders(server)
-                server.environment |= {"LD_PRELOAD": str(library), "DISK_ORDERS": str(orders)}
-            if plan.abilities.mounts is None and "full" in plan.kinds:
-                mount(self.board.data(server), ROOM_MIB)
+                set_option(server, "--clock-offset", str(rng.choice(CLOCK_OFFSETS_SECONDS)))
+                set_option(server, "--clock-drift", str(rng.choice(CLOCK_DRIFTS_PPM)))
+            if plan.capabilities.disk_faults is None:
+                control_file = self.context.control_file(server)
+                server.environment |= {"LD_PRELOAD": str(library), "DISK_ORDERS": str(control_file)}
+            if plan.capabilities.mounts is None and "full" in plan.kinds:
+                mount(self.board.data(server), DISK_SIZE_MIB)
 
-    # -- its course -----------------------------------------------------------------------------------------------
+    # Running
 
     def run(self) -> Outcome:
-        """Run the campaign, and judge it."""
+        """Run the campaign and check its results."""
         try:
-            stored = self._course()
+            stored = self._run_phases()
         except (NotReadyError, InVainError, LoadError, UnreadableError, TimeoutExpired) as error:
-            self.scene.broken.append(str(error))
+            self.context.violations.append(str(error))
             stored = []
-        judging = monotonic()
-        broken = self._verdict(stored)
-        self._judged_seconds = monotonic() - judging
-        for sentence in broken:
-            self.say(f"BROKEN: {sentence}")
-        return Outcome(self._figures(stored, broken), broken)
+        check_started = monotonic()
+        violations = self._check(stored)
+        self._check_seconds = monotonic() - check_started
+        for message in violations:
+            self.log_event(f"VIOLATION: {message}")
+        return Outcome(self._statistics(stored, violations), violations)
 
-    def _course(self) -> list[Stored]:
-        """Start the board, cause and repair faults, read everything back, and stop.  Returns the history at the end."""
-        board, storm, plan = self.board, self.storm, self.plan
+    def _run_phases(self) -> list[StoredPost]:
+        """Start the cluster, inject and repair faults, and stop it. Return the final history."""
+        board, nemesis, plan = self.board, self.nemesis, self.plan
         board.start()
-        self.say(
-            f"a board of {plan.servers} servers is up; they keep {self.retained or 'their usual'} entries"
+        self.log_event(
+            f"a cluster of {plan.servers} servers is up; log entries retained: {self.retained or 'default'}"
         )
-        self.watch.start()
-        self.pulse.start()
-        self.load = load = Load(
+        self.monitor.start()
+        self.stall_detector.start()
+        self.workload = workload = Load(
             board,
             writers=self._writers,
             owners=2,
             readers=2,
             registrars=2,
-            followers=2,
+            subscribers=2,
             resend_after=1.5,
             patience=8.0,
             rate=self._rate,
         )
-        load.start()
+        workload.start()
         end = monotonic() + plan.seconds
-        while not storm.stuck and (monotonic() < end or not storm.calm):
-            storm.step(more=monotonic() < end)
+        while not nemesis.has_violation and (monotonic() < end or not nemesis.is_idle):
+            nemesis.step(more=monotonic() < end)
             time.sleep(STEP_SECONDS)
-        self.say("no further faults")
-        load.finish()
-        if storm.stuck:
+        self.log_event("fault injection has ended")
+        workload.finish()
+        if nemesis.has_violation:
             return []
         board.wait_ready()
-        stored = whole_history(load.setup, load.streams, 30.0)
+        stored = whole_history(workload.setup, workload.streams, 30.0)
         self._names = {
-            words.kind: whole_listing(load.setup, words, 30.0)
-            for words in (registrar.USERS, registrar.CHANNELS)
+            operations.kind: read_full_listing(workload.setup, operations, 30.0)
+            for operations in (registrar.USERS, registrar.CHANNELS)
         }
-        if not load.follow_to(stored, SETTLE_SECONDS):
-            self.say("the followers did not come to the end")
-        until(self.watch.level, "all servers are at one state", SETTLE_SECONDS, every=0.5)
+        if not workload.wait_for_subscribers(stored, SETTLE_TIMEOUT_SECONDS):
+            self.log_event("the subscribers did not catch up")
+        until(
+            self.monitor.has_converged, "all servers have the same state", SETTLE_TIMEOUT_SECONDS, every=0.5
+        )
         for name, status in board.stop().items():
             if status:
-                self.scene.broken.append(f"{name} ended with status {status} when it was told to stop")
+                self.context.violations.append(f"{name} exited with status {status} on shutdown")
         return stored
 
-    # -- what it came to ------------------------------------------------------------------------------------------
+    # Checking
 
-    def _verdict(self, stored: list[Stored]) -> list[str]:
-        """Every broken promise."""
-        broken = [*self.scene.broken, *self.watch.faults()]
-        record = self.load.record if self.load is not None else Record()
-        broken += [*record.crashes, *record.resets, *self._unexplained(record)]
+    def _check(self, stored: list[StoredPost]) -> list[str]:
+        """Run all final checks and return the violations."""
+        violations = [*self.context.violations, *self.monitor.all_violations()]
+        record = self.workload.record if self.workload is not None else Recording()
+        violations += [*record.crashes, *record.resets, *self._unexplained(record)]
         if stored:
-            anomalies = [*verdict.histories(record, stored), *verdict.names(record, self._names)]
-            disks = verdict.disks(self.board, record.receipts, record.changes)
+            anomalies = [
+                *verdict.check_histories(record, stored),
+                *verdict.check_listings(record, self._names),
+            ]
+            disks = verdict.check_disks(self.board, record.receipts, record.changes)
             self._disks_read = disks.read
-            broken += [*map(str, anomalies), *verdict.pages(record, stored), *disks.broken]
+            violations += [*map(str, anomalies), *verdict.check_pages(record, stored), *disks.violations]
             if disks.posts != len(stored):
-                broken.append(f"the history has {len(stored)} posts, the first server's disk {disks.posts}")
-        elif not broken:
-            broken.append("nothing was written")
-        broken += alarms(self.board)
-        return broken
+                violations.append(
+                    f"the history has {len(stored)} posts, but the first server's disk has {disks.posts}"
+                )
+        elif not violations:
+            violations.append("nothing was written")
+        violations += check_logs(self.board)
+        return violations
 
-    def _unexplained(self, record: Record) -> list[str]:
-        """Errors and delays of clients that nothing explains."""
-        storm, pulse, begun = self.storm, self.pulse, self._begun
-        excused = Spans([*storm.excused, *pulse.late])
-        delayed = Spans([*storm.delayed, *pulse.late])
-        errors = verdict.unexcused(record.failures, excused)
-        late = verdict.too_late([*record.late, *self.scene.late], excused, delayed, pulse.lost)
+    def _unexplained(self, record: Recording) -> list[str]:
+        """Return the client errors and late replies that no fault explains."""
+        nemesis, stall_detector, started = self.nemesis, self.stall_detector, self._started
+        excused = Spans([*nemesis.excused, *stall_detector.late])
+        delayed = Spans([*nemesis.delayed, *stall_detector.late])
+        errors = verdict.unexcused_errors(record.failures, excused)
+        late = verdict.unexcused_delays(
+            [*record.late, *self.context.late], excused, delayed, stall_detector.lost
+        )
         return [
             *(
-                f"a client saw an error that no fault explains: {failure} at {failure.returned - begun:.2f} s"
+                f"a client saw an error that no fault explains: {failure} at {failure.returned - started:.2f} s"
                 for failure in errors
             ),
-            *(f"an answer came too late: {call} at {call.returned - begun:.2f} s" for call in late),
+            *(f"a reply came too late: {call} at {call.returned - started:.2f} s" for call in late),
         ]
 
-    def _figures(self, stored: list[Stored], broken: list[str]) -> dict[str, Any]:
-        record = self.load.record if self.load is not None else Record()
-        followers = self.load.followers if self.load is not None else []
+    def _statistics(self, stored: list[StoredPost], violations: list[str]) -> dict[str, Any]:
+        record = self.workload.record if self.workload is not None else Recording()
+        subscribers = self.workload.subscribers if self.workload is not None else []
         logs = [
             server.log.read_text(errors="replace") for server in self.board.servers if server.log.exists()
         ]
         return {
             "seed": self.plan.seed,
-            "seconds": round(monotonic() - self._begun),
+            "seconds": round(monotonic() - self._started),
             "servers": self.plan.servers,
             "retain": self.retained,
-            "faults": sum(self.storm.counts.values()),
-            "together": self.storm.together,
-            "kinds": {kind: count for kind, count in self.storm.counts.items() if count},
+            "faults": sum(self.nemesis.counts.values()),
+            "together": self.nemesis.concurrent_max,
+            "kinds": {kind: count for kind, count in self.nemesis.counts.items() if count},
             "posts": len(record.receipts),
             "stored": len(stored),
             "changes": len(record.changes),
@@ -246,40 +255,40 @@ class Campaign:
             "pages": record.pages,
             "names": sum(map(len, self._names.values())),
             "listings": sum(len(calls.listings) for calls in record.names.values()),
-            "late": len(record.late) + len(self.scene.late),
+            "late": len(record.late) + len(self.context.late),
             "followed": sum(len(shown) for streams in record.shown.values() for shown in streams.values()),
-            "healed": sum(follower.healed for follower in followers),
+            "healed": sum(subscriber.healed for subscriber in subscribers),
             "errors": len(record.failures),
-            "excused_s": round(Spans(self.storm.excused).seconds),
+            "excused_s": round(Spans(self.nemesis.excused).seconds),
             "longest_pause_s": round(record.longest_pause(), 2) if record.acknowledged else None,
-            "slowest_return_s": round(self.storm.slowest_return, 2),
-            "machine_slow": len(self.pulse.late),
+            "slowest_return_s": round(self.nemesis.slowest_recovery, 2),
+            "machine_slow": len(self.stall_detector.late),
             "disks_read": self._disks_read,
-            "judged_s": round(self._judged_seconds, 2),
-            "states_compared": self.watch.compared,
+            "judged_s": round(self._check_seconds, 2),
+            "states_compared": self.monitor.compared,
             "took_over": sum(log.count("copied all data") for log in logs),
-            "ended_by_themselves": self.storm.spontaneous,
-            "peak_mib": {name: peak >> 20 for name, peak in self.watch.peaks.items()},
-            "broken": len(broken),
+            "ended_by_themselves": self.nemesis.exit_count,
+            "peak_mib": {name: peak >> 20 for name, peak in self.monitor.peaks.items()},
+            "broken": len(violations),
         }
 
-    def keep(self) -> None:
-        """Copy the data from file systems that end with this process."""
+    def save_data(self) -> None:
+        """Copy the servers' data out of file systems that disappear with this process."""
         for server in self.board.servers:
             data = self.board.data(server)
             if data.is_mount():
                 copy_directory(data, self.plan.folder / f"{server.name}.data")
 
     def close(self) -> None:
-        """End all threads and processes, whatever state they are in."""
-        self.watch.stop.set()
-        self.pulse.stop.set()
-        for thread in (self.watch, self.pulse):
+        """Stop all threads and processes, whatever state they are in."""
+        self.monitor.stop.set()
+        self.stall_detector.stop.set()
+        for thread in (self.monitor, self.stall_detector):
             if thread.is_alive():
-                thread.join(JOIN_SECONDS)
-        if self.load is not None:
-            self.load.close()
-            self.load.record.write(self.plan.folder)
+                thread.join(JOIN_TIMEOUT_SECONDS)
+        if self.workload is not None:
+            self.workload.close()
+            self.workload.record.write(self.plan.folder)
         self.board.destroy()
         for server in self.board.servers:
             if self.board.data(server).is_mount():

@@ -1,4 +1,4 @@
-"""The base class of a campaign's clients, which record each call, its answer, and its duration."""
+"""The base class of the workload's clients, which record each call, its reply and its duration."""
 
 import threading
 from abc import ABC, abstractmethod
@@ -9,17 +9,17 @@ from typing import Any
 import attrs
 
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.record import UNANSWERED, Failure, Record
+from bulletin.torture.record import UNANSWERED, Failure, Recording
 
 
 @attrs.frozen
-class Called:
-    """One call.
+class CallResult:
+    """The result of one call.
 
-    :param what: names the call, for a person.
-    :param invoked: monotonic seconds when it was sent first.
-    :param returned: when the answer came, or the client gave up.
-    :param reply: the inner map, or None.
+    :param what: a label for reports.
+    :param invoked: the monotonic time of the first attempt.
+    :param returned: when the reply arrived or the client gave up.
+    :param reply: the reply, or None after a timeout.
     """
 
     what: str
@@ -29,53 +29,52 @@ class Called:
 
     @property
     def answer(self) -> Reply | None:
-        """The reply, if it is one of success."""
+        """The reply if it reports success, and otherwise None."""
         return self.reply if self.reply is not None and self.reply["status"] != "erro" else None
 
 
-class Client(threading.Thread, ABC):
-    """One client.  It records an exception that ends it."""
+class WorkloadClient(threading.Thread, ABC):
+    """A client thread that makes calls in a loop, and records any exception that ends it."""
 
-    def __init__(self, record: Record, caller: Caller, name: str) -> None:
+    def __init__(self, record: Recording, caller: Caller, name: str) -> None:
         super().__init__(name=name, daemon=True)
         self.record, self.caller = record, caller
         self.rng = Random(name)
 
     def run(self) -> None:
-        """Call until told to stop."""
         try:
             while not self.record.stop.is_set():
-                self.once()
+                self.step()
             self.caller.close()
         except BaseException as error:
             self.record.crashes.append(f"{self.name}: {error!r}")
             raise
 
     @abstractmethod
-    def once(self) -> None:
-        """Make one call, and pause."""
+    def step(self) -> None:
+        """Make one call, and then pause."""
 
-    def call(self, what: str, operation: str, fields: dict[str, Any], patience: float) -> Called:
-        """Call, and note how long it took.
+    def call(self, what: str, operation: str, fields: dict[str, Any], timeout: float) -> CallResult:
+        """Make a call, and record it if the reply was late.
 
-        :param what: names the call, for a person.
-        :param patience: seconds to wait for an answer.
+        :param what: a label for reports.
+        :param timeout: the seconds to wait for a reply.
         """
         invoked = monotonic()
-        reply = self.caller.call(operation, fields, patience)
-        done = Called(what, invoked, monotonic(), reply)
+        reply = self.caller.call(operation, fields, timeout)
+        result = CallResult(what, invoked, monotonic(), reply)
         code = UNANSWERED if reply is None else reply.get("erro") or reply["status"]
         repeats = self.caller.resend_after is not None
-        self.record.took(what, done.invoked, done.returned, code, repeats=repeats)
-        return done
+        self.record.record_if_late(what, result.invoked, result.returned, code, repeats=repeats)
+        return result
 
-    def failed(self, done: Called) -> Failure:
-        """Record a failure."""
-        reply = done.reply
+    def record_failure(self, result: CallResult) -> Failure:
+        """Record a failed call and return the record."""
+        reply = result.reply
         failure = Failure(
-            done.what,
-            done.invoked,
-            done.returned,
+            result.what,
+            result.invoked,
+            result.returned,
             UNANSWERED if reply is None else reply["erro"],
             definite=reply is not None and reply["definitivo"],
         )

@@ -1,4 +1,4 @@
-"""A board of separate processes, each of which can be killed, paused and started again."""
+"""A cluster of real processes, each of which can be killed, paused and restarted."""
 
 import http.client
 import os
@@ -14,78 +14,77 @@ from typing import Final, Protocol
 
 from bulletin.torture.forked import Forked
 
-# prctl(PR_SET_PDEATHSIG, SIGTERM): the process ends when this one has ended, even if it was killed.
+# prctl(PR_SET_PDEATHSIG, SIGTERM) makes the child exit with this process, even if this one is killed.
 _RUN: Final = "import ctypes; ctypes.CDLL(None).prctl(1, 15); from twisted.scripts.twistd import run; run()"
 
 TWISTD: Final = [sys.executable, "-c", _RUN, "-n", "--pidfile="]
 PORTS: Final = 40
-"""Number of consecutive ports that one board may use."""
+"""The number of consecutive ports reserved for one cluster."""
 
 LOOPBACK: Final = "127.0.0.1"
 
 STOP_SECONDS: Final = 30.0
-"""Maximum time from SIGTERM to a role's end, on a busy machine; 5 seconds are promised."""
+"""How long a role may take to exit after SIGTERM on a busy machine. The documented limit is 5 seconds."""
 
 
 class NotReadyError(Exception):
-    """A role did not become ready in time; the message has the end of its log."""
+    """A role did not become ready in time. The message includes the tail of its log."""
 
 
 class Hosts(Protocol):
-    """Where the roles of a board run."""
+    """The hosts on which the roles of a cluster run."""
 
     def address(self, role: str) -> str:
-        """The address at which a role is reached."""
+        """Return the address of a role's host."""
 
     def prefix(self, role: str) -> Sequence[str]:
-        """The beginning of a command line that shall run on the role's host."""
+        """Return the prefix that makes a command run on the role's host."""
 
 
 class OneHost:
-    """All roles on this machine's loopback."""
+    """Runs all roles on this machine's loopback interface."""
 
     def address(self, role: str) -> str:
-        """The same for all."""
         del role
         return LOOPBACK
 
     def prefix(self, role: str) -> Sequence[str]:
-        """No prefix."""
         del role
         return ()
 
 
-_claims: Final[list[socket.socket]] = []
-"""Sockets that reserve this process's blocks of ports until it ends."""
+_reservations: Final[list[socket.socket]] = []
+"""Sockets that reserve port blocks for the lifetime of this process."""
 
 
 def free_base_port() -> int:
-    """Reserve a block of free ports, and return the first one.
+    """Reserve a block of free ports and return the first one.
 
-    While its roles are dead, a board's ports are free.  So another board could take them, if this process did not bind
-    the first one for datagrams, which no role uses.  The ports are below the range that the kernel chooses from.
+    While its roles are down, a cluster's TCP ports are free, and another cluster could take them. The
+    reservation is therefore a UDP socket on the first port, which no role uses. All ports are below the
+    kernel's ephemeral range.
 
-    :raises OSError: there is no such block.
+    :raises OSError: no block is free.
     """
     blocks = list(range(10_000, 32_000, PORTS))
     Random(os.getpid()).shuffle(blocks)
     for base in blocks:
-        claim = socket.socket(type=socket.SOCK_DGRAM)
+        reservation = socket.socket(type=socket.SOCK_DGRAM)
         try:
-            claim.bind((LOOPBACK, base))
+            reservation.bind((LOOPBACK, base))
             for port in range(base, base + PORTS):
                 with socket.socket() as probe:
                     probe.bind((LOOPBACK, port))
         except OSError:
-            claim.close()
+            reservation.close()
             continue
-        _claims.append(claim)
+        _reservations.append(reservation)
         return base
     raise OSError("no free ports")
 
 
 class Log(Protocol):
-    """The service that has a board's log, if the servers don't: see :class:`bulletin.torture.etcd.EtcdMembers`."""
+    """An external service that stores the replicated log, such as :class:`bulletin.torture.etcd.EtcdMembers`."""
 
     @property
     def address(self) -> str:
@@ -93,17 +92,17 @@ class Log(Protocol):
 
     @property
     def members(self) -> "Sequence[RoleProcess]":
-        """Its processes."""
+        """The service's processes."""
 
 
 class RoleProcess:
     """The process of a role, which can be started, stopped and killed.
 
-    :param name: also that of its log, ``NAME.log`` in the folder.
-    :param arguments: of twistd.
-    :param http_port: for its health page and metrics.
-    :param folder: for its log; also its working directory.
-    :param hosts: where it runs.
+    :param name: the role's name. Its output goes to ``NAME.log`` in the folder.
+    :param arguments: the arguments for twistd.
+    :param http_port: the port of its health and metrics pages.
+    :param folder: its working directory.
+    :param hosts: where it runs; the default is the loopback interface.
     """
 
     def __init__(
@@ -123,11 +122,11 @@ class RoleProcess:
         self.http_port = http_port
         self.log = folder / f"{name}.log"
         self.environment: dict[str, str] = {}
-        """Variables that its environment has beside those of this process."""
+        """Environment variables in addition to those of this process."""
         self.stdin = subprocess.DEVNULL
         self.process: subprocess.Popen[bytes] | Forked | None = None
         self.starts = 0
-        """How often it was started."""
+        """The number of times that the process was started."""
 
     @property
     def running(self) -> subprocess.Popen[bytes] | Forked:
@@ -137,15 +136,14 @@ class RoleProcess:
 
     @property
     def alive(self) -> bool:
-        """Whether its process runs, or stands still."""
+        """Whether the process exists, even if it is paused."""
         return self.process is not None and self.process.poll() is None
 
     def start(self) -> None:
-        """Start its process."""
         self.starts += 1
-        # Roles with another version, another host or a preloaded library can't be forks of this process.
-        usual = all(name.startswith("BULLETIN_") for name in self.environment)
-        if usual and self.command[:3] == [sys.executable, "-c", _RUN] and self.stdin == subprocess.DEVNULL:
+        # A role with another version, another host or a preloaded library cannot be forked from this process.
+        can_fork = all(name.startswith("BULLETIN_") for name in self.environment)
+        if can_fork and self.command[:3] == [sys.executable, "-c", _RUN] and self.stdin == subprocess.DEVNULL:
             self.process = Forked(
                 self.command[3:], self.log.parent, (self.log, self.log), os.environ | self.environment
             )
@@ -161,60 +159,59 @@ class RoleProcess:
             )
 
     def signal(self, number: int) -> None:
-        """Send its process a signal."""
         self.running.send_signal(number)
 
     def kill(self) -> None:
-        """Send SIGKILL, and wait for the end."""
+        """Send SIGKILL and wait for the process to exit."""
         self.running.kill()
         self.running.wait()
 
     def stop(self) -> int:
         """Send SIGTERM, and return the exit status.
 
-        :raises subprocess.TimeoutExpired: it takes longer than ``STOP_SECONDS``.
+        :raises subprocess.TimeoutExpired: the process did not exit within ``STOP_SECONDS``.
         """
         self.running.terminate()
         return self.running.wait(STOP_SECONDS)
 
     def get(self, path: str, timeout: float = 1.0) -> tuple[int, str]:
-        """HTTP status and text of a path; status 0 if there is no answer."""
+        """Return the HTTP status and body of a path. The status is 0 if the request fails."""
         host = self.address.strip("[]")
         connection = http.client.HTTPConnection(host, self.http_port, timeout=timeout)
         try:
             connection.request("GET", path)
-            answer = connection.getresponse()
-            return answer.status, answer.read().decode()
+            response = connection.getresponse()
+            return response.status, response.read().decode()
         except (OSError, http.client.HTTPException) as error:
             return 0, str(error)
         finally:
             connection.close()
 
-    def wait_ready(self, patience: float = 60.0) -> float:
-        """Wait until ``/readyz`` says that the role is ready.  Returns the seconds that it took.
+    def wait_ready(self, timeout: float = 60.0) -> float:
+        """Wait until ``/readyz`` reports ready, and return the seconds that this took.
 
-        :raises NotReadyError: the role ended, or was not ready in time.
+        :raises NotReadyError: the role exited, or was not ready in time.
         """
-        begun = time.monotonic()
+        started = time.monotonic()
         while True:
             status, text = self.get("/readyz")
-            waited = time.monotonic() - begun
+            waited = time.monotonic() - started
             if status == http.client.OK:
                 return waited
-            if waited > patience or not self.alive:
+            if waited > timeout or not self.alive:
                 tail = self.log.read_text(errors="replace")[-3000:]
                 raise NotReadyError(f"{self.name}: {status} {text.strip()}\n{tail}")
             time.sleep(0.02)
 
 
 class Board:
-    """Broker, proxy, reference and servers.
+    """A broker, a proxy, a reference and several servers, each in its own process.
 
-    :param folder: where logs and data go.
-    :param servers: how many.
-    :param two_brokers: whether there is a second broker, ``second_broker``.
-    :param hosts: where they run; all on the loopback, if not given.
-    :param log: what has the log; None: the servers have it.
+    :param folder: the directory for logs and data.
+    :param servers: the number of servers.
+    :param two_brokers: whether ``second_broker`` runs too.
+    :param hosts: where the roles run; the default is the loopback interface.
+    :param log: the external log, or None if the servers replicate the log themselves.
     """
 
     def __init__(
@@ -230,30 +227,56 @@ class Board:
         folder.mkdir(parents=True, exist_ok=True)
         self.hosts = hosts or OneHost()
         self.base = free_base_port()
-        self.broker_endpoint = self._at("broker", 0)
-        self.proxy_endpoint = self._at("proxy", 3)
+        self.broker_endpoint = self._endpoint("broker", 0)
+        self.proxy_endpoint = self._endpoint("proxy", 3)
         self.broker = self._role(
             "broker",
-            ["bulletin-broker", "--clients", self._at("broker", 0), "--servers", self._at("broker", 1)],
+            [
+                "bulletin-broker",
+                "--clients",
+                self._endpoint("broker", 0),
+                "--servers",
+                self._endpoint("broker", 1),
+            ],
             20,
         )
         self.proxy = self._role(
             "proxy",
-            ["bulletin-proxy", "--publishers", self._at("proxy", 2), "--subscribers", self._at("proxy", 3)],
+            [
+                "bulletin-proxy",
+                "--publishers",
+                self._endpoint("proxy", 2),
+                "--subscribers",
+                self._endpoint("proxy", 3),
+            ],
             21,
         )
         self.reference = self._role(
             "reference",
-            ["bulletin-reference", "--listen", self._at("reference", 5), "--data", str(folder / "reference")],
+            [
+                "bulletin-reference",
+                "--listen",
+                self._endpoint("reference", 5),
+                "--data",
+                str(folder / "reference"),
+            ],
             22,
         )
-        self.second_broker_endpoint = self._at("broker2", 30)
+        self.second_broker_endpoint = self._endpoint("broker2", 30)
         self.second_broker = self._role(
             "broker2",
-            ["bulletin-broker", "--clients", self._at("broker2", 30), "--servers", self._at("broker2", 31)],
+            [
+                "bulletin-broker",
+                "--clients",
+                self._endpoint("broker2", 30),
+                "--servers",
+                self._endpoint("broker2", 31),
+            ],
             32,
         )
-        self._brokers = self._at("broker", 1) + (f",{self._at('broker2', 31)}" if two_brokers else "")
+        self._brokers = self._endpoint("broker", 1) + (
+            f",{self._endpoint('broker2', 31)}" if two_brokers else ""
+        )
         self._expect = servers
         self._log = [] if log is None else ["--log", log.address]
         self.log_members: Sequence[RoleProcess] = () if log is None else log.members
@@ -264,29 +287,29 @@ class Board:
         if two_brokers:
             self.roles.append(self.second_broker)
 
-    def _at(self, role: str, offset: int) -> str:
+    def _endpoint(self, role: str, offset: int) -> str:
         return f"tcp://{self.hosts.address(role)}:{self.base + offset}"
 
     def _role(self, name: str, arguments: list[str], port: int) -> RoleProcess:
         return RoleProcess(name, arguments, self.base + port, self.folder, self.hosts)
 
     def add_server(self) -> RoleProcess:
-        """One more server, with an empty directory; it is not started yet."""
+        """Add a server with an empty data directory, without starting it."""
         number = len(self.servers) + 1
         name = f"server{number}"
         server = self._role(
             name,
             [
-                *("bulletin-server", "--name", name, "--listen", self._at(name, 5 + number)),
+                *("bulletin-server", "--name", name, "--listen", self._endpoint(name, 5 + number)),
                 *(
                     "--data",
                     str(self.folder / name),
                     "--broker",
                     self._brokers,
                     "--proxy",
-                    self._at("proxy", 2),
+                    self._endpoint("proxy", 2),
                 ),
-                *("--reference", self._at("reference", 5), "--expect", str(self._expect)),
+                *("--reference", self._endpoint("reference", 5), "--expect", str(self._expect)),
                 *self._log,
             ],
             22 + number,
@@ -296,31 +319,31 @@ class Board:
         return server
 
     def data(self, server: RoleProcess) -> Path:
-        """A server's directory."""
+        """Return a server's data directory."""
         return self.folder / server.name
 
     def start(self) -> None:
-        """Start all, and wait until they are ready."""
+        """Start all roles and wait until they are ready."""
         for role in self.roles:
             role.start()
         self.wait_ready()
 
     def wait_ready(self) -> None:
-        """Wait until all are ready."""
+        """Wait until all roles are ready."""
         for role in self.roles:
             role.wait_ready()
 
     def leader(self) -> RoleProcess | None:
-        """The server whose metrics say that it leads."""
+        """Return the server whose metrics report it as leader, if any."""
         for server in self.servers:
             if 'bulletin_log_role{role="leader"} 1.0' in server.get("/metrics")[1]:
                 return server
         return None
 
     def stop(self) -> dict[str, int]:
-        """Send SIGTERM to all roles, and then stop etcd, if it has the log.  Returns the roles' exit statuses.
+        """Send SIGTERM to all roles, then stop etcd if it is used. Return the roles' exit statuses.
 
-        :raises subprocess.TimeoutExpired: one takes longer than ``STOP_SECONDS``.
+        :raises subprocess.TimeoutExpired: a role did not exit within ``STOP_SECONDS``.
         """
         started = [role for role in self.roles if role.process is not None and role not in self.log_members]
         for role in started:
@@ -339,6 +362,6 @@ class Board:
 
 
 def values_of(page: str) -> dict[str, float]:
-    """The samples of a page of metrics, by their full names."""
+    """Parse a metrics page into a mapping from each sample's name and labels to its value."""
     lines = (line.rpartition(" ") for line in page.splitlines() if line and line[0] != "#")
     return {name: float(value) for name, _, value in lines}

@@ -1,4 +1,4 @@
-"""The command ``python -m bulletin.torture``."""
+"""The command ``python -m bulletin.torture``: its options and its report."""
 
 import argparse
 import json
@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from bulletin.simulation.command_line import Parser, above_zero, new_folder, whole
-from bulletin.torture import abilities
+from bulletin.torture.abilities import detect_capabilities, enter_namespaces, has_netem
 from bulletin.torture.campaign import Campaign, Outcome, Plan
 from bulletin.torture.etcd import WITHOUT, installed
 from bulletin.torture.faults import KINDS
@@ -23,11 +23,11 @@ PROGRAM: Final = "python -m bulletin.torture"
 
 SECONDS: Final = 120.0
 SECONDS_MAX: Final = 7 * 86400
-SHOWN_MAX: Final = 20
-"""Maximum number of broken promises that are printed at the end.  All are in the campaign's log."""
+VIOLATIONS_SHOWN_MAX: Final = 20
+"""The maximum number of violations printed at the end. The campaign's log has all of them."""
 
 
-def _kinds(text: str) -> tuple[str, ...]:
+def _parse_kinds(text: str) -> tuple[str, ...]:
     names = tuple(dict.fromkeys(name.strip() for name in text.split(",") if name.strip()))
     unknown = [name for name in names if name not in KINDS]
     if unknown or not names:
@@ -38,120 +38,124 @@ def _kinds(text: str) -> tuple[str, ...]:
 
 
 def parser() -> Parser:
-    """The command's options."""
-    made = Parser(
-        PROGRAM, "Break a board of real processes under load, and check that it keeps its promises."
+    argument_parser = Parser(
+        PROGRAM, "Inject faults into a cluster of real processes under load, and check its guarantees."
     )
-    length = made.add_mutually_exclusive_group()
+    length = argument_parser.add_mutually_exclusive_group()
     length.add_argument(
         "--minutes",
         type=lambda text: 60 * above_zero(SECONDS_MAX / 60)(text),
         dest="seconds",
         metavar="N",
         default=SECONDS,
-        help="how long to cause faults",
+        help="how many minutes to inject faults (2)",
     )
     length.add_argument(
         "--seconds",
         type=above_zero(SECONDS_MAX),
         metavar="N",
         default=SECONDS,
-        help="the same in seconds (120)",
+        help="how many seconds to inject faults (120)",
     )
-    made.add_argument(
+    argument_parser.add_argument(
         "--seed",
         type=whole(0, 2**63),
         metavar="N",
         help="repeat the faults of this seed (random)",
     )
-    made.add_argument(
+    argument_parser.add_argument(
         "--servers",
         type=whole(1, SERVERS_MAX),
         metavar="N",
         default=3,
         help="number of servers (3)",
     )
-    made.add_argument(
+    argument_parser.add_argument(
         "--log",
         choices=("servers", "etcd"),
         default="servers",
-        help="what has the log: the servers themselves, or three members of etcd (servers)",
+        help="where the replicated log is stored: on the servers, or in a three-member etcd (servers)",
     )
-    made.add_argument(
-        "--faults", type=_kinds, metavar="LIST", help=f"separated by commas: {', '.join(KINDS)} (all)"
+    argument_parser.add_argument(
+        "--faults",
+        type=_parse_kinds,
+        metavar="LIST",
+        help=f"comma-separated faults to inject: {', '.join(KINDS)} (all)",
     )
-    made.add_argument(
+    argument_parser.add_argument(
         "--retain",
         type=whole(1, 2**31),
         metavar="N",
-        help="log entries that each server keeps (the seed decides)",
+        help="log entries that each server keeps (derived from the seed)",
     )
-    made.add_argument(
+    argument_parser.add_argument(
         "--keep",
         type=new_folder,
         metavar="DIRECTORY",
         help="write data, logs and results to this new directory, and keep them",
     )
-    made.add_argument("--quiet", action="store_true", help="do not print each fault")
-    return made
+    argument_parser.add_argument("--quiet", action="store_true", help="do not print each fault")
+    return argument_parser
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a campaign.  Exit status: 0 all promises were kept, 1 one was broken, 2 the campaign is not possible.
+    """Run a campaign. Return 0 if all guarantees held, 1 on a violation, and 2 if it cannot run.
 
-    :param arguments: those of the command line, if not given.
+    :param arguments: the arguments, or None for those of this process.
     """
     arguments = sys.argv[1:] if arguments is None else arguments
     options = parser().parse_args(arguments)
-    status = abilities.enter(arguments)
+    status = enter_namespaces(arguments)
     return _run(options) if status is None else status
 
 
 def _run(options: argparse.Namespace) -> int:
-    able = abilities.find_out()
+    available = detect_capabilities()
     seed = secrets.randbelow(10**6) if options.seed is None else options.seed
     etcd = options.log == "etcd"
     if etcd and not installed():
         print(f"{PROGRAM}: {WITHOUT}.", file=sys.stderr)
         return 2
-    conditions = Conditions(able, options.servers, etcd)
+    conditions = Conditions(available, options.servers, etcd)
     wanted = options.faults or tuple(kind for kind in KINDS if KINDS[kind].etcd in {None, etcd})
     obstacles = {kind: KINDS[kind].obstacle(conditions) for kind in wanted}
     kinds = tuple(kind for kind, obstacle in obstacles.items() if obstacle is None)
-    why: dict[str, list[str]] = {}
+    kinds_by_obstacle: dict[str, list[str]] = {}
     for kind, obstacle in obstacles.items():
         if obstacle is not None:
-            why.setdefault(obstacle, []).append(kind)
-    impossible = "; ".join(f"{', '.join(names)}: {obstacle}" for obstacle, names in why.items())
+            kinds_by_obstacle.setdefault(obstacle, []).append(kind)
+    impossible = "; ".join(f"{', '.join(names)}: {obstacle}" for obstacle, names in kinds_by_obstacle.items())
     if not kinds:
         print(f"{PROGRAM}: this machine can run none of these faults ({impossible}).", file=sys.stderr)
         return 2
     if impossible:
         print(f"This machine cannot run: {impossible}.", file=sys.stderr)
-    if not options.quiet and "slow" in kinds and not abilities.netem():
+    if not options.quiet and "slow" in kinds and not has_netem():
         print("This kernel has no tc netem, so a program simulates slow links.", file=sys.stderr)
     folder = Path(tempfile.mkdtemp(prefix="bulletin-torture-")) if options.keep is None else options.keep
-    plan = Plan(options.seconds, seed, options.servers, kinds, folder.resolve(), options.retain, able, etcd)
+    plan = Plan(
+        options.seconds, seed, options.servers, kinds, folder.resolve(), options.retain, available, etcd
+    )
     try:
         campaign = _set_up(plan, options)
         if campaign is None:
             return 2
         try:
             outcome = campaign.run()
-            if outcome.broken or options.keep is not None:
-                campaign.keep()
+            if outcome.violations or options.keep is not None:
+                campaign.save_data()
         finally:
             campaign.close()
     except KeyboardInterrupt:
         _remove(plan, options)
         raise
     status = _report(outcome, plan, options)
-    print(json.dumps(outcome.figures), flush=True)
+    print(json.dumps(outcome.statistics), flush=True)
     return status
 
 
 def _set_up(plan: Plan, options: argparse.Namespace) -> Campaign | None:
-    """The campaign; None, after a message, if it cannot be set up."""
+    """Create the campaign. If that fails, print the reason and return None."""
     try:
         plan.folder.mkdir(parents=True, exist_ok=True)
         return Campaign(plan, lambda line: None if options.quiet else print(line, file=sys.stderr))
@@ -162,21 +166,21 @@ def _set_up(plan: Plan, options: argparse.Namespace) -> Campaign | None:
 
 
 def _remove(plan: Plan, options: argparse.Namespace) -> None:
-    """Remove the folder, unless ``--keep`` was given.  The campaign must be closed."""
+    """Remove the campaign's directory unless ``--keep`` was given. The campaign must be closed."""
     if options.keep is None:
         shutil.rmtree(plan.folder, ignore_errors=True)
 
 
 def _report(outcome: Outcome, plan: Plan, options: argparse.Namespace) -> int:
-    for sentence in outcome.broken[:SHOWN_MAX]:
-        print(f"BROKEN: {sentence}", file=sys.stderr)
-    if outcome.broken:
+    for message in outcome.violations[:VIOLATIONS_SHOWN_MAX]:
+        print(f"VIOLATION: {message}", file=sys.stderr)
+    if outcome.violations:
         words = [f"--seed {plan.seed}", f"--seconds {plan.seconds:g}", f"--servers {plan.servers}"]
         words += [f"--retain {plan.retain}"] if plan.retain is not None else []
         words += ["--log etcd"] if plan.etcd else []
         words += [f"--faults {','.join(plan.kinds)}"] if options.faults else []
         print(f"Evidence: {plan.folder}", file=sys.stderr)
-        print(f"Run it again: {PROGRAM} {' '.join(words)}", file=sys.stderr)
+        print(f"To reproduce: {PROGRAM} {' '.join(words)}", file=sys.stderr)
         return 1
     _remove(plan, options)
     return 0

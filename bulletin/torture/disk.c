@@ -1,13 +1,13 @@
-/* Preloaded into a server: what its disk does is what the first word of the file DISK_ORDERS says.
+/* Preloaded into a server to inject disk faults. The first word of the file named by DISK_ORDERS selects the mode:
  *
- *   ok      what the system does
- *   slow    a sync takes 20 to 200 ms longer, as on an SD card
- *   hang    a sync does not return before the word is another one
- *   eio     a sync fails
- *   enospc  a write finds no room
+ *   ok      no fault
+ *   slow    each fsync takes 20 to 200 ms longer, as on an SD card
+ *   hang    fsync blocks until the mode changes
+ *   eio     fsync fails with EIO
+ *   enospc  writes fail with ENOSPC
  *
- * Only the server's own files are concerned: the log, the database and its WAL.  A write through a descriptor
- * with O_DSYNC is a sync, too.
+ * Only the server's own files are affected: the log, the database and its WAL. A write through a descriptor
+ * with O_DSYNC also counts as an fsync.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -20,21 +20,21 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-static int ordered(const char *word)
+static int mode_is(const char *mode)
 {
-    char orders[16] = "";
+    char current[16] = "";
     const char *path = getenv("DISK_ORDERS");
     long file = path ? syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC, 0) : -1;
 
     if (file < 0)
         return 0;
-    if (syscall(SYS_read, file, orders, sizeof orders - 1) < 0)
-        orders[0] = 0;
+    if (syscall(SYS_read, file, current, sizeof current - 1) < 0)
+        current[0] = 0;
     syscall(SYS_close, file);
-    return strncmp(orders, word, strlen(word)) == 0;
+    return strncmp(current, mode, strlen(mode)) == 0;
 }
 
-static int concerns(int file)
+static int is_affected(int file)
 {
     char link[40], name[1024];
     ssize_t length;
@@ -47,20 +47,20 @@ static int concerns(int file)
     return strstr(name, "/board.sqlite") != NULL || strstr(name, "/log.") != NULL;
 }
 
-/* Wait while syncs are slow or hang; 1: this one fails. */
+/* Block while fsync is slow or hangs, and return 1 if it must fail. */
 static int sync_fails(int file)
 {
-    if (ordered("slow") && concerns(file))
+    if (mode_is("slow") && is_affected(file))
         usleep(20000 + (random() ^ getpid()) % 181 * 1000);
-    while (ordered("hang") && concerns(file))
+    while (mode_is("hang") && is_affected(file))
         usleep(10000);
-    if (!ordered("eio") || !concerns(file))
+    if (!mode_is("eio") || !is_affected(file))
         return 0;
     errno = EIO;
     return 1;
 }
 
-static int sync_as_ordered(int file, const char *function)
+static int sync_with_faults(int file, const char *function)
 {
     int (*system_call)(int) = dlsym(RTLD_NEXT, function);
 
@@ -69,17 +69,17 @@ static int sync_as_ordered(int file, const char *function)
 
 int fsync(int file)
 {
-    return sync_as_ordered(file, "fsync");
+    return sync_with_faults(file, "fsync");
 }
 
 int fdatasync(int file)
 {
-    return sync_as_ordered(file, "fdatasync");
+    return sync_with_faults(file, "fdatasync");
 }
 
-static int full(int file)
+static int is_full(int file)
 {
-    if (!ordered("enospc") || !concerns(file))
+    if (!mode_is("enospc") || !is_affected(file))
         return 0;
     errno = ENOSPC;
     return 1;
@@ -89,14 +89,14 @@ ssize_t write(int file, const void *bytes, size_t size)
 {
     ssize_t (*system_call)(int, const void *, size_t) = dlsym(RTLD_NEXT, "write");
 
-    return full(file) ? -1 : system_call(file, bytes, size);
+    return is_full(file) ? -1 : system_call(file, bytes, size);
 }
 
 ssize_t pwrite64(int file, const void *bytes, size_t size, off64_t at)
 {
     ssize_t (*system_call)(int, const void *, size_t, off64_t) = dlsym(RTLD_NEXT, "pwrite64");
 
-    if (full(file) || ((fcntl(file, F_GETFL) & O_DSYNC) && sync_fails(file)))
+    if (is_full(file) || ((fcntl(file, F_GETFL) & O_DSYNC) && sync_fails(file)))
         return -1;
     return system_call(file, bytes, size, at);
 }

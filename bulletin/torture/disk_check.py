@@ -1,4 +1,4 @@
-"""Reads the servers' disks after all servers have stopped: posts, remembered operations, and the rest of the log."""
+"""Reads and compares the stopped servers' disks: posts, the deduplication window and the log."""
 
 from collections.abc import Iterable
 from pathlib import Path
@@ -26,17 +26,17 @@ from bulletin.storage.offline_reader import entry_of, read_log
 from bulletin.storage.tables import check, goes_on, read_board, read_document, read_last, read_marks
 
 Place = tuple[str, int]
-"""A stream and a number in it."""
+"""A stream name and a sequence number."""
 
 
 @attrs.frozen
-class Held:
-    """A post on a server's disk.
+class DiskPost:
+    """A post as it is stored on a server's disk.
 
-    :param chain: the stream's hash up to and with it.
-    :param position: where in the log it was made.
-    :param id: of the operation.
-    :param clock: the board's.
+    :param chain: the stream's hash chain up to and including this post.
+    :param position: the log position of the operation that created it.
+    :param id: the operation id.
+    :param clock: the board's logical clock.
     """
 
     chain: bytes
@@ -46,41 +46,41 @@ class Held:
 
 
 @attrs.define
-class Shelf:
-    """The board on one server's disk.
+class DiskContents:
+    """The contents of one server's disk.
 
-    :param name: the server's, for a person.
-    :param applied: the last entry of the log in its tables.
-    :param remembered: the last operations, with their first answers.
-    :param forgets: whether there were more operations than are remembered.
-    :param posts: by their places.
-    :param changed: the new texts of posts that were edited; empty for those that were deleted.
-    :param settings: all of them.
-    :param terms: (first index, term) for each series of entries with the same term, from the log's first entry on.
+    :param name: the server's name, for reports.
+    :param applied: the index of the last log entry in its tables.
+    :param remembered: the deduplication window.
+    :param has_evicted: whether operations have already left the window.
+    :param posts: the posts, by stream and sequence number.
+    :param changed: the current text of each edited post, or an empty string for a deleted one.
+    :param settings: all settings, by key.
+    :param terms: ``(first index, term)`` for each run of log entries with the same term.
     :param entries: all entries that are still in its log, by index.
-    :param broken: errors that show without a comparison with other servers.
+    :param violations: the violations that show without comparing servers.
     """
 
     name: str
     applied: int
     remembered: Remembered
-    forgets: bool
-    posts: dict[Place, Held] = attrs.Factory(dict)
+    has_evicted: bool
+    posts: dict[Place, DiskPost] = attrs.Factory(dict)
     changed: dict[Place, str] = attrs.Factory(dict)
     settings: dict[str, SettingRow] = attrs.Factory(dict)
     terms: tuple[tuple[int, int], ...] = ()
     entries: dict[int, bytes] = attrs.Factory(dict)
-    broken: list[str] = attrs.Factory(list)
+    violations: list[str] = attrs.Factory(list)
 
     def term_of(self, index: int) -> int | None:
-        """The term of an entry of the log, or None if it is not known any more."""
+        """Return the term of a log entry, or None if the entry was trimmed."""
         return next((term for first, term in reversed(self.terms) if first <= index), None)
 
 
-def read(directory: Path, name: str) -> Shelf:
-    """Read the data of a server that does not run.
+def read_disk(directory: Path, name: str) -> DiskContents:
+    """Read the data directory of a stopped server.
 
-    :param name: the server's, for a person.
+    :param name: the server's name, for reports.
     :raises Damaged: the data is damaged.
     """
     connection = apsw.Connection(str(directory / "board.sqlite"))
@@ -92,68 +92,68 @@ def read(directory: Path, name: str) -> Shelf:
             raise Damaged("row founding of table state")
         board = read_board(connection, document, marks, OPERATIONS_REMEMBERED)
         remembered = Remembered(OPERATIONS_REMEMBERED, marks.ordinal, board.operations)
-        shelf = Shelf(name, marks.applied, remembered, marks.ordinal > OPERATIONS_REMEMBERED)
-        shelf.settings = {setting_key(row): row for row in board.settings}
-        _read_posts(connection, board.streams, shelf)
+        disk = DiskContents(name, marks.applied, remembered, marks.ordinal > OPERATIONS_REMEMBERED)
+        disk.settings = {setting_key(row): row for row in board.settings}
+        _read_posts(connection, board.streams, disk)
         if log.unreadable or not (log.last < log.first or goes_on(log, *read_last(connection))):
             raise Damaged("the log")
-        _note_log(log, shelf)
-        _read_all(connection, shelf)
+        _check_log(log, disk)
+        _check_integrity(connection, disk)
     except (Damaged, StoreError) as error:
         raise Damaged(f"{error} of {name}") from error
     finally:
         connection.close()
-    return shelf
+    return disk
 
 
-def _read_all(connection: apsw.Connection, shelf: Shelf) -> None:
-    """Check every row of every table, and SQLite's file."""
+def _check_integrity(connection: apsw.Connection, disk: DiskContents) -> None:
+    """Check the integrity of the SQLite file and of every row."""
     try:
         check(connection, OPERATIONS_REMEMBERED)
     except DAMAGE as error:
-        shelf.broken.append(f"the database of {shelf.name} is damaged: {error}")
+        disk.violations.append(f"the database of {disk.name} is damaged: {error}")
 
 
-def _read_posts(connection: apsw.Connection, streams: Iterable[StreamState], shelf: Shelf) -> None:
+def _read_posts(connection: apsw.Connection, streams: Iterable[StreamState], disk: DiskContents) -> None:
     for stream in streams:
         keys = post_key(stream.number, 0), post_key(stream.number, SEQ_MAX)
         rows: Any = connection.execute("SELECT key, body FROM posts WHERE key BETWEEN ? AND ?", keys)
         for post in decode_posts(stream.kind, stream.name, rows):
             place = stream.name, post.seq
             if post.edited is not None or post.deleted:
-                shelf.changed[place] = post.message
-            shelf.posts[place] = Held(post.chain, post.position, post.id, post.clock)
+                disk.changed[place] = post.message
+            disk.posts[place] = DiskPost(post.chain, post.position, post.id, post.clock)
 
 
-def _note_log(log: Journal, shelf: Shelf) -> None:
-    """Read the rest of the log, and compare the posts with it."""
+def _check_log(log: Journal, disk: DiskContents) -> None:
+    """Record the log's entries, and check that they contain the stored posts."""
     logged: dict[int, str] = {}
     for index in range(log.first, log.last + 1):
-        shelf.entries[index] = log.record(index)
-        if not shelf.terms or shelf.terms[-1][1] != log.term_of(index):
-            shelf.terms += ((index, log.term_of(index)),)
+        disk.entries[index] = log.record(index)
+        if not disk.terms or disk.terms[-1][1] != log.term_of(index):
+            disk.terms += ((index, log.term_of(index)),)
         entry = entry_of(log, index)
         if entry.kind is EntryKind.OPERATIONS:
             for offset, command in enumerate(decode_batch(entry.body), 1):
                 logged[position_of(index, offset)] = decode_command(command).id
-    for (stream, seq), held in shelf.posts.items():
-        if index_of(held.position) in shelf.entries and logged.get(held.position) != held.id:
-            shelf.broken.append(
-                f"the log of {shelf.name} has no post {held.id} where {stream} {seq} was made"
+    for (stream, seq), held in disk.posts.items():
+        if index_of(held.position) in disk.entries and logged.get(held.position) != held.id:
+            disk.violations.append(
+                f"the log of {disk.name} lacks post {held.id} at the position of {stream} {seq}"
             )
 
 
-def differences(first: Shelf, other: Shelf) -> list[str]:
+def differences(first: DiskContents, other: DiskContents) -> list[str]:
     """Report the differences between the data of two servers."""
     found = []
     if other.posts != first.posts:
         differ = {*other.posts.items()} ^ {*first.posts.items()}
         found.append(
-            f"{other.name} (at {other.applied}) and {first.name} (at {first.applied}) hold"
-            f" different posts, {len(differ)} in number, such as {min(place for place, _ in differ)}"
+            f"{other.name} (at {other.applied}) and {first.name} (at {first.applied}) have"
+            f" different posts: {len(differ)} differ, such as {min(place for place, _ in differ)}"
         )
     if (other.changed, other.settings) != (first.changed, first.settings):
-        found.append(f"{other.name} and {first.name} have different settings, or changes of posts")
+        found.append(f"{other.name} and {first.name} have different settings or edits")
     end = min(first.applied, other.applied)
     both = (index for index in first.entries.keys() & other.entries.keys() if index <= end)
     other_entries = sorted(index for index in both if first.entries[index] != other.entries[index])

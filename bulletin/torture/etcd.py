@@ -1,4 +1,4 @@
-"""Three members of etcd on this machine, each of which can be killed, paused and started again."""
+"""A local etcd cluster whose members can be killed, paused and restarted."""
 
 import http.client
 import json
@@ -12,28 +12,27 @@ from bulletin.torture.cluster import Hosts, OneHost, RoleProcess, free_base_port
 PROGRAM: Final = "etcd"
 
 WITHOUT: Final = "etcd is not installed (Debian: apt install etcd-server)"
-"""The reason why tests are skipped."""
+"""The reason for skipping tests that need etcd."""
 
 MEMBERS: Final = 3
 
-_WATCHED: Final = """
+_WATCHDOG_SCRIPT: Final = """
 exec 3<&0
 setpriv --pdeathsig KILL sh -c 'read _; kill -KILL $PPID' <&3 &
 exec "$@"
 """
-"""Runs a program, and ends it when the other end of its standard input is closed, as roles do by themselves."""
+"""A shell wrapper that runs a program, and kills it when the other end of its standard input closes."""
 
 
 def installed() -> bool:
-    """Whether there is an etcd."""
     return shutil.which(PROGRAM) is not None
 
 
 class EtcdMember(RoleProcess):
-    """One member.
+    """The process of one etcd member.
 
-    :param number: from 1.
-    :param base: the first of the ports; each member has two.
+    :param number: the member's number, counted from 1.
+    :param base: the cluster's first port. Each member uses two ports.
     """
 
     def __init__(self, number: int, base: int, folder: Path, hosts: Hosts, members: int) -> None:
@@ -46,7 +45,7 @@ class EtcdMember(RoleProcess):
         self.client = f"{self.address}:{self.http_port}"
         self.command = [
             *hosts.prefix(name),
-            *("sh", "-c", _WATCHED, "sh", PROGRAM, "--name", name, "--data-dir", str(folder / name)),
+            *("sh", "-c", _WATCHDOG_SCRIPT, "sh", PROGRAM, "--name", name, "--data-dir", str(folder / name)),
             *("--listen-client-urls", f"http://{self.client}"),
             *("--advertise-client-urls", f"http://{self.client}"),
             *("--listen-peer-urls", peer(number), "--initial-advertise-peer-urls", peer(number)),
@@ -54,15 +53,15 @@ class EtcdMember(RoleProcess):
             ",".join(f"etcd{each}={peer(each)}" for each in range(1, members + 1)),
             *("--auto-compaction-retention", "1h", "--log-level", "warn"),
         ]
-        # This can't be the roles' pipe, since they have made that non-blocking, and a shell can't wait for it.
+        # The roles' pipe cannot be reused: they made it non-blocking, and a shell cannot wait on that.
         self.stdin, self._lifeline = os.pipe()
 
     def get(self, path: str, timeout: float = 1.0) -> tuple[int, str]:
-        """See :class:`RoleProcess`; etcd calls the page ``/health``."""
+        """Fetch a path, mapping ``/readyz`` to etcd's ``/health``."""
         return super().get("/health" if path == "/readyz" else path, timeout)
 
     def leads(self) -> bool:
-        """Whether it is etcd's leader."""
+        """Return whether this member is etcd's leader."""
         connection = http.client.HTTPConnection(self.address.strip("[]"), self.http_port, timeout=1.0)
         try:
             connection.request("POST", "/v3/maintenance/status", "{}")
@@ -75,10 +74,10 @@ class EtcdMember(RoleProcess):
 
 
 class EtcdMembers:
-    """An etcd.
+    """A cluster of etcd members.
 
-    :param folder: where logs and data go.
-    :param hosts: where its members run; on the loopback, if not given.
+    :param folder: the directory for logs and data.
+    :param hosts: where the members run; the default is the loopback interface.
     """
 
     def __init__(self, folder: Path, hosts: Hosts | None = None, members: int = MEMBERS) -> None:
@@ -89,9 +88,9 @@ class EtcdMembers:
 
     @property
     def address(self) -> str:
-        """What ``--log`` takes."""
+        """The value for the servers' ``--log`` option."""
         return "etcd://" + ",".join(member.client for member in self.members)
 
     def leader(self) -> EtcdMember | None:
-        """The member that leads."""
+        """Return the member that is leader, if any."""
         return next((member for member in self.members if member.alive and member.leads()), None)

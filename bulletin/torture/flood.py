@@ -1,4 +1,4 @@
-"""Floods a port with valid and invalid messages, as fast as it takes them.
+"""Floods a port of the test cluster with valid and invalid messages, as fast as it accepts them.
 
 The flood is a separate process, which ends with this program.
 """
@@ -19,7 +19,7 @@ import zmq
 from bulletin.torture.cluster import Board
 
 USER: Final = "intruso"
-"""The user that it logs in."""
+"""The user name that the flood logs in with."""
 
 HTTP: Final = "http"
 CLIENTS: Final = "clients"
@@ -28,23 +28,23 @@ PEERS: Final = "peers"
 SUBSCRIBERS: Final = "subscribers"
 PUBLISHERS: Final = "publishers"
 
-OF_REQUESTS: Final = {CLIENTS, SERVERS, PEERS}
-"""The ports that clients' requests pass, or the messages that follow from them."""
+REQUEST_PATH_PORTS: Final = {CLIENTS, SERVERS, PEERS}
+"""The kinds of ports on the path of client requests. Flooding them may cause client errors."""
 
 PAUSE_SECONDS: Final = 0.01
-"""Pause if a port takes nothing at the moment."""
+"""The pause after a port has refused a message."""
 
-BURST: Final = 100
-"""Messages between two checks whether the program that started this one still runs."""
+BURST_MESSAGES: Final = 100
+"""The number of messages between two checks that the parent process is still alive."""
 
 
 @attrs.frozen
 class Target:
-    """A port.
+    """A port to flood.
 
-    :param role: that listens there.
-    :param what: its kind, which decides the kind of socket.
-    :param endpoint: its address.
+    :param role: the role that listens on it.
+    :param what: the kind of port, which determines the socket type.
+    :param endpoint: the port's address.
     """
 
     role: str
@@ -53,7 +53,7 @@ class Target:
 
 
 def targets(board: Board) -> list[Target]:
-    """Every port of a board."""
+    """Return every port of a cluster."""
     base = board.base
 
     def at(role: str, what: str, offset: int) -> Target:
@@ -78,13 +78,13 @@ def targets(board: Board) -> list[Target]:
 
 
 def start(target: Target, seed: int) -> "subprocess.Popen[bytes]":
-    """Start a flood; it ends with this process, or by ``kill``."""
-    words = [target.what, target.endpoint, str(seed)]
-    return subprocess.Popen([sys.executable, "-m", __name__, *words], stdin=subprocess.PIPE)
+    """Start a flood process, which runs until it is killed or this process exits."""
+    argv = [target.what, target.endpoint, str(seed)]
+    return subprocess.Popen([sys.executable, "-m", __name__, *argv], stdin=subprocess.PIPE)
 
 
 def message(rng: Random) -> list[bytes]:
-    """The frames of a valid request, of half a request, or of noise."""
+    """Return the frames of a valid request, a truncated request, or random bytes."""
     body: bytes = msgpack.packb(
         rng.choice(
             (
@@ -107,46 +107,46 @@ def message(rng: Random) -> list[bytes]:
     return [b"", rng.randbytes(rng.choice((10, 1000, 100_000)))]
 
 
-def _orphaned() -> bool:
-    """Whether the program that started this one has ended."""
+def _is_orphaned() -> bool:
+    """Return whether the parent process has exited."""
     readable, _, _ = select.select([sys.stdin], [], [], 0)
     return bool(readable)
 
 
-def _talk(target: Target, rng: Random) -> None:
-    """Send messages by a ZeroMQ socket."""
+def _flood_zmq(target: Target, rng: Random) -> None:
+    """Send messages through a ZeroMQ socket."""
     context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
     sender = context.socket(zmq.PUB if target.what == PUBLISHERS else zmq.DEALER)
     sender.linger = 0
     sender.connect(target.endpoint)
-    while not _orphaned():
-        for _ in range(BURST):
+    while not _is_orphaned():
+        for _ in range(BURST_MESSAGES):
             try:
                 sender.send_multipart(message(rng), zmq.NOBLOCK)
             except zmq.Again:
                 time.sleep(PAUSE_SECONDS)
 
 
-def _shout(target: Target, rng: Random) -> None:
-    """Send bytes by plain connections: other protocols, or only the beginning of ZMTP."""
-    place = urlsplit(target.endpoint)
-    beginnings = (b"GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n", b"\xff" + bytes(8) + b"\x7f\x03\x00NULL", b"")
-    while not _orphaned():
+def _flood_tcp(target: Target, rng: Random) -> None:
+    """Send bytes over plain TCP: another protocol, or only the start of a ZMTP handshake."""
+    url = urlsplit(target.endpoint)
+    prefixes = (b"GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n", b"\xff" + bytes(8) + b"\x7f\x03\x00NULL", b"")
+    while not _is_orphaned():
         try:
-            with socket.create_connection((place.hostname, place.port or 0), timeout=1) as connection:
-                connection.sendall(rng.choice(beginnings) + rng.randbytes(rng.choice((0, 100, 100_000))))
-        except OSError:  # closed or refused, as it should be
+            with socket.create_connection((url.hostname, url.port or 0), timeout=1) as connection:
+                connection.sendall(rng.choice(prefixes) + rng.randbytes(rng.choice((0, 100, 100_000))))
+        except OSError:  # the role closed or refused the connection, as it should
             time.sleep(PAUSE_SECONDS)
 
 
 def main() -> None:
-    """The process; its arguments are the kind of port, the endpoint, and a seed."""
+    """Run the flood process. Its arguments are the kind of port, the endpoint and a seed."""
     what, endpoint, seed = sys.argv[1:]
     target, rng = Target("", what, endpoint), Random(int(seed))
     if what in {HTTP, SUBSCRIBERS} or rng.random() < 0.2:
-        _shout(target, rng)
+        _flood_tcp(target, rng)
     else:
-        _talk(target, rng)
+        _flood_zmq(target, rng)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""A subscriber with the shipped reader, which records every post that it is shown."""
+"""A subscriber that uses the production reader and records every post delivered to it."""
 
 import secrets
 import threading
@@ -13,83 +13,82 @@ from bulletin.core.client.reader import Delivered, Event, Reader, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
-from bulletin.torture.calls import patient_socket
-from bulletin.torture.record import Record
+from bulletin.torture.calls import reconnecting_socket
+from bulletin.torture.record import Recording
 
-CALL_SECONDS: Final = 5.0
-"""Maximum time for one page; then the reader repeats the request."""
+CALL_TIMEOUT_SECONDS: Final = 5.0
+"""The timeout for one history page, after which the reader retries."""
 
-VISIT_SECONDS: Final = (3.0, 20.0)
-"""The shortest and the longest time that a restless follower stays."""
+SESSION_SECONDS: Final = (3.0, 20.0)
+"""The range of session lengths of a reconnecting subscriber."""
 
 AWAY_SECONDS: Final = (0.0, 3.0)
-"""The shortest and the longest time that it is away."""
+"""The range of pauses between two sessions."""
 
 BATCH_MAX: Final = 500
-"""Maximum number of publications that are read at once."""
+"""The maximum number of publications that are read at once."""
 
 
-class Follower(threading.Thread):
-    """Follows streams from their first posts.
+class Subscriber(threading.Thread):
+    """A thread that follows streams from their first posts.
 
-    :param endpoints: the broker's and the proxy's, for clients.
-    :param restless: whether it goes away now and then, and comes back with nothing but the numbers of the last posts.
+    :param endpoints: the client endpoints of the broker and the proxy.
+    :param reconnects: whether it periodically disconnects, and resumes with only the last sequence numbers.
     """
 
     def __init__(
         self,
-        record: Record,
+        record: Recording,
         context: "zmq.Context[zmq.Socket[bytes]]",
         endpoints: tuple[str, str],
         name: str,
         streams: tuple[Stream, ...],
         *,
-        restless: bool = False,
+        reconnects: bool = False,
     ) -> None:
         super().__init__(name=name, daemon=True)
         self.stop = threading.Event()
         self.healed = 0
-        """Posts that came from the history instead of a publication."""
+        """The number of posts that were fetched from the history instead of arriving as publications."""
         self._record = record
         self._shown = record.shown[name]
         self._streams = streams
         self._context = context
         self._endpoints = endpoints
-        self._restless = restless
+        self._reconnects = reconnects
         self._rng = Random(name)
-        self.visits = 0
-        """How often it has connected."""
+        self.sessions = 0
+        """The number of times that it has connected."""
         self._connect()
 
     def _connect(self) -> None:
-        self._broker = patient_socket(self._context, zmq.DEALER, self._endpoints[0])
-        self._proxy = patient_socket(self._context, zmq.SUB, self._endpoints[1])
+        self._broker = reconnecting_socket(self._context, zmq.DEALER, self._endpoints[0])
+        self._proxy = reconnecting_socket(self._context, zmq.SUB, self._endpoints[1])
         for topic in (HEADS_TOPIC, *(topic_of(stream.name) for stream in self._streams)):
             self._proxy.subscribe(topic)
-        self._caller = Caller(secrets.token_hex(8), 1, CALL_SECONDS, now, self._send)
-        self._reader = Reader(self._caller, now, self._heard)
+        self._caller = Caller(secrets.token_hex(8), 1, CALL_TIMEOUT_SECONDS, now, self._send)
+        self._reader = Reader(self._caller, now, self._on_stream_event)
 
-    def is_at(self, heads: dict[str, int]) -> bool:
-        """Whether it was shown the posts with these numbers.  Called by another thread."""
+    def has_reached(self, heads: dict[str, int]) -> bool:
+        """Return whether all posts up to these sequence numbers were delivered. Called from another thread."""
         return all(len(self._shown[stream]) >= head for stream, head in heads.items())
 
     def run(self) -> None:
-        """Follow until told to stop."""
         try:
             while not self.stop.is_set():
-                self._visit()
+                self._run_session()
         except BaseException as error:
             self._record.crashes.append(f"{self.name}: {error!r}")
             raise
 
-    def _visit(self) -> None:
-        """Follow from the last posts on until told to stop, or, if it is restless, for some time."""
-        if self.visits:
+    def _run_session(self) -> None:
+        """Run one session, resuming after the last delivered posts."""
+        if self.sessions:
             self.stop.wait(self._rng.uniform(*AWAY_SECONDS))
             self._connect()
-        self.visits += 1
+        self.sessions += 1
         try:
-            self._follow(time.monotonic() + self._rng.uniform(*VISIT_SECONDS))
+            self._follow(time.monotonic() + self._rng.uniform(*SESSION_SECONDS))
         finally:
             self._broker.close()
             self._proxy.close()
@@ -101,17 +100,17 @@ class Follower(threading.Thread):
         poller = zmq.Poller()
         poller.register(self._broker, zmq.POLLIN)
         poller.register(self._proxy, zmq.POLLIN)
-        while not self.stop.is_set() and not (self._restless and time.monotonic() > until):
+        while not self.stop.is_set() and not (self._reconnects and time.monotonic() > until):
             ready = dict(poller.poll(int(TICK_SECONDS * 1000)))
             if self._broker in ready:
                 self._caller.receive(0, self._broker.recv_multipart()[-1:])
             if self._proxy in ready:
-                self._take_in()
+                self._drain_publications()
             self._caller.tick()
             self._reader.tick()
         self.healed += self._reader.healed
 
-    def _take_in(self) -> None:
+    def _drain_publications(self) -> None:
         for _ in range(BATCH_MAX):
             try:
                 parts = self._proxy.recv_multipart(zmq.NOBLOCK)
@@ -123,15 +122,15 @@ class Follower(threading.Thread):
     def _send(self, _broker: int, body: bytes) -> None:
         self._broker.send_multipart([b"", body])
 
-    def _heard(self, event: Event) -> None:
+    def _on_stream_event(self, event: Event) -> None:
         if isinstance(event, Delivered):
             self._shown[event.stream.name].append((event.post.seq, event.post.id))
         elif isinstance(event, WasReset):
             self._record.resets.append(
-                f"{self.name} was told that {event.stream.name} ends at {event.head}, and had read to {event.cursor}"
+                f"{self.name} saw {event.stream.name} reset to {event.head} after reading to {event.cursor}"
             )
 
 
 def now() -> Instant:
-    """Both clocks, as the core takes them."""
+    """Return the monotonic and the wall-clock time as an ``Instant``."""
     return Instant(time.monotonic(), time.time())

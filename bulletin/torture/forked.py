@@ -1,4 +1,4 @@
-"""Starts twistd's commands as forks of a process that has imported everything, in a tenth of the time."""
+"""Starts twistd commands by forking a process that has already imported everything, ten times faster."""
 
 import os
 import signal
@@ -20,16 +20,16 @@ _CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.cli.admin", *MO
 
 
 class Forked:
-    """Has those methods of `subprocess.Popen` that are used here.
+    """A forked twistd process with the subset of the `subprocess.Popen` interface that tests need.
 
-    :param words: twistd's command line.
-    :param outputs: files for standard output and errors, to which it appends.
+    :param argv: twistd's command line.
+    :param outputs: the files to which standard output and standard error are appended.
     """
 
     def __init__(
-        self, words: Sequence[str], folder: Path, outputs: tuple[Path, Path], environment: Mapping[str, str]
+        self, argv: Sequence[str], folder: Path, outputs: tuple[Path, Path], environment: Mapping[str, str]
     ) -> None:
-        arguments = list(words), folder, outputs, dict(environment)
+        arguments = list(argv), folder, outputs, dict(environment)
         self._process = _CONTEXT.Process(target=_run, args=arguments, daemon=True)
         self._process.start()
         self.pid = self._process.pid or 0
@@ -38,20 +38,22 @@ class Forked:
 
     @property
     def returncode(self) -> int | None:
-        """None while it runs; below zero, the signal that ended it."""
+        """The exit status, a negated signal number, or None while the process runs."""
         return self._process.exitcode
 
     def poll(self) -> int | None:
-        """The same as ``returncode``."""
         return self.returncode
 
     def send_signal(self, number: int) -> None:
-        """Send a signal; this does nothing once the process has ended."""
+        """Send a signal, unless the process has exited."""
         if self.returncode is None:
             os.kill(self.pid, number)
 
     def wait(self, timeout: float | None = None) -> int:
-        """:raises subprocess.TimeoutExpired: it still runs after so many seconds."""
+        """Wait for the process to exit, and return its status.
+
+        :raises subprocess.TimeoutExpired: the process is still running after ``timeout`` seconds.
+        """
         self._process.join(timeout)
         if self.returncode is None:
             raise subprocess.TimeoutExpired(str(self.pid), timeout or 0)
@@ -59,12 +61,12 @@ class Forked:
 
 
 def run(*arguments: object, folder: Path | None = None) -> subprocess.CompletedProcess[str]:
-    """Run one of twistd's commands to its end."""
-    words = [*map(str, arguments)]
-    with TemporaryDirectory() as place:
-        outputs = Path(place, "output"), Path(place, "errors")
-        status = Forked(words, folder or Path.cwd(), outputs, os.environ).wait()
-        return subprocess.CompletedProcess(words, status, *(path.read_text() for path in outputs))
+    """Run a twistd command to completion and capture its output."""
+    argv = [*map(str, arguments)]
+    with TemporaryDirectory() as directory:
+        outputs = Path(directory, "output"), Path(directory, "errors")
+        status = Forked(argv, folder or Path.cwd(), outputs, os.environ).wait()
+        return subprocess.CompletedProcess(argv, status, *(path.read_text() for path in outputs))
 
 
 def _end_with_parent() -> None:
@@ -75,7 +77,7 @@ def _end_with_parent() -> None:
 
 
 def _run(
-    words: Sequence[str], folder: Path, outputs: tuple[Path, Path], environment: Mapping[str, str]
+    argv: Sequence[str], folder: Path, outputs: tuple[Path, Path], environment: Mapping[str, str]
 ) -> None:
     Thread(target=_end_with_parent, daemon=True).start()
     os.environ.clear()
@@ -84,10 +86,10 @@ def _run(
     for number, path in enumerate(outputs, 1):
         with path.open("ab") as file:
             os.dup2(file.fileno(), number)
-    from twisted.internet import reactor  # noqa: PLC0415 - importing it chooses it
+    from twisted.internet import reactor  # noqa: PLC0415 - the import installs the reactor
 
-    begun: Any = reactor
-    vars(begun).clear()
-    begun.__init__()  # a reactor does not survive a fork
-    sys.argv = ["-c", *words]
+    inherited_reactor: Any = reactor
+    vars(inherited_reactor).clear()
+    inherited_reactor.__init__()  # a reactor does not survive a fork
+    sys.argv = ["-c", *argv]
     twistd.run()  # type: ignore[no-untyped-call]

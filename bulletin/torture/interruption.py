@@ -1,8 +1,8 @@
-"""Ends a campaign in its process namespace when the typed command is interrupted, or has ended.
+"""Forwards an interruption of the outer command to the campaign inside its PID namespace.
 
-``unshare`` passes no signals on.  So the typed command stays its parent, and holds the writing end of the campaign's standard
-input.  It never writes to that, but closes it at an interruption.  The campaign has its own session; otherwise, Ctrl-C would
-interrupt it a second time.
+``unshare`` does not forward signals. The outer command therefore holds the write end of the campaign's
+standard input, and closes it when it is interrupted or exits. The campaign runs in its own session, since
+Ctrl-C would otherwise interrupt it twice.
 """
 
 import os
@@ -17,31 +17,34 @@ SIGNALS: Final = (signal.SIGINT, signal.SIGTERM)
 
 
 def run(command: Sequence[str], environment: Mapping[str, str]) -> int:
-    """Run a command that calls :func:`heed`, and end it at a signal to this process.  Returns its exit status, as in shells."""
-    reading, writing = os.pipe()
-    with os.fdopen(writing, "wb", buffering=0) as held:
+    """Run a command that calls :func:`watch_parent`, and interrupt it when this process gets a signal.
+
+    Return the command's exit status as a shell would report it.
+    """
+    read_end, write_end = os.pipe()
+    with os.fdopen(write_end, "wb", buffering=0) as pipe:
         for number in SIGNALS:
-            signal.signal(number, lambda _number, _frame: held.close())
-        process = subprocess.Popen(command, env=environment, stdin=reading, start_new_session=True)
-        os.close(reading)
+            signal.signal(number, lambda _number, _frame: pipe.close())
+        process = subprocess.Popen(command, env=environment, stdin=read_end, start_new_session=True)
+        os.close(read_end)
         status = process.wait()
     return status if status >= 0 else 128 - status
 
 
-def heed() -> None:
-    """Raise ``KeyboardInterrupt`` in the calling main thread once the process of :func:`run` is interrupted, or has ended."""
+def watch_parent() -> None:
+    """Raise ``KeyboardInterrupt`` in the main thread when the parent is interrupted or exits."""
     for number in SIGNALS:
         signal.signal(number, _interrupt)
-    threading.Thread(target=_wait_for_the_end, args=(threading.get_ident(),), daemon=True).start()
+    threading.Thread(target=_wait_for_eof, args=(threading.get_ident(),), daemon=True).start()
 
 
-def _wait_for_the_end(main: int) -> None:
+def _wait_for_eof(main: int) -> None:
     os.read(0, 1)
     signal.pthread_kill(main, signal.SIGINT)
 
 
 def _interrupt(_number: int, _frame: FrameType | None) -> None:
-    # A signal to all processes interrupts the campaign twice, and the second time would stop its cleaning up.
+    # A signal to all processes arrives twice, and the second one would abort the cleanup.
     for number in SIGNALS:
         signal.signal(number, lambda _number, _frame: None)
     raise KeyboardInterrupt

@@ -1,4 +1,4 @@
-"""The load on a board: writers, readers of the history, registrars and followers, each in a thread that records what it sees."""
+"""The workload: writers, history readers, registrars and subscribers, each in a thread that records what it sees."""
 
 import threading
 from time import monotonic
@@ -9,41 +9,43 @@ import zmq
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.streams import Stream
-from bulletin.linearizability.streams import Stored
+from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import registrar
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import Client
+from bulletin.torture.client import WorkloadClient
 from bulletin.torture.cluster import Board
-from bulletin.torture.follower import Follower
+from bulletin.torture.follower import Subscriber
 from bulletin.torture.reader import HistoryReader
-from bulletin.torture.record import Record
-from bulletin.torture.registrar import Registrar, Words
+from bulletin.torture.record import Recording
+from bulletin.torture.registrar import NameOperations, Registrar
 from bulletin.torture.writer import Writer
 
 CHANNELS: Final = ("geral", "noticias", "avisos")
 
-SET_UP_AGAIN: Final = 1.0
-"""Requests of the set-up are repeated after this many seconds."""
+SETUP_RETRY_SECONDS: Final = 1.0
+"""The retry interval for setup requests."""
 
-JOIN_SECONDS: Final = 30.0
-"""A client that does not end within this time hangs."""
+JOIN_TIMEOUT_SECONDS: Final = 30.0
+"""A client thread that does not stop within this time counts as hung."""
 
 
 class LoadError(Exception):
-    """The load could not be put on the board."""
+    """The workload could not be set up, or a client hung."""
 
 
 class Load:
-    """Clients on a board, from :meth:`start` to :meth:`finish`.
+    """A set of client threads that run against a cluster from :meth:`start` to :meth:`finish`.
 
-    :param writers: how many; their inboxes are followed and read as the channels are.
-    :param owners: writers with passwords, who also edit and delete their posts; nobody else reads their inboxes.
-    :param readers: of the history; every second one repeats requests after a second, the others never do.
-    :param registrars: of users and channels.
-    :param followers: of publications, with the shipped reader; every second one comes and goes.
-    :param resend_after: seconds after which every second client repeats a request without an answer; None: no client does.
-    :param patience: seconds that clients wait for an answer.
-    :param rate: approximate number of posts a second of each writer.
+    :param writers: the number of writers. Their inboxes are followed and read like channels.
+    :param owners: the number of writers with passwords, who also edit and delete posts. Their inboxes are not
+        read.
+    :param readers: the number of history readers. Every second one retries after a second.
+    :param registrars: the number of clients that create and list users and channels.
+    :param subscribers: the number of subscribers. Every second one reconnects periodically.
+    :param resend_after: the seconds after which every second client retries a request, or None for no
+        retries.
+    :param patience: the seconds that clients wait for a reply.
+    :param rate: the approximate number of posts per second of each writer.
     """
 
     def __init__(
@@ -54,16 +56,16 @@ class Load:
         readers: int,
         owners: int = 0,
         registrars: int = 0,
-        followers: int = 0,
+        subscribers: int = 0,
         resend_after: float | None = None,
         patience: float = 5.0,
         rate: float = 1000.0,
     ) -> None:
         self.board = board
         self.context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
-        self.record = Record()
-        self.setup = Caller(self.context, board.broker_endpoint, SET_UP_AGAIN)
-        users = tuple(f"w{number}" for number in range(writers)) if followers else ()
+        self.record = Recording()
+        self.setup = Caller(self.context, board.broker_endpoint, SETUP_RETRY_SECONDS)
+        users = tuple(f"w{number}" for number in range(writers)) if subscribers else ()
         for channel in CHANNELS:
             self._set_up(registrar.CHANNELS, channel)
         for user in users:
@@ -77,7 +79,7 @@ class Load:
             for kind, names in ((StreamKind.CHANNEL, CHANNELS), (StreamKind.INBOX, users))
             for name in names
         )
-        self.clients: list[Client] = [
+        self.clients: list[WorkloadClient] = [
             *(
                 Writer(
                     self.record,
@@ -85,7 +87,7 @@ class Load:
                     f"w{number}",
                     users=users,
                     channels=CHANNELS,
-                    patience=patience,
+                    timeout=patience,
                     rate=rate,
                 )
                 for number in range(writers)
@@ -97,7 +99,7 @@ class Load:
                     name,
                     users=users,
                     channels=CHANNELS,
-                    patience=patience,
+                    timeout=patience,
                     rate=rate,
                     token=token,
                 )
@@ -108,79 +110,83 @@ class Load:
                 for number in range(readers)
             ),
             *(
-                Registrar(self.record, self._caller(number, resend_after), f"n{number}", patience=patience)
+                Registrar(self.record, self._caller(number, resend_after), f"n{number}", timeout=patience)
                 for number in range(registrars)
             ),
         ]
-        self.followers = [
-            Follower(
+        self.subscribers = [
+            Subscriber(
                 self.record,
                 self.context,
                 (board.broker_endpoint, board.proxy_endpoint),
                 f"f{number}",
                 self.streams,
-                restless=number % 2 == 1,
+                reconnects=number % 2 == 1,
             )
-            for number in range(followers)
+            for number in range(subscribers)
         ]
 
-    def _set_up(self, words: Words, name: str, **fields: str) -> Reply:
+    def _set_up(self, operations: NameOperations, name: str, **fields: str) -> Reply:
         invoked = monotonic()
-        reply = self.setup.call(words.register, {words.field: name, **fields}, 20.0)
+        reply = self.setup.call(operations.register, {operations.field: name, **fields}, 20.0)
         if reply is None or reply["status"] == "erro":
-            raise LoadError(f"{words.register} {name} came to {reply}")
+            raise LoadError(f"{operations.register} {name} returned {reply}")
         returned = monotonic()
-        made = registrar.registration(name, invoked, returned, reply)
-        if returned - invoked >= SET_UP_AGAIN:  # the second attempt may have found what the first one did
-            made = attrs.evolve(made, existing=None)
-        self.record.names[words.kind].registrations.append(made)
+        registration = registrar.registration(name, invoked, returned, reply)
+        if (
+            returned - invoked >= SETUP_RETRY_SECONDS
+        ):  # the retry may have seen the effect of the first attempt
+            registration = attrs.evolve(registration, existing=None)
+        self.record.names[operations.kind].registrations.append(registration)
         return reply
 
     def _caller(self, number: int, resend_after: float | None) -> Caller:
-        """Every second caller repeats requests."""
-        again = resend_after if number % 2 == 0 else None
-        return Caller(self.context, self.board.broker_endpoint, again)
+        """Return a new connection. Only even-numbered clients retry."""
+        retry_after = resend_after if number % 2 == 0 else None
+        return Caller(self.context, self.board.broker_endpoint, retry_after)
 
     def start(self) -> None:
-        """Begin."""
-        for thread in (*self.clients, *self.followers):
+        """Start all client threads."""
+        for thread in (*self.clients, *self.subscribers):
             thread.start()
 
     def finish(self) -> None:
-        """End all clients except for the followers.
+        """Stop all clients except the subscribers.
 
-        :raises LoadError: one of them hangs.
+        :raises LoadError: a client hangs.
         """
         self.record.stop.set()
         self._join(self.clients)
 
-    def follow_to(self, stored: list[Stored], patience: float) -> bool:
-        """Wait until the followers were shown all of these posts, and end them.  Returns False if that took too long."""
+    def wait_for_subscribers(self, stored: list[StoredPost], timeout: float) -> bool:
+        """Wait until the subscribers have received all of these posts, and stop them. Return False on timeout."""
         heads: dict[str, int] = {}
         for post in stored:
             heads[post.stream] = max(heads.get(post.stream, 0), post.seq)
-        end = monotonic() + patience
-        while monotonic() < end and not all(follower.is_at(heads) for follower in self.followers):
+        deadline = monotonic() + timeout
+        while monotonic() < deadline and not all(
+            subscriber.has_reached(heads) for subscriber in self.subscribers
+        ):
             threading.Event().wait(0.05)
-        complete = all(follower.is_at(heads) for follower in self.followers)
-        for follower in self.followers:
-            follower.stop.set()
-        self._join(self.followers)
+        complete = all(subscriber.has_reached(heads) for subscriber in self.subscribers)
+        for subscriber in self.subscribers:
+            subscriber.stop.set()
+        self._join(self.subscribers)
         return complete
 
-    def _join(self, threads: "list[Client] | list[Follower]") -> None:
+    def _join(self, threads: "list[WorkloadClient] | list[Subscriber]") -> None:
         for thread in threads:
-            thread.join(JOIN_SECONDS)
+            thread.join(JOIN_TIMEOUT_SECONDS)
             if thread.is_alive():
                 raise LoadError(f"the client {thread.name} hangs")
 
     def close(self) -> None:
-        """Close all sockets."""
+        """Stop all threads and close all sockets."""
         self.record.stop.set()
-        for follower in self.followers:
-            follower.stop.set()
-        for thread in (*self.clients, *self.followers):
+        for subscriber in self.subscribers:
+            subscriber.stop.set()
+        for thread in (*self.clients, *self.subscribers):
             if thread.is_alive():
-                thread.join(JOIN_SECONDS)
+                thread.join(JOIN_TIMEOUT_SECONDS)
         self.setup.close()
         self.context.destroy(0)

@@ -1,8 +1,9 @@
-"""Causes random faults from a seed, several at a time, but no more than the board must tolerate.  Restarts roles that have ended.
+"""Injects random, overlapping faults within the cluster's fault tolerance, and restarts roles that exit.
 
-At most a minority of the servers (one of three, two of five) is broken at once, from the beginning of a fault until its servers are
-ready again.  A fault that is ``alone`` waits until all are ready.  The seed and the fault's number decide which fault comes, which
-roles it breaks, and how long it lasts.  When it comes also depends on how long the board takes to recover.
+At most a minority of the servers is broken at once, counted from the start of a fault until its servers are
+ready again. An exclusive fault waits until all roles are ready. The seed and the fault's sequence number
+determine its kind, its victims and its duration. Its start time also depends on how fast the cluster
+recovers.
 """
 
 import http.client
@@ -14,27 +15,27 @@ from typing import Final
 import attrs
 
 from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.faults.fault import Fault, Scene
+from bulletin.torture.faults.fault import Fault, FaultContext
 
-RECOVERY_SECONDS: Final = 90.0
-"""Maximum time until the board has recovered from a fault, on a busy machine."""
+RECOVERY_TIMEOUT_SECONDS: Final = 90.0
+"""How long the cluster may take to recover from a fault on a busy machine."""
 
-REST_SECONDS: Final = (0.0, 2.0)
-"""The shortest and the longest pause before the next fault is drawn.  If it is not possible at the moment, it is left out."""
+FAULT_PAUSE_SECONDS: Final = (0.0, 2.0)
+"""The range of pauses before the next fault is drawn. A fault that is impossible at that moment is skipped."""
 
-RESTART_SECONDS: Final = 1.0
-"""Pause before a role that ended by itself is started again."""
+RESTART_DELAY_SECONDS: Final = 1.0
+"""The pause before a role that exited is restarted."""
 
 AFTERMATH_SECONDS: Final = 3.0
-"""Clients may see errors for this long after a fault."""
+"""How long errors stay excused after a fault."""
 
 
 @attrs.define(eq=False)
-class _Active:
-    """An active fault.
+class _ActiveFault:
+    """A fault that is in progress, or from which the cluster is still recovering.
 
-    :param began: monotonic seconds.
-    :param until: when it ends; after its end, the time until which the board must have recovered.
+    :param began: the monotonic start time.
+    :param until: when the fault ends; once it has ended, the deadline for recovery.
     """
 
     fault: Fault
@@ -43,153 +44,157 @@ class _Active:
     ended: bool = False
 
 
-class Storm:
-    """The faults of one campaign.
+class Nemesis:
+    """Schedules the faults of one campaign.
 
-    :param scene: that faults act on.
-    :param kinds: of the faults that may come, by name.
-    :param seed: decides which faults come.
-    :param clock: monotonic seconds.
+    :param context: the cluster and the state shared with faults.
+    :param kinds: the fault classes to choose from, by name.
+    :param seed: determines the sequence of faults.
+    :param clock: returns monotonic time in seconds.
     """
 
     def __init__(
         self,
-        scene: Scene,
+        context: FaultContext,
         kinds: Mapping[str, type[Fault]],
         seed: int,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        self.scene = scene
+        self.context = context
         self.counts = dict.fromkeys(kinds, 0)
-        """How often each kind came."""
+        """The number of injections of each kind."""
         self.excused: list[tuple[float, float]] = []
-        """Begin and end of the times in which clients may see errors, in monotonic seconds."""
+        """The monotonic time spans in which clients may see errors."""
         self.delayed: list[tuple[float, float]] = []
-        """Begin and end of the times in which answers may be late, in monotonic seconds."""
-        self.slowest_return = 0.0
-        """The longest time in seconds that the board took to recover from a fault."""
-        self.together = 0
-        """The highest number of faults at the same time."""
-        self.spontaneous = 0
-        """How often a role ended by itself."""
+        """The monotonic time spans in which replies may be late."""
+        self.slowest_recovery = 0.0
+        """The longest recovery from a fault, in seconds."""
+        self.concurrent_max = 0
+        """The highest number of simultaneous faults."""
+        self.exit_count = 0
+        """The number of times that a role exited by itself."""
         self._kinds = dict(kinds)
         self._clock = clock
         self._seed = seed
-        self._bag = [name for name, kind in self._kinds.items() for _ in range(kind.weight)]
+        self._weighted_names = [name for name, kind in self._kinds.items() for _ in range(kind.weight)]
         self._drawn = 0
-        self._active: list[_Active] = []
+        self._active: list[_ActiveFault] = []
         self._next = clock()
         self._down: dict[str, float] = {}
-        self._surprises: dict[str, float] = {}
-        """When roles ended by themselves, as they may, without an active fault."""
+        self._unclaimed_exits: dict[str, float] = {}
+        """When each role made an allowed exit while no active fault claimed it."""
 
     @property
-    def calm(self) -> bool:
-        """Whether nothing is broken."""
+    def is_idle(self) -> bool:
+        """Whether no fault is active and no role is down."""
         return not self._active and not self._down
 
     @property
-    def stuck(self) -> bool:
-        """Whether a promise was broken, so that the campaign can end."""
-        return bool(self.scene.broken)
+    def has_violation(self) -> bool:
+        """Whether a violation was found, so that the campaign can stop."""
+        return bool(self.context.violations)
 
     def step(self, *, more: bool) -> None:
         """Begin and end faults that are due.
 
-        :param more: whether further faults may begin; otherwise, the active ones are ended.
+        :param more: whether new faults may begin. If not, the active ones are ended.
         """
         self._supervise()
         for active in self._active[:]:
-            self._advance(active, hurry=not more)
+            self._advance(active, end_now=not more)
         if more and self._clock() >= self._next:
             self._draw()
 
-    # -- faults ---------------------------------------------------------------------------------------------------
+    # Faults
 
     def _draw(self) -> None:
         """Draw the next fault, and begin it if that is possible."""
         rng = Random(f"{self._seed}:{self._drawn}")
-        name = rng.choice(self._bag)
+        name = rng.choice(self._weighted_names)
         kind = self._kinds[name]
-        if kind.alone and not self.calm:
+        if kind.is_exclusive and not self.is_idle:
             return  # the next call draws the same fault, so nothing else begins before it
-        if any(active.fault.alone for active in self._active):
+        if any(active.fault.is_exclusive for active in self._active):
             return
         self._drawn += 1
-        self._next = self._clock() + rng.uniform(*REST_SECONDS)
+        self._next = self._clock() + rng.uniform(*FAULT_PAUSE_SECONDS)
         claimed = {role.name for active in self._active for role in active.fault.claims}
-        free = [role for role in self.scene.board.roles if role.name not in claimed | set(self._down)]
-        servers = self.scene.board.servers
-        broken = sum(server not in free for server in servers)
-        claims = kind.pick(self.scene, rng, free, max(0, (len(servers) - 1) // 2 - broken))
+        free = [role for role in self.context.board.roles if role.name not in claimed | set(self._down)]
+        servers = self.context.board.servers
+        unavailable = sum(server not in free for server in servers)
+        claims = kind.pick(self.context, rng, free, max(0, (len(servers) - 1) // 2 - unavailable))
         if claims is None:
             return
-        fault = kind(self.scene, rng, claims)
+        fault = kind(self.context, rng, claims)
         now = self._clock()
-        active = _Active(fault, now, now + rng.uniform(*kind.seconds))
+        active = _ActiveFault(fault, now, now + rng.uniform(*kind.seconds))
         self._active.append(active)
         self.counts[name] += 1
-        self.together = max(self.together, len(self._active))
+        self.concurrent_max = max(self.concurrent_max, len(self._active))
         fault.begin()
-        self.scene.say(f"{fault}, for {active.until - active.began:.1f} s")
+        self.context.log_event(f"{fault}, for {active.until - active.began:.1f} s")
 
-    def _advance(self, active: _Active, *, hurry: bool) -> None:
-        """End a fault whose time is up; if it has ended, check whether the board has recovered."""
+    def _advance(self, active: _ActiveFault, *, end_now: bool) -> None:
+        """End a fault whose time is up, or check whether the cluster has recovered from it."""
         now = self._clock()
         fault = active.fault
         if not active.ended:
-            if hurry or now >= active.until:
+            if end_now or now >= active.until:
                 fault.end()
                 active.ended = True
-                active.until = self._clock() + RECOVERY_SECONDS
+                active.until = self._clock() + RECOVERY_TIMEOUT_SECONDS
             return
-        if fault.over():
-            self.slowest_return = max(self.slowest_return, RECOVERY_SECONDS - (active.until - now))
+        if fault.has_recovered():
+            self.slowest_recovery = max(
+                self.slowest_recovery, RECOVERY_TIMEOUT_SECONDS - (active.until - now)
+            )
         elif now > active.until:
-            said = "; ".join(f"{role.name}: {role.get('/readyz')[1].strip()}" for role in fault.claims)
-            self.scene.broken.append(f"after {fault} all was not well within {RECOVERY_SECONDS:g} s: {said}")
+            statuses = "; ".join(f"{role.name}: {role.get('/readyz')[1].strip()}" for role in fault.claims)
+            self.context.violations.append(
+                f"no recovery from {fault} within {RECOVERY_TIMEOUT_SECONDS:g} s: {statuses}"
+            )
         else:
             return
         self._active.remove(active)
         span = active.began, self._clock() + AFTERMATH_SECONDS
-        if fault.excuses:
+        if fault.excuses_errors:
             self.excused.append(span)
-        if fault.delays:
+        if fault.excuses_delays:
             self.delayed.append(span)
 
-    # -- what a supervisor does -----------------------------------------------------------------------------------
+    # Supervision
 
     def _supervise(self) -> None:
-        """Restart roles that ended by themselves, which breaks a promise unless a fault explains it."""
-        for role in self.scene.board.roles:
-            if role.name in self.scene.held:
+        """Restart roles that have exited. An exit is a violation unless a fault explains it."""
+        for role in self.context.board.roles:
+            if role.name in self.context.held:
                 continue
             if role.name in self._down:
-                self._bring_back(role)
+                self._restart(role)
             elif not role.alive:
-                self._ended(role)
+                self._on_exit(role)
 
-    def _ended(self, role: RoleProcess) -> None:
+    def _on_exit(self, role: RoleProcess) -> None:
         lines = role.log.read_text(errors="replace").splitlines()
         last = lines[-1] if lines else ""
         status = role.running.returncode
-        allowed = self.scene.may_end.get(role.name)
-        self.scene.say(f"{role.name} ended with status {status}: {last}")
-        self.spontaneous += 1
+        allowed = self.context.allowed_exits.get(role.name)
+        self.context.log_event(f"{role.name} exited with status {status}: {last}")
+        self.exit_count += 1
         if allowed is None or status != 1 or not allowed.search(last):
-            self.scene.broken.append(f"{role.name} ended by itself with status {status}: {last}")
+            self.context.violations.append(f"{role.name} exited unexpectedly with status {status}: {last}")
         elif not any(role in active.fault.claims for active in self._active):
-            self._surprises[role.name] = self._clock()
-        self._down[role.name] = self._clock() + RESTART_SECONDS
+            self._unclaimed_exits[role.name] = self._clock()
+        self._down[role.name] = self._clock() + RESTART_DELAY_SECONDS
 
-    def _bring_back(self, role: RoleProcess) -> None:
+    def _restart(self, role: RoleProcess) -> None:
         if role.alive:
             if role.get("/readyz")[0] == http.client.OK:
                 del self._down[role.name]
-                if role.name in self._surprises:
-                    began = self._surprises.pop(role.name)
+                if role.name in self._unclaimed_exits:
+                    began = self._unclaimed_exits.pop(role.name)
                     self.excused.append((began - AFTERMATH_SECONDS, self._clock() + AFTERMATH_SECONDS))
             return
         if self._clock() >= self._down[role.name]:
             role.start()
-            self._down[role.name] = self._clock() + RESTART_SECONDS
+            self._down[role.name] = self._clock() + RESTART_DELAY_SECONDS

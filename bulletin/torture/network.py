@@ -1,10 +1,10 @@
-"""A network in which each role is a host in its own namespace.  A router between them can cut links, or slow them down.
+"""A network in which each role has its own namespace, with a router that can cut or slow links.
 
-The router is this process's namespace (see :mod:`bulletin.torture.abilities`), so this process reaches every role, whatever
-is cut.  A cut drops packets in the router, without an error to the sender, in one direction only: ``(a, b)`` is what ``a``
-sends to ``b``.  A slow link leads through a device of :mod:`bulletin.torture.lag`, which delays packets and loses some.
+The router is this process's namespace (see :mod:`bulletin.torture.abilities`), so this process always reaches
+every role. A cut silently drops packets in one direction: ``(a, b)`` is the traffic from ``a`` to ``b``. A
+slow link is routed through a device of :mod:`bulletin.torture.slow_link`.
 
-The namespaces end with this process, since the processes that hold them do.
+The namespaces disappear with this process, since the processes that hold them exit too.
 """
 
 import subprocess
@@ -21,13 +21,13 @@ from bulletin.torture.waiting import until
 NETWORK: Final = "10.99"
 CUT_PRIORITY: Final = 100
 SLOW_PRIORITY: Final = 200
-BACK_PRIORITY: Final = 150
-"""Between cuts and slow links, so that packets from a slow link's device are not delayed again."""
+RETURN_PRIORITY: Final = 150
+"""Ranks between cuts and slow links, so that packets from a slow link's device are not delayed again."""
 
 
 @attrs.define(eq=False)
-class Slow:
-    """Links that are slow at the moment."""
+class SlowRoute:
+    """A set of links that are currently routed through one slow device."""
 
     device: str
     table: int
@@ -35,28 +35,28 @@ class Slow:
     process: "subprocess.Popen[bytes]"
 
 
-class Cuts:
-    """Counts how often each link was cut."""
+class CutCounts:
+    """Reference counts of cut links, since several faults may cut the same link."""
 
     def __init__(self) -> None:
-        self._times: Counter[tuple[str, str]] = Counter()
+        self._counts: Counter[tuple[str, str]] = Counter()
 
     def add(self, links: Sequence[tuple[str, str]]) -> list[tuple[str, str]]:
-        """Cut links once more.  Returns those that were whole."""
-        fresh = [link for link in dict.fromkeys(links) if not self._times[link]]
-        self._times.update(links)
-        return fresh
+        """Count one more cut of each link, and return the links that were not cut before."""
+        newly_cut = [link for link in dict.fromkeys(links) if not self._counts[link]]
+        self._counts.update(links)
+        return newly_cut
 
     def remove(self, links: Sequence[tuple[str, str]]) -> list[tuple[str, str]]:
-        """Mend links once.  Returns those that are whole again."""
-        self._times.subtract(links)
-        return [link for link in dict.fromkeys(links) if not self._times[link]]
+        """Count one cut less of each link, and return the links that are no longer cut."""
+        self._counts.subtract(links)
+        return [link for link in dict.fromkeys(links) if not self._counts[link]]
 
 
 def ip(*lines: str) -> None:
-    """Run commands of ``ip``, in order.
+    """Run ``ip`` commands as one batch.
 
-    :raises subprocess.CalledProcessError: one of them failed.
+    :raises subprocess.CalledProcessError: a command failed.
     """
     subprocess.run(
         ["ip", "-batch", "-"],
@@ -67,13 +67,13 @@ def ip(*lines: str) -> None:
 
 
 class Network:
-    """The namespaces of a board's roles.  Each is made when it is first needed."""
+    """The network namespaces of a cluster's roles, each created on first use."""
 
     def __init__(self) -> None:
         self._holders: dict[str, subprocess.Popen[bytes]] = {}
         self._numbers: dict[str, int] = {}
-        self._slow: list[Slow] = []
-        self._cuts = Cuts()
+        self._slow: list[SlowRoute] = []
+        self._cuts = CutCounts()
         self._tables = 1000
         for setting, value in (
             ("ip_forward", "1"),
@@ -83,15 +83,15 @@ class Network:
             Path(f"/proc/sys/net/ipv4/{setting}").write_text(value)
         ip("link set lo up")
 
-    # -- where roles run (bulletin.torture.cluster.Hosts) -----------------------------------------------------------
+    # The bulletin.torture.cluster.Hosts interface
 
     def address(self, role: str) -> str:
-        """The address of a role's host."""
+        """Return the address of a role's host."""
         self._host(role)
         return f"{NETWORK}.{self._numbers[role]}.2"
 
     def prefix(self, role: str) -> Sequence[str]:
-        """The command that enters the role's namespace."""
+        """Return the prefix that runs a command in the role's namespace."""
         return ("nsenter", f"--net=/proc/{self._host(role).pid}/ns/net", "--")
 
     def _host(self, role: str) -> "subprocess.Popen[bytes]":
@@ -99,7 +99,7 @@ class Network:
         if holder is not None:
             return holder
         number = self._numbers[role] = len(self._numbers) + 1
-        # It ends when its input is closed, which happens when this process ends, however it ends.
+        # The holder exits when its input closes, which happens however this process ends.
         holder = subprocess.Popen(
             ["unshare", "--net", "cat"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL
         )
@@ -107,11 +107,11 @@ class Network:
         own = Path("/proc/self/ns/net").readlink()
         until(lambda: Path(f"/proc/{holder.pid}/ns/net").readlink() != own, f"the namespace of {role}")
         until(lambda: Path(f"/proc/{holder.pid}/comm").read_text() == "cat\n", f"the holder of {role}")
-        card = f"host{number}"
+        interface = f"host{number}"
         ip(
-            f"link add {card} type veth peer name eth0 netns {holder.pid}",
-            f"address add {NETWORK}.{number}.1/24 dev {card}",
-            f"link set {card} up",
+            f"link add {interface} type veth peer name eth0 netns {holder.pid}",
+            f"address add {NETWORK}.{number}.1/24 dev {interface}",
+            f"link set {interface} up",
         )
         inside = [
             "link set lo up",
@@ -127,63 +127,63 @@ class Network:
         )
         return holder
 
-    # -- what happens to links ------------------------------------------------------------------------------------
+    # Link faults
 
     def cut(self, links: Sequence[tuple[str, str]]) -> None:
-        """Drop all packets from the first to the second role of each pair.  A link that is cut twice has to be mended twice."""
+        """Drop all packets on each ``(sender, receiver)`` link. A link that is cut twice must be healed twice."""
         cut = self._cuts.add(links)
-        ip(*(f"rule add {self._between(link)} blackhole priority {CUT_PRIORITY}" for link in cut))
+        ip(*(f"rule add {self._selector(link)} blackhole priority {CUT_PRIORITY}" for link in cut))
 
     def mend(self, links: Sequence[tuple[str, str]]) -> None:
         """Undo :meth:`cut` for the same links."""
-        whole = self._cuts.remove(links)
-        ip(*(f"rule delete {self._between(link)} blackhole priority {CUT_PRIORITY}" for link in whole))
+        restored = self._cuts.remove(links)
+        ip(*(f"rule delete {self._selector(link)} blackhole priority {CUT_PRIORITY}" for link in restored))
 
-    def slow(self, links: Sequence[tuple[str, str]], quality: lag.Quality) -> Slow:
+    def slow(self, links: Sequence[tuple[str, str]], quality: lag.Quality) -> SlowRoute:
         """Make links slow and unreliable."""
         self._tables += 1
         device = f"slow{self._tables}"
         process = lag.start(device, quality)
-        slow = Slow(device, self._tables, list(links), process)
+        slow = SlowRoute(device, self._tables, list(links), process)
         until(lambda: device in devices(), f"the device {device}")
         ip(
             f"link set {device} up",
             f"route add default dev {device} table {slow.table}",
-            f"rule add iif {device} lookup main priority {BACK_PRIORITY}",
+            f"rule add iif {device} lookup main priority {RETURN_PRIORITY}",
             *(
-                f"rule add {self._between(link)} lookup {slow.table} priority {SLOW_PRIORITY}"
+                f"rule add {self._selector(link)} lookup {slow.table} priority {SLOW_PRIORITY}"
                 for link in links
             ),
         )
         self._slow.append(slow)
         return slow
 
-    def hasten(self, slow: Slow) -> None:
-        """Undo :meth:`slow`.  Packets on their way are lost."""
+    def restore_speed(self, slow: SlowRoute) -> None:
+        """Undo :meth:`slow`. Packets in flight are lost."""
         self._slow.remove(slow)
         ip(
             *(
-                f"rule delete {self._between(link)} lookup {slow.table} priority {SLOW_PRIORITY}"
+                f"rule delete {self._selector(link)} lookup {slow.table} priority {SLOW_PRIORITY}"
                 for link in slow.links
             ),
-            f"rule delete iif {slow.device} lookup main priority {BACK_PRIORITY}",
+            f"rule delete iif {slow.device} lookup main priority {RETURN_PRIORITY}",
         )
         slow.process.kill()
         slow.process.wait()
 
-    def _between(self, link: tuple[str, str]) -> str:
+    def _selector(self, link: tuple[str, str]) -> str:
         return f"from {self.address(link[0])} to {self.address(link[1])}"
 
     def close(self) -> None:
         """End the processes that hold the namespaces."""
         for slow in self._slow[:]:
-            self.hasten(slow)
+            self.restore_speed(slow)
         for holder in self._holders.values():
             holder.kill()
             holder.wait()
 
 
 def devices() -> set[str]:
-    """The names of the network devices in this namespace."""
+    """Return the names of the network devices in this namespace."""
     lines = Path("/proc/self/net/dev").read_text().splitlines()[2:]
     return {line.partition(":")[0].strip() for line in lines}

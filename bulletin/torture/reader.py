@@ -1,4 +1,4 @@
-"""Reads a board's history: by clients all the time, and completely at the end."""
+"""Reads the history: continuously during a campaign, and completely at its end."""
 
 from collections.abc import Iterable, Iterator
 from math import inf
@@ -6,96 +6,102 @@ from typing import Any, Final
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.streams import Stream
-from bulletin.linearizability.streams import Read, Stored
+from bulletin.linearizability.streams import StoredPost, StreamRead
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import Called, Client
-from bulletin.torture.record import Record
-from bulletin.torture.registrar import Words
+from bulletin.torture.client import CallResult, WorkloadClient
+from bulletin.torture.record import Recording
+from bulletin.torture.registrar import NameOperations
 from bulletin.torture.writer import text_digest, text_of, version_of
 
 OLDER_SHARE: Final = 0.3
-"""The share of pages that are not the newest one."""
+"""The share of reads that fetch an older page instead of the newest one."""
 
 OLDER_POSTS: Final = 30
-"""Maximum number of posts on such a page."""
+"""The maximum number of posts on an older page."""
 
 READ_FIELDS: Final = {StreamKind.CHANNEL: "canal", StreamKind.INBOX: "user"}
 
 
 class UnreadableError(Exception):
-    """The board could not be read to its end."""
+    """The history or a listing could not be read completely."""
 
 
-class HistoryReader(Client):
-    """Reads the newest posts of streams, linearizably, and now and then older ones.  Compares texts with those that were written.
+class HistoryReader(WorkloadClient):
+    """A client that reads the newest posts linearizably, and sometimes older ones, and verifies their texts.
 
-    :param patience: seconds that it waits for an answer.
+    :param timeout: the seconds to wait for a reply.
     """
 
     def __init__(
-        self, record: Record, caller: Caller, name: str, streams: tuple[Stream, ...], patience: float
+        self, record: Recording, caller: Caller, name: str, streams: tuple[Stream, ...], timeout: float
     ) -> None:
         super().__init__(record, caller, name)
-        self.streams, self.patience = streams, patience
+        self.streams, self.timeout = streams, timeout
         self._heads: dict[str, int] = {}
-        """The last post of each stream that it has seen."""
+        """The last sequence number seen in each stream."""
 
-    def once(self) -> None:
+    def step(self) -> None:
         """Read one page."""
         stream = self.rng.choice(self.streams)
         if self.rng.random() < OLDER_SHARE:
-            self.older(stream)
+            self.read_older(stream)
         else:
-            self.newest(stream)
+            self.read_newest(stream)
         self.record.stop.wait(self.rng.expovariate(20.0))
 
-    def newest(self, stream: Stream) -> None:
-        """Read the last posts."""
-        done = self._read(stream, {"limite": 3})
-        if done.answer is not None:
-            shown = tuple((post["seq"], post["id"]) for post in done.answer["messages"])
+    def read_newest(self, stream: Stream) -> None:
+        """Read the newest posts of a stream, and record the read for the linearizability check."""
+        result = self._read(stream, {"limite": 3})
+        if result.answer is not None:
+            shown = tuple((post["seq"], post["id"]) for post in result.answer["messages"])
             head = max((seq for seq, _ in shown), default=0)
             self._heads[stream.name] = head
-            self.record.reads.append(Read(stream.name, done.invoked, done.returned, head, shown=shown))
+            self.record.reads.append(
+                StreamRead(stream.name, result.invoked, result.returned, head, shown=shown)
+            )
 
-    def older(self, stream: Stream) -> None:
+    def read_older(self, stream: Stream) -> None:
         """Read older posts, either linearizably or locally."""
         since = self.rng.randrange(1 + self._heads.get(stream.name, 0))
         level = self.rng.choice(("local", "linearizavel"))
-        done = self._read(stream, {"limite": OLDER_POSTS, "desde": since, "leitura": level})
+        result = self._read(stream, {"limite": OLDER_POSTS, "desde": since, "leitura": level})
         if (
-            done.answer is not None
-            and done.answer["messages"]
-            and done.answer["messages"][0]["seq"] != since + 1
+            result.answer is not None
+            and result.answer["messages"]
+            and result.answer["messages"][0]["seq"] != since + 1
         ):
-            self.record.found_wrong(f"a page of {stream.name} after {since} does not begin there")
+            self.record.report_wrong_content(
+                f"a page of {stream.name} after {since} starts at the wrong post"
+            )
 
-    def _read(self, stream: Stream, fields: dict[str, Any]) -> Called:
+    def _read(self, stream: Stream, fields: dict[str, Any]) -> CallResult:
         fields = {READ_FIELDS[stream.kind]: stream.name, **fields}
-        done = self.call(f"read {stream.name}", "listar historico", fields, self.patience)
-        if done.answer is None:
-            self.failed(done)
+        result = self.call(f"read {stream.name}", "listar historico", fields, self.timeout)
+        if result.answer is None:
+            self.record_failure(result)
         else:
-            posts = done.answer["messages"]
-            for wrong in wrong_in(stream.name, posts, self.record.ids):
-                self.record.found_wrong(wrong)
+            posts = result.answer["messages"]
+            for wrong in check_page(stream.name, posts, self.record.ids):
+                self.record.report_wrong_content(wrong)
             if fields.get("leitura") != "local":
-                self._look_for_changes(stream.name, posts, done.invoked)
+                self._check_edits(stream.name, posts, result.invoked)
             self.record.pages += 1
-        return done
+        return result
 
-    def _look_for_changes(self, stream: str, posts: list[Reply], invoked: float) -> None:
-        """Check that a read shows all changes that were acknowledged before it began."""
+    def _check_edits(self, stream: str, posts: list[Reply], invoked: float) -> None:
+        """Check that a read reflects all edits that were acknowledged before it began."""
         for post in posts:
             change = self.record.changes.get((stream, post["seq"]))
             if change is not None and change.returned < invoked and version_of(post) < change.version:
-                self.record.found_wrong(f"a page has an older text of {stream} {post['seq']} than {change}")
+                self.record.report_wrong_content(
+                    f"a page has an older text of {stream} {post['seq']} than {change}"
+                )
 
 
-def wrong_in(stream: str, messages: list[Reply], ids: dict[tuple[str, int], str]) -> Iterator[str]:
-    """Report the posts of a page that differ from what was written, or from what another client has seen there.
+def check_page(stream: str, messages: list[Reply], ids: dict[tuple[str, int], str]) -> Iterator[str]:
+    """Yield a violation for each post that differs from what was written or from what other clients saw.
 
-    :param ids: of the known posts, by place; those of this page are added.
+    :param ids: the known post ids by stream and sequence number. This page's ids are added.
     """
     seqs = [post["seq"] for post in messages]
     if seqs and seqs != list(range(seqs[0], seqs[0] + len(seqs))):
@@ -107,18 +113,18 @@ def wrong_in(stream: str, messages: list[Reply], ids: dict[tuple[str, int], str]
             yield f"a page has {id_} as {stream} {seq}, which was {known}"
         version = version_of(post)
         if version < inf and post["message"] != text_of(id_, version):
-            yield f"a page has a text of {stream} {seq} ({id_}) that nobody wrote"
+            yield f"a page has a text of {stream} {seq} ({id_}) that was never written"
 
 
-def posts_of(caller: Caller, stream: Stream, patience: float = 10.0) -> Iterator[Reply]:
-    """Every post of a stream, page by page, as the wire has them.
+def posts_of(caller: Caller, stream: Stream, timeout: float = 10.0) -> Iterator[Reply]:
+    """Yield every post of a stream in its wire format, fetching page by page.
 
-    :raises UnreadableError: a page could not be had.
+    :raises UnreadableError: a page could not be read.
     """
     since, more = 0, True
     while more:
         fields = {READ_FIELDS[stream.kind]: stream.name, "desde": since, "limite": 500}
-        reply = caller.call("listar historico", fields, patience)
+        reply = caller.call("listar historico", fields, timeout)
         if reply is None or reply["status"] != "sucesso":
             raise UnreadableError(f"the history of {stream.name} could not be read: {reply}")
         yield from reply["messages"]
@@ -127,13 +133,13 @@ def posts_of(caller: Caller, stream: Stream, patience: float = 10.0) -> Iterator
         more = reply["mais"]
 
 
-def whole_history(caller: Caller, streams: Iterable[Stream], patience: float = 10.0) -> list[Stored]:
-    """Every post of the streams.
+def whole_history(caller: Caller, streams: Iterable[Stream], timeout: float = 10.0) -> list[StoredPost]:
+    """Return every post of the streams.
 
-    :raises UnreadableError: a page could not be had.
+    :raises UnreadableError: a page could not be read.
     """
     return [
-        Stored(
+        StoredPost(
             stream.name,
             post["seq"],
             post["id"],
@@ -142,27 +148,27 @@ def whole_history(caller: Caller, streams: Iterable[Stream], patience: float = 1
             None if version_of(post) else text_digest(post["message"]),
         )
         for stream in streams
-        for post in posts_of(caller, stream, patience)
+        for post in posts_of(caller, stream, timeout)
     ]
 
 
-def whole_listing(caller: Caller, words: Words, patience: float = 10.0) -> list[str]:
-    """Every name of a kind, in the board's order.
+def read_full_listing(caller: Caller, operations: NameOperations, timeout: float = 10.0) -> list[str]:
+    """Return all user names or all channel names, in the board's order.
 
-    :raises UnreadableError: a part could not be had.
+    :raises UnreadableError: a part could not be read.
     """
     names: list[str] = []
     more = True
     while more:
         fields = {"desde": names[-1]} if names else {}
-        reply = caller.call(words.listing, fields, patience)
+        reply = caller.call(operations.listing, fields, timeout)
         if reply is None or reply["status"] == "erro":
-            raise UnreadableError(f"{words.listing} came to {reply}")
+            raise UnreadableError(f"{operations.listing} returned {reply}")
         names += reply["lista"]
         more = reply["mais"]
     return names
 
 
 def channels(*names: str) -> tuple[Stream, ...]:
-    """The streams of channels."""
+    """Return the streams for these channel names."""
     return tuple(Stream(StreamKind.CHANNEL, name) for name in names)

@@ -1,4 +1,4 @@
-"""The record of everything that the clients of a campaign saw."""
+"""The recorded history of a campaign: everything that its clients sent and saw."""
 
 import itertools
 import json
@@ -10,27 +10,27 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.outcome import StreamKind
-from bulletin.linearizability.names import Listing, Registration, Sight
-from bulletin.linearizability.streams import Post, Read
+from bulletin.linearizability.names import Listing, Observation, Registration
+from bulletin.linearizability.streams import PostCall, StreamRead
 
 UNANSWERED: Final = "no answer"
 
-ANSWERED_SECONDS: Final = 5.0
-"""Every request has to be answered within this time (docs/protocol.md)."""
+REPLY_DEADLINE_SECONDS: Final = 5.0
+"""The documented deadline for every reply (docs/protocol.md)."""
 
-WRONG_MAX: Final = 100
-"""Maximum number of reports about wrong pages that are kept."""
+CONTENT_VIOLATIONS_MAX: Final = 100
+"""The maximum number of content violations that are kept."""
 
 
 @attrs.frozen
 class Failure:
-    """A call that was not answered with success.
+    """A call that was refused or timed out.
 
-    :param what: the call, for a person.
-    :param invoked: when it was sent first, monotonic seconds.
-    :param returned: when it was given up or refused.
-    :param code: of the refusal, or :data:`UNANSWERED`.
-    :param definite: whether it is known to have had no effect.
+    :param what: a label for reports.
+    :param invoked: the monotonic time of the first attempt.
+    :param returned: when the call was refused or given up.
+    :param code: the error code, or :data:`UNANSWERED`.
+    :param definite: whether the call is known to have had no effect.
     """
 
     what: str
@@ -47,15 +47,15 @@ class Failure:
 
 
 @attrs.frozen
-class Late:
-    """A call that took longer than a board may take to answer.
+class LateCall:
+    """A call that missed the reply deadline.
 
-    :param what: the call, for a person.
-    :param invoked: when it was sent first, monotonic seconds.
-    :param returned: when the answer came, or the client gave up.
-    :param code: of the answer, or :data:`UNANSWERED`.
-    :param repeats: whether its client repeats requests earlier than that.  Such a client may miss a refusal of its first attempt; only
-        the answer of a request that took effect is sent again.
+    :param what: a label for reports.
+    :param invoked: the monotonic time of the first attempt.
+    :param returned: when the reply arrived or the client gave up.
+    :param code: the reply's status or error code, or :data:`UNANSWERED`.
+    :param repeats: whether the client retries before the deadline. Such a client may miss a refusal of its
+        first attempt, since only the reply to a request that took effect is sent again.
     """
 
     what: str
@@ -65,31 +65,31 @@ class Late:
     repeats: bool
 
     def __str__(self) -> str:
-        again = ", sent again meanwhile," if self.repeats else ""
-        return f"{self.what}{again} came to {self.code} after {self.returned - self.invoked:.2f} s"
+        retried = " (retried)" if self.repeats else ""
+        return f"{self.what}{retried} returned {self.code} after {self.returned - self.invoked:.2f} s"
 
 
 @attrs.define(eq=False)
 class NameCalls:
-    """All calls about the names of a kind.  Each thread only appends."""
+    """The recorded calls about users, or about channels. Threads only append to these lists."""
 
     registrations: list[Registration] = attrs.Factory(list)
     listings: list[Listing] = attrs.Factory(list)
-    sights: list[Sight] = attrs.Factory(list)
+    sights: list[Observation] = attrs.Factory(list)
 
 
 @attrs.frozen
 class Receipt:
-    """A ``recibo``, which proves later that the board has accepted a post.
+    """A post's receipt (``recibo``), which proves that the board accepted it.
 
-    :param user: who sent the post.
-    :param id: of the operation.
-    :param stream: the channel's name or the receiver's.
-    :param seq: the post's number there.
-    :param index: of the log.
-    :param term: of the log.
-    :param chain: the stream's hash up to and with the post.
-    :param clock: of the acknowledgement, which comes after the post.
+    :param user: the sender.
+    :param id: the operation id.
+    :param stream: the name of the channel or of the recipient.
+    :param seq: the post's sequence number in its stream.
+    :param index: the index of its log entry.
+    :param term: the term of its log entry.
+    :param chain: the stream's hash chain up to and including the post.
+    :param clock: the logical clock of the acknowledgement, which is later than the post's.
     """
 
     user: str
@@ -104,11 +104,11 @@ class Receipt:
 
 @attrs.frozen
 class Change:
-    """The last change of a post that its writer asked for.
+    """The last edit or deletion of a post that its writer requested.
 
-    :param returned: when it was acknowledged; infinity: that is not known.
+    :param returned: when it was acknowledged, or infinity if its outcome is unknown.
     :param version: see :func:`bulletin.torture.writer.version_of`.
-    :param text: the new one; empty: the post was deleted.
+    :param text: the new text, or an empty string for a deletion.
     """
 
     returned: float
@@ -116,62 +116,62 @@ class Change:
     text: str
 
 
-class Record:
-    """Everything that clients saw, and the signal that stops them.
+class Recording:
+    """Everything that the clients saw, and the event that stops them.
 
-    Each thread only appends, which needs no lock.
+    Threads only append, so no lock is needed.
     """
 
     def __init__(self) -> None:
-        self.posts: list[Post] = []
-        self.reads: list[Read] = []
+        self.posts: list[PostCall] = []
+        self.reads: list[StreamRead] = []
         self.failures: list[Failure] = []
-        self.late: list[Late] = []
-        """Calls that took longer than a board may take, whatever the reason."""
+        self.late: list[LateCall] = []
+        """The calls that missed the reply deadline, for whatever reason."""
         self.names = {kind: NameCalls() for kind in StreamKind}
-        """Calls about names, by their kind: users, channels."""
+        """The calls about users and about channels."""
         self.receipts: list[Receipt] = []
         self.ids: dict[tuple[str, int], str] = {}
-        """By stream and number: the id of the post there, as the first client saw it."""
+        """The id of the post at each stream and sequence number, as first seen by a client."""
         self.changes: dict[tuple[str, int], Change] = {}
-        """By stream and number: the last change of each edited or deleted post."""
+        """The last edit or deletion of each changed post, by stream and sequence number."""
         self.pages = 0
-        """Approximate number of pages whose texts were checked, since readers count without a lock."""
+        """The number of pages that were verified. It is approximate, since readers count without a lock."""
         self.wrong: list[str] = []
-        """The first :data:`WRONG_MAX` reports about posts in pages that nobody wrote there."""
+        """The first :data:`CONTENT_VIOLATIONS_MAX` reports of content that differs from what was written."""
         self.acknowledged: list[float] = []
         self.shown: defaultdict[str, defaultdict[str, list[tuple[int, str]]]] = defaultdict(
             lambda: defaultdict(list)
         )
-        """By follower and stream: ``(seq, id)`` of the posts that it was shown, in order."""
+        """The ``(seq, id)`` of each delivered post in order, by subscriber and stream."""
         self.resets: list[str] = []
-        """Followers that were told that the board had been set up anew."""
+        """Reports of subscribers that saw a stream reset."""
         self.crashes: list[str] = []
-        """Clients of this program that ended by an exception."""
+        """Reports of client threads that died with an exception."""
         self.stop = threading.Event()
 
     @property
     def errors(self) -> list[str]:
-        """The failures, in words."""
+        """The failures as text."""
         return [str(failure) for failure in self.failures]
 
-    def took(self, what: str, invoked: float, returned: float, code: str, *, repeats: bool) -> None:
-        """Record a call if it took too long.  The arguments are those of :class:`Late`."""
-        if returned - invoked > ANSWERED_SECONDS:
-            self.late.append(Late(what, invoked, returned, code, repeats))
+    def record_if_late(self, what: str, invoked: float, returned: float, code: str, *, repeats: bool) -> None:
+        """Record a call if it missed the deadline. The arguments are those of :class:`LateCall`."""
+        if returned - invoked > REPLY_DEADLINE_SECONDS:
+            self.late.append(LateCall(what, invoked, returned, code, repeats))
 
-    def found_wrong(self, sentence: str) -> None:
-        """Report a page that differs from what was written."""
-        if len(self.wrong) < WRONG_MAX:
-            self.wrong.append(sentence)
+    def report_wrong_content(self, message: str) -> None:
+        """Record content that differs from what was written."""
+        if len(self.wrong) < CONTENT_VIOLATIONS_MAX:
+            self.wrong.append(message)
 
     def longest_pause(self) -> float:
-        """The longest time between two acknowledgements of any clients."""
+        """Return the longest interval in which no client got an acknowledgement."""
         moments = sorted(self.acknowledged)
         return max((b - a for a, b in itertools.pairwise(moments)), default=float("inf"))
 
     def write(self, folder: Path) -> None:
-        """Write everything to files, with one JSON object in each line, to find the cause of a failure."""
+        """Write the history to JSON Lines files, for debugging a failure."""
         lists = {
             "posts": [attrs.asdict(post) for post in self.posts],
             "reads": [attrs.asdict(read) for read in self.reads],

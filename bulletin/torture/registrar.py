@@ -1,4 +1,4 @@
-"""Clients that create users and channels, list them, and check whether they exist, all in a race with each other."""
+"""Clients that race each other to create, list and look up users and channels."""
 
 from sys import intern
 from typing import Final
@@ -6,31 +6,31 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.outcome import StreamKind
-from bulletin.linearizability.names import Listing, Registration, Sight
+from bulletin.linearizability.names import Listing, Observation, Registration
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import Client
-from bulletin.torture.record import Record
+from bulletin.torture.client import WorkloadClient
+from bulletin.torture.record import Recording
 
 NAMES_MAX: Final = 500
-"""Number of names of a kind that registrars create.  Then they register the same ones again."""
+"""The number of user names, and of channel names, that registrars cycle through."""
 
-NEAR: Final = 8
-"""Maximum distance between the next name to create and those that are looked for, in both directions."""
+LOOKUP_DISTANCE: Final = 8
+"""How far a name that is looked up may be from the next name to create, in either direction."""
 
-WHOLE_SHARE: Final = 0.1
-"""The share of listings that start with the first name."""
+FULL_LISTING_SHARE: Final = 0.1
+"""The share of listings that start at the first name."""
 
 
 @attrs.frozen
-class Words:
-    """The words of the protocol for names of a kind.
+class NameOperations:
+    """The protocol's operations and fields for either users or channels.
 
-    :param kind: of the names.
-    :param register: the operation that creates one.
-    :param field: that has the name in this operation.
-    :param listing: the operation that lists them.
-    :param missing: the code of a refusal if the name does not exist.
-    :param prefix: of the names that registrars create.
+    :param kind: whether these are users or channels.
+    :param register: the operation that creates a name.
+    :param field: the field that holds the name.
+    :param listing: the operation that lists the names.
+    :param missing: the error code for a name that does not exist.
+    :param prefix: the prefix of the names that registrars create.
     """
 
     kind: StreamKind
@@ -41,70 +41,71 @@ class Words:
     prefix: str
 
 
-USERS: Final = Words(StreamKind.INBOX, "login", "user", "listar usuarios", "usuario_inexistente", "u")
-CHANNELS: Final = Words(
+USERS: Final = NameOperations(
+    StreamKind.INBOX, "login", "user", "listar usuarios", "usuario_inexistente", "u"
+)
+CHANNELS: Final = NameOperations(
     StreamKind.CHANNEL, "cadastrar canal", "canal", "listar canais", "canal_inexistente", "c"
 )
 
 
-class Registrar(Client):
-    """One registrar; all of them go through the same names, so that they meet.
+class Registrar(WorkloadClient):
+    """A client that creates and looks up names. All registrars use the same names, so that they conflict.
 
-    :param patience: seconds that it waits for an answer.
+    :param timeout: the seconds to wait for a reply.
     """
 
-    def __init__(self, record: Record, caller: Caller, name: str, *, patience: float) -> None:
+    def __init__(self, record: Recording, caller: Caller, name: str, *, timeout: float) -> None:
         super().__init__(record, caller, name)
-        self._patience = patience
+        self._timeout = timeout
         self._next = {USERS: 0, CHANNELS: 0}
 
-    def once(self) -> None:
-        """Make one call."""
-        words = self.rng.choice((USERS, CHANNELS))
-        self.rng.choice((self.register, self.list, self.look))(words)
+    def step(self) -> None:
+        operations = self.rng.choice((USERS, CHANNELS))
+        self.rng.choice((self.register, self.list, self.look_up))(operations)
         self.record.stop.wait(self.rng.expovariate(4.0))
 
-    def register(self, words: Words) -> None:
+    def register(self, operations: NameOperations) -> None:
         """Register the next name."""
-        name = f"{words.prefix}{self._next[words] % NAMES_MAX}"
-        self._next[words] += 1
-        done = self.call(f"register {name}", words.register, {words.field: name}, self._patience)
-        calls = self.record.names[words.kind].registrations
-        if done.answer is not None:
-            calls.append(registration(name, done.invoked, done.returned, done.answer))
-        elif not self.failed(done).definite:
-            calls.append(Registration(name, done.invoked))
+        name = f"{operations.prefix}{self._next[operations] % NAMES_MAX}"
+        self._next[operations] += 1
+        result = self.call(f"register {name}", operations.register, {operations.field: name}, self._timeout)
+        calls = self.record.names[operations.kind].registrations
+        if result.answer is not None:
+            calls.append(registration(name, result.invoked, result.returned, result.answer))
+        elif not self.record_failure(result).definite:
+            calls.append(Registration(name, result.invoked))
 
-    def list(self, words: Words) -> None:
-        """List names from the first one on, or after a name that exists, or will soon."""
-        after = None if self.rng.random() < WHOLE_SHARE else self._near(words)
+    def list(self, operations: NameOperations) -> None:
+        """List names from the start, or after a name that exists or soon will."""
+        after = None if self.rng.random() < FULL_LISTING_SHARE else self._nearby_name(operations)
         fields = {} if after is None else {"desde": after}
-        done = self.call(f"list after {after}", words.listing, fields, self._patience)
-        if done.answer is None:
-            self.failed(done)
+        result = self.call(f"list after {after}", operations.listing, fields, self._timeout)
+        if result.answer is None:
+            self.record_failure(result)
         else:
-            names = tuple(map(intern, done.answer["lista"]))
-            listing = Listing(names, done.invoked, done.returned, after, done.answer["mais"])
-            self.record.names[words.kind].listings.append(listing)
+            names = tuple(map(intern, result.answer["lista"]))
+            listing = Listing(names, result.invoked, result.returned, after, result.answer["mais"])
+            self.record.names[operations.kind].listings.append(listing)
 
-    def look(self, words: Words) -> None:
+    def look_up(self, operations: NameOperations) -> None:
         """Check whether a name exists."""
-        name = self._near(words)
-        done = self.call(
-            f"look for {name}", "listar historico", {words.field: name, "limite": 1}, self._patience
+        name = self._nearby_name(operations)
+        result = self.call(
+            f"look for {name}", "listar historico", {operations.field: name, "limite": 1}, self._timeout
         )
-        there = done.answer is not None
-        if there or (done.reply is not None and done.reply["erro"] == words.missing):
-            sight = Sight(name, done.invoked, done.returned, there)
-            self.record.names[words.kind].sights.append(sight)
+        there = result.answer is not None
+        if there or (result.reply is not None and result.reply["erro"] == operations.missing):
+            sight = Observation(name, result.invoked, result.returned, there)
+            self.record.names[operations.kind].sights.append(sight)
         else:
-            self.failed(done)
+            self.record_failure(result)
 
-    def _near(self, words: Words) -> str:
-        at = self._next[words] + self.rng.randint(-NEAR, NEAR)
-        return f"{words.prefix}{max(0, at) % NAMES_MAX}"
+    def _nearby_name(self, operations: NameOperations) -> str:
+        at = self._next[operations] + self.rng.randint(-LOOKUP_DISTANCE, LOOKUP_DISTANCE)
+        return f"{operations.prefix}{max(0, at) % NAMES_MAX}"
 
 
 def registration(name: str, invoked: float, returned: float, answer: Reply) -> Registration:
-    """The registration that a successful answer reports."""
+    """Return the registration that a successful reply reports."""
     return Registration(name, invoked, returned, answer["existente"])

@@ -1,7 +1,7 @@
-"""Judges a campaign at its end: errors and delays that nothing explains, disks and receipts, posts and names.
+"""The final checks of a campaign: unexplained errors and delays, disks, receipts, posts and names.
 
-Each function takes records, and returns one sentence for each broken promise.  All of them run in O(n log n), since they have to
-judge even half an hour of load.
+Each check takes recorded calls and returns its violations. All run in O(n log n), since they must cope with
+half an hour of load.
 """
 
 from bisect import bisect_right
@@ -17,14 +17,22 @@ from bulletin.core.board.state import stream_of
 from bulletin.core.store.records import Damaged
 from bulletin.linearizability.anomaly import Anomaly
 from bulletin.linearizability.names import Registration, check_names
-from bulletin.linearizability.streams import Followed, Stored, check_streams
+from bulletin.linearizability.streams import StoredPost, Subscription, check_streams
 from bulletin.torture import flood
 from bulletin.torture.cluster import Board
-from bulletin.torture.disk_check import Place, Shelf, differences, read
-from bulletin.torture.receipts import false_receipts, terms_that_fall
-from bulletin.torture.record import ANSWERED_SECONDS, UNANSWERED, Change, Failure, Late, Receipt, Record
+from bulletin.torture.disk_check import DiskContents, Place, differences, read_disk
+from bulletin.torture.receipts import check_term_order, mismatched_receipts
+from bulletin.torture.record import (
+    REPLY_DEADLINE_SECONDS,
+    UNANSWERED,
+    Change,
+    Failure,
+    LateCall,
+    Receipt,
+    Recording,
+)
 
-MAY_BE_SEEN: Final = {
+EXCUSABLE_CODES: Final = {
     "sobrecarregado",
     "disco_cheio",
     "sem_servidores",
@@ -32,7 +40,7 @@ MAY_BE_SEEN: Final = {
     "tempo_esgotado",
     UNANSWERED,
 }
-"""Codes of errors that clients may see if a fault excuses them (docs/protocol.md)."""
+"""The error codes that clients may see while a fault excuses them (docs/protocol.md)."""
 
 KINDS: Final = {StreamKind.INBOX: "users", StreamKind.CHANNEL: "channels"}
 
@@ -40,7 +48,7 @@ KINDS: Final = {StreamKind.INBOX: "users", StreamKind.CHANNEL: "channels"}
 class Spans:
     """A set of time spans.
 
-    :param spans: begin and end of each; they may overlap.
+    :param spans: ``(start, end)`` pairs, which may overlap.
     """
 
     def __init__(self, spans: Iterable[tuple[float, float]]) -> None:
@@ -55,59 +63,62 @@ class Spans:
 
     @property
     def seconds(self) -> float:
-        """The total length, without overlaps."""
+        """The total length, counting overlaps once."""
         return sum(self._ends) - sum(self._begins)
 
-    def meet(self, begin: float, end: float) -> bool:
-        """Whether one of them overlaps with this span."""
+    def overlaps(self, begin: float, end: float) -> bool:
+        """Return whether any of the spans overlaps this one."""
         last = bisect_right(self._begins, end) - 1
         return last >= 0 and self._ends[last] >= begin
 
 
-def unexcused(failures: Iterable[Failure], excused: Spans) -> list[Failure]:
-    """The errors that no client may see, or that nothing excused at the time.
+def unexcused_errors(failures: Iterable[Failure], excused: Spans) -> list[Failure]:
+    """Return the failures whose code is never acceptable, or that no fault excused at the time.
 
-    :param excused: when some fault explains errors, monotonic seconds.
+    :param excused: the monotonic time spans in which a fault excuses errors.
     """
     return [
         failure
         for failure in failures
-        if failure.code not in MAY_BE_SEEN or not excused.meet(failure.invoked, failure.returned)
+        if failure.code not in EXCUSABLE_CODES or not excused.overlaps(failure.invoked, failure.returned)
     ]
 
 
-def too_late(
-    calls: Iterable[Late], excused: Spans, delayed: Spans, lost: Callable[[float, float], float]
-) -> list[Late]:
-    """The calls that were answered too late, with nothing that excuses the delay.
+def unexcused_delays(
+    calls: Iterable[LateCall], excused: Spans, delayed: Spans, lost: Callable[[float, float], float]
+) -> list[LateCall]:
+    """Return the late calls whose delay nothing excuses.
 
-    :param excused: when some fault explains errors.  Clients that repeat requests may then miss the first refusal, and wait longer.
-    :param delayed: when answers may be late: the broker did not run, links were slow, the machine stood still.
-    :param lost: returns how long the machine stood still between two moments; answers may take longer by that.
+    :param excused: when a fault excuses errors. A client that retries may then miss the first refusal, and
+        wait longer.
+    :param delayed: when replies may be late because the broker was down, links were slow or the machine
+        stalled.
+    :param lost: returns how long the machine stalled between two times. The deadline is extended by that
+        much.
     """
     return [
         call
         for call in calls
-        if not delayed.meet(call.invoked, call.returned)
-        and not (call.repeats and excused.meet(call.invoked, call.returned))
-        and call.returned - call.invoked > ANSWERED_SECONDS + lost(call.invoked, call.returned)
+        if not delayed.overlaps(call.invoked, call.returned)
+        and not (call.repeats and excused.overlaps(call.invoked, call.returned))
+        and call.returned - call.invoked > REPLY_DEADLINE_SECONDS + lost(call.invoked, call.returned)
     ]
 
 
-def histories(record: Record, stored: Sequence[Stored]) -> list[Anomaly]:
-    """Compare the posts that clients and followers saw with the history at the end."""
+def check_histories(record: Recording, stored: Sequence[StoredPost]) -> list[Anomaly]:
+    """Check the posts that clients and subscribers saw against the final history."""
     followed = [
-        Followed(reader, stream, 0, tuple(shown), to_the_end=True)
+        Subscription(reader, stream, 0, tuple(shown), to_the_end=True)
         for reader, streams in record.shown.items()
         for stream, shown in streams.items()
     ]
     return check_streams(record.posts, record.reads, stored, followed)
 
 
-def names(record: Record, final: Mapping[StreamKind, Sequence[str]]) -> list[Anomaly]:
-    """Compare the users and channels that clients saw with the listings at the end.
+def check_listings(record: Recording, final: Mapping[StreamKind, Sequence[str]]) -> list[Anomaly]:
+    """Check the users and channels that clients saw against the final listings.
 
-    :param final: the whole listing of each kind.
+    :param final: the complete listing of each kind.
     """
     found = []
     for kind, listed in final.items():
@@ -119,8 +130,8 @@ def names(record: Record, final: Mapping[StreamKind, Sequence[str]]) -> list[Ano
     return found
 
 
-def pages(record: Record, stored: Sequence[Stored]) -> list[str]:
-    """Posts in pages that nobody wrote there, or that are not in the history at the end."""
+def check_pages(record: Recording, stored: Sequence[StoredPost]) -> list[str]:
+    """Report posts that readers saw but that were never written, or that the final history lacks."""
     final = {(row.stream, row.seq): row.id for row in stored}
     found = list(record.wrong)
     for (stream, seq), id_ in record.ids.items():
@@ -130,49 +141,49 @@ def pages(record: Record, stored: Sequence[Stored]) -> list[str]:
 
 
 @attrs.frozen
-class Disks:
-    """The result of reading the servers' disks.
+class DiskReport:
+    """The result of checking the servers' disks.
 
-    :param posts: their number on the first disk that could be read.
-    :param read: number of disks that could be read.
-    :param broken: what is wrong, in words.
+    :param posts: the number of posts on the first readable disk.
+    :param read: the number of readable disks.
+    :param violations: a description of each violation.
     """
 
     posts: int
     read: int
-    broken: list[str]
+    violations: list[str]
 
 
-def disks(
+def check_disks(
     board: Board,
     receipts: Sequence[Receipt],
     changes: Mapping[Place, Change] | None = None,
-) -> Disks:
+) -> DiskReport:
     """Compare the servers' data with each other, and with everything that was acknowledged.
 
-    :param changes: the last changes of posts.
+    :param changes: the last edit or deletion of each changed post.
     """
-    broken = terms_that_fall(receipts)
-    false: dict[Receipt, str] = {}
-    shelves: list[Shelf] = []
+    violations = check_term_order(receipts)
+    mismatches: dict[Receipt, str] = {}
+    contents: list[DiskContents] = []
     for server in board.servers:
         try:
-            shelf = read(board.data(server), server.name)
+            disk = read_disk(board.data(server), server.name)
         except (Damaged, ValueError, apsw.Error) as error:
-            broken.append(f"the database of {server.name} cannot be read at the end: {error}")
+            violations.append(f"the database of {server.name} cannot be read at the end: {error}")
             continue
-        broken += shelf.broken
-        broken += [
-            f"{shelf.name} has {shelf.changed.get(place)!r} as the text of {place}, and not {change.text!r}"
+        violations += disk.violations
+        violations += [
+            f"{disk.name} has {disk.changed.get(place)!r} as the text of {place}, and not {change.text!r}"
             for place, change in (changes or {}).items()
-            if change.returned < inf and shelf.changed.get(place) != change.text
+            if change.returned < inf and disk.changed.get(place) != change.text
         ]
-        for receipt, sentence in false_receipts(shelf, receipts):
-            false.setdefault(receipt, sentence)
-        if shelves:
-            broken += differences(shelves[0], shelf)
-        shelves.append(shelf)
-    if 2 * len(shelves) <= len(board.servers):
-        broken.append(f"only {len(shelves)} of {len(board.servers)} databases are whole at the end")
-    posts = sum(not stream.startswith(stream_of("")) for stream, _ in shelves[0].posts) if shelves else 0
-    return Disks(posts, len(shelves), [*broken, *false.values()])
+        for receipt, message in mismatched_receipts(disk, receipts):
+            mismatches.setdefault(receipt, message)
+        if contents:
+            violations += differences(contents[0], disk)
+        contents.append(disk)
+    if 2 * len(contents) <= len(board.servers):
+        violations.append(f"only {len(contents)} of {len(board.servers)} databases are intact at the end")
+    posts = sum(not stream.startswith(stream_of("")) for stream, _ in contents[0].posts) if contents else 0
+    return DiskReport(posts, len(contents), [*violations, *mismatches.values()])

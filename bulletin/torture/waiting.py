@@ -1,35 +1,35 @@
-"""Waits for conditions that real processes fulfil, instead of for a fixed time."""
+"""Polls for a condition, so that tests of real processes need no fixed sleeps."""
 
 import time
 from collections.abc import Callable
 from typing import Final, TypeVar
 
-LOOK_SECONDS: Final = 0.05
+POLL_SECONDS: Final = 0.05
 
 Value = TypeVar("Value")
 
 
 class InVainError(AssertionError):
-    """The condition never came true."""
+    """A condition did not become true in time."""
 
 
 def until(
     condition: Callable[[], Value],
     what: Callable[[], str] | str,
-    patience: float = 60.0,
+    timeout: float = 60.0,
     *,
-    every: float = LOOK_SECONDS,
+    every: float = POLL_SECONDS,
 ) -> Value:
-    """Wait for a condition, and return its first true value.
+    """Poll a condition until it is true, and return its value.
 
-    :param what: describes the condition; a function if the description takes time.
-    :param patience: maximum seconds to wait.
-    :param every: seconds between two checks; more for an expensive condition.
-    :raises InVainError: the condition did not come true in that time.
+    :param what: a description of the condition, or a function that builds one if that is expensive.
+    :param timeout: the maximum seconds to wait.
+    :param every: the seconds between two polls.
+    :raises InVainError: the timeout expired.
     """
-    end = time.monotonic() + patience
+    deadline = time.monotonic() + timeout
     while not (value := condition()):
-        if time.monotonic() > end:
-            raise InVainError(f"in vain: {what if isinstance(what, str) else what()}")
+        if time.monotonic() > deadline:
+            raise InVainError(f"timed out waiting for: {what if isinstance(what, str) else what()}")
         time.sleep(every)
     return value

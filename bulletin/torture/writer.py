@@ -1,4 +1,4 @@
-"""Clients that write posts and private messages, whose texts follow from their ids."""
+"""Clients that write posts and private messages whose texts can be derived from their ids."""
 
 import hashlib
 from base64 import b64encode
@@ -6,85 +6,85 @@ from math import inf
 from random import Random
 from typing import Any, Final
 
-from bulletin.linearizability.streams import Post
+from bulletin.linearizability.streams import PostCall
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import Client
-from bulletin.torture.record import Change, Receipt, Record
+from bulletin.torture.client import WorkloadClient
+from bulletin.torture.record import Change, Receipt, Recording
 
 PRIVATE_SHARE: Final = 0.15
 """The share of a writer's posts that are private messages."""
 
 CHANGE_SHARE: Final = 0.2
-"""The share of calls by which a writer with a password edits or deletes its own posts."""
+"""The share of calls in which a writer with a password edits or deletes one of its posts."""
 
 DELETE_SHARE: Final = 0.3
-"""The share of deletions among these."""
+"""The share of those changes that are deletions."""
 
 FILE_EVERY: Final = 200
-"""One of so many posts has a file."""
+"""Every n-th post has an attachment."""
 
 TEXT_CHARACTERS_MAX: Final = 2000
 
-NO_ROOM: Final = "disco_cheio"
+DISK_FULL: Final = "disco_cheio"
 
 
-class Writer(Client):
-    """Writes to channels, and now and then to another user, one post at a time.
+class Writer(WorkloadClient):
+    """A client that posts to channels, and sometimes to users, one message at a time.
 
-    :param users: that it writes private messages to.
-    :param channels: that it posts to.
-    :param patience: seconds that it waits for an answer.
-    :param rate: approximate number of posts a second; infinity: as fast as answers come.
-    :param token: of a name with a password, which can change its posts; or empty.
+    :param users: the recipients of its private messages.
+    :param channels: the channels that it posts to.
+    :param timeout: the seconds to wait for a reply.
+    :param rate: the approximate number of posts per second, or infinity for no pause.
+    :param token: a login token, which lets it edit and delete its posts, or an empty string.
     """
 
     def __init__(
         self,
-        record: Record,
+        record: Recording,
         caller: Caller,
         name: str,
         *,
         users: tuple[str, ...],
         channels: tuple[str, ...],
-        patience: float,
+        timeout: float,
         rate: float,
         token: str = "",
     ) -> None:
         super().__init__(record, caller, name)
         self.token = token
-        self.mine: list[tuple[str, int, str]] = []
-        """Stream, number and id of the posts that it can change."""
-        self.users, self.channels, self.patience, self.rate = users, channels, patience, rate
+        self.own_posts: list[tuple[str, int, str]] = []
+        """The stream, sequence number and id of each post that it can still change."""
+        self.users, self.channels, self.timeout, self.rate = users, channels, timeout, rate
         self.number = 0
 
-    def once(self) -> None:
-        """Make one post, or one change."""
+    def step(self) -> None:
+        """Send one post, edit or deletion, and then pause."""
         self.number += 1
-        if self.mine and self.rng.random() < CHANGE_SHARE:
+        if self.own_posts and self.rng.random() < CHANGE_SHARE:
             self.change()
         else:
             self.post()
         self.record.stop.wait(self.rng.expovariate(self.rate))
 
     def change(self) -> None:
-        """Edit or delete one of its posts.  If the outcome is unknown, it does not change that post again."""
-        post = self.rng.choice(self.mine[-50:])
+        """Edit or delete an own post. If the outcome is unknown, never change that post again."""
+        post = self.rng.choice(self.own_posts[-50:])
         stream, seq, id_ = post
         deletes = self.rng.random() < DELETE_SHARE
         version, text = (inf, "") if deletes else (self.number, text_of(id_, self.number))
         fields = {"user": self.name, "canal": stream, "seq": seq, "ficha": self.token}
         operation = "apagar" if deletes else "editar"
         fields |= {"id": f"{self.name}-{self.number}"} | ({} if deletes else {"message": text})
-        done = self.call(f"{operation} {stream} {seq}", operation, fields, self.patience)
-        known = done.answer is not None or self.failed(done).definite
+        result = self.call(f"{operation} {stream} {seq}", operation, fields, self.timeout)
+        known = result.answer is not None or self.record_failure(result).definite
         if deletes or not known:
-            self.mine.remove(post)
-        if done.answer is not None or not known:
-            returned = done.returned if known else inf
+            self.own_posts.remove(post)
+        if result.answer is not None or not known:
+            returned = result.returned if known else inf
             self.record.changes[stream, seq] = Change(returned, version, text)
 
     def post(self) -> None:
-        """One post."""
+        """Send one post or private message, and record its outcome."""
         id_ = f"{self.name}-{self.number}"
         text = text_of(id_)
         private = self.rng.random() < PRIVATE_SHARE and bool(self.users)
@@ -97,47 +97,49 @@ class Writer(Client):
         if file is not None:
             fields["arquivos"] = [{"id": file, "nome": id_}]
         operation = "enviar mensagens para um usuario especifico" if private else "publicar mensagem"
-        done = self.call(id_, operation, fields, self.patience)
+        result = self.call(id_, operation, fields, self.timeout)
         digest = text_digest(text)
-        if done.answer is not None:
-            seq = done.answer["seq"]
-            self.record.acknowledged.append(done.returned)
-            self.record.posts.append(Post(stream, id_, done.invoked, done.returned, seq, text=digest))
+        if result.answer is not None:
+            seq = result.answer["seq"]
+            self.record.acknowledged.append(result.returned)
+            self.record.posts.append(PostCall(stream, id_, result.invoked, result.returned, seq, text=digest))
             self.record.ids.setdefault((stream, seq), id_)
-            self.record.receipts.append(receipt(self.name, stream, done.answer))
+            self.record.receipts.append(receipt(self.name, stream, result.answer))
             if file is not None:
                 self.download(id_, file)
             if self.token and not private:
-                self.mine.append((stream, seq, id_))
+                self.own_posts.append((stream, seq, id_))
         else:
-            failure = self.failed(done)
-            self.record.posts.append(Post(stream, id_, done.invoked, text=digest, refused=failure.definite))
+            failure = self.record_failure(result)
+            self.record.posts.append(
+                PostCall(stream, id_, result.invoked, text=digest, refused=failure.definite)
+            )
 
     def upload(self, id_: str) -> str | None:
-        """Store a file for a post.  Returns its id, or None if the file may not be stored."""
+        """Upload an attachment for a post. Return its id, or None if it was not acknowledged."""
         file, data = text_digest(id_) * 2, text_of(id_).encode()
         fields = {"arquivo": file, "tamanho": len(data), "parte": 1, "dados": b64encode(data).decode()}
         fields |= {"user": self.name, "ficha": self.token}
-        done = self.call(f"upload for {id_}", "guardar arquivo", fields, self.patience)
-        if done.reply is not None and done.reply.get("erro") == NO_ROOM:
-            return None  # the leader's disk is filling up, and it takes texts alone
-        if done.answer is None:
-            self.failed(done)
+        result = self.call(f"upload for {id_}", "guardar arquivo", fields, self.timeout)
+        if result.reply is not None and result.reply.get("erro") == DISK_FULL:
+            return None  # the leader is low on disk space and accepts only text
+        if result.answer is None:
+            self.record_failure(result)
             return None
         return file
 
     def download(self, id_: str, file: str) -> None:
-        """Check that a post's file is what was uploaded."""
+        """Check that a post's attachment matches what was uploaded."""
         fields = {"user": self.name, "ficha": self.token, "arquivo": file}
-        done = self.call(f"download of {id_}", "ler arquivo", fields, self.patience)
-        if done.answer is None:
-            self.failed(done)
-        elif done.answer["partes"] != [b64encode(text_of(id_).encode()).decode()]:
-            self.record.found_wrong(f"the file of {id_} has {done.answer['partes']!r:.80}")
+        result = self.call(f"download of {id_}", "ler arquivo", fields, self.timeout)
+        if result.answer is None:
+            self.record_failure(result)
+        elif result.answer["partes"] != [b64encode(text_of(id_).encode()).decode()]:
+            self.record.report_wrong_content(f"the file of {id_} has {result.answer['partes']!r:.80}")
 
 
 def receipt(user: str, stream: str, answer: Reply) -> Receipt:
-    """The receipt in an acknowledgement of a post."""
+    """Extract the receipt from a post's acknowledgement."""
     proof = answer["recibo"]
     return Receipt(
         user,
@@ -152,19 +154,19 @@ def receipt(user: str, stream: str, answer: Reply) -> Receipt:
 
 
 def version_of(post: Reply) -> float:
-    """The number of the edit that a post shows: 0 for the first text, infinity if it was deleted."""
+    """Return the edit number that a post shows: 0 for the original text, infinity if it was deleted."""
     if post.get("removida"):
         return inf
     return int(post["message"].split()[1]) if "editada" in post else 0
 
 
 def text_of(id_: str, version: float = 0) -> str:
-    """The text of the post with this id, so that readers can check it."""
+    """Return the text of the post with this id, which readers can recompute to verify it."""
     if version:
         return f"{id_} {version}"
     return f"{id_} " + "x" * Random(id_).randrange(TEXT_CHARACTERS_MAX)
 
 
 def text_digest(text: str) -> str:
-    """A short hash that represents a text in records."""
+    """Return a short hash that stands in for a text in the recorded history."""
     return hashlib.sha256(text.encode()).hexdigest()[:16]

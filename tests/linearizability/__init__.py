@@ -1,1 +1,1 @@
-"""The checkers of histories: each finds what is wrong and nothing else, and the exhaustive search agrees with all."""
+"""Tests that the checkers find exactly the anomalies in a history, and agree with the exhaustive search."""

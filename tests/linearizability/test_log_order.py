@@ -1,4 +1,4 @@
-"""The replay of the log agrees with the shipped board, finds every planted lie, and the exhaustive search agrees."""
+"""Tests that the log replay accepts the real state machine and detects planted anomalies."""
 
 from random import Random
 
@@ -33,7 +33,7 @@ from bulletin.core.wire.requests import (
 )
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
-from bulletin.linearizability.search import linearizable
+from bulletin.linearizability.search import is_linearizable
 from tests.core.board import scripts
 
 USERS_MAX, CHANNELS_MAX = 3, 2
@@ -43,21 +43,21 @@ LINEARIZABLE = ReadLevel.LINEARIZABLE
 
 
 def command_of(id_, request, stamp):
-    """The command that a server makes of a request."""
+    """Return the command that a server builds from a request."""
     match request:
         case Login(user):
-            made = scripts.login(id_, user)
+            command = scripts.login(id_, user)
         case CreateChannel(user, channel):
-            made = scripts.create(id_, channel, user)
+            command = scripts.create(id_, channel, user)
         case Publish(user, channel, message):
-            made = scripts.publish(id_, user, channel, message)
+            command = scripts.publish(id_, user, channel, message)
         case Send(user, receiver, message):
-            made = scripts.send(id_, user, receiver, message)
-    return evolve(made, clock=stamp, time=float(stamp))
+            command = scripts.send(id_, user, receiver, message)
+    return evolve(command, clock=stamp, time=float(stamp))
 
 
-class Told:
-    """A shipped board, with the tables that it would write, and the calls that it answered."""
+class RecordedBoard:
+    """The real state machine, with its posts, its log and the calls that it answered."""
 
     def __init__(self):
         self.board = Board.empty(USERS_MAX, CHANNELS_MAX)
@@ -155,66 +155,67 @@ def random_query(rng):
 
 
 def random_history(rng, calls, *, span):
-    """A history in the order in which the board did it, each call about its place, ``span`` long."""
-    told = Told()
+    """Return a correct random history in which each call extends up to ``span`` around its position."""
+    history = RecordedBoard()
     for number in range(calls):
         invoked = number + rng.uniform(-span, 0)
         returned = number + rng.uniform(0, span)
         if rng.random() < 0.6:
-            told.write(f"{number}", random_write(rng), invoked, returned, stamp=rng.randrange(50))
+            history.write(f"{number}", random_write(rng), invoked, returned, stamp=rng.randrange(50))
         else:
-            told.read(random_query(rng), invoked, returned)
-    return told
+            history.read(random_query(rng), invoked, returned)
+    return history
 
 
 class AgreementTests(SynchronousTestCase):
-    def test_the_shipped_board_keeps_the_promises(self):
-        """The model is written from the promises alone; the board and it answer the same."""
+    def test_real_state_machine_agrees_with_the_model(self):
+        """The model is written from the documented guarantees alone."""
         rng = Random(3)
         refused = 0
         for _ in range(25):
-            told = random_history(rng, 100, span=3)
-            self.assertEqual(told.check(), [])
-            refused += sum(isinstance(call.answer, Refusal) for call in (*told.writes, *told.reads))
+            history = random_history(rng, 100, span=3)
+            self.assertEqual(history.check(), [])
+            refused += sum(isinstance(call.answer, Refusal) for call in (*history.writes, *history.reads))
         self.assertGreater(refused, 300)
 
-    def test_the_exhaustive_search_agrees(self):
-        """What the search cannot explain, the replay finds; what the replay passes, the search explains."""
+    def test_history_accepted_by_the_replay_is_linearizable(self):
         rng = Random(5)
         verdicts = {True: 0, False: 0}
         for _ in range(1200):
-            told = random_history(rng, rng.randint(1, 7), span=2)
-            self.spoil(told, rng)
-            found = told.check()
-            explained = self.explained(told)
+            history = random_history(rng, rng.randint(1, 7), span=2)
+            self.corrupt(history, rng)
+            found = history.check()
+            is_explained = self.is_explained(history)
             if not found:
-                self.assertTrue(explained, (told.log, told.writes, told.reads))
-            verdicts[explained] += 1
+                self.assertTrue(is_explained, (history.log, history.writes, history.reads))
+            verdicts[is_explained] += 1
         self.assertGreater(min(verdicts.values()), 100)
 
-    def test_where_the_answers_force_the_order_the_verdicts_are_equal(self):
-        """Posts to one channel, and reads of all of it: only one order can explain the answers."""
+    def test_replay_and_exhaustive_search_agree_when_only_one_order_is_possible(self):
+        """Posts to one channel and full reads of it leave only one possible order."""
         rng = Random(6)
         verdicts = {True: 0, False: 0}
         for _ in range(1500):
-            told = Told()
-            told.write("c", CreateChannel("", "x"), -9, -8)
+            history = RecordedBoard()
+            history.write("c", CreateChannel("", "x"), -9, -8)
             for number in range(rng.randint(1, 7)):
                 invoked = number + rng.uniform(-2, 1)
                 returned = invoked + rng.uniform(0, 3)
                 if rng.random() < 0.6:
-                    told.write(f"{number}", Publish("ana", "x", "t"), invoked, returned)
+                    history.write(f"{number}", Publish("ana", "x", "t"), invoked, returned)
                 else:
                     page = PageQuery(StreamKind.CHANNEL, "x", None, 0, None, 500)
-                    told.read(History(LINEARIZABLE, page), invoked, returned)
-            verdict = not told.check()
-            self.assertEqual(verdict, self.explained(told), (told.log, told.writes, told.reads))
+                    history.read(History(LINEARIZABLE, page), invoked, returned)
+            verdict = not history.check()
+            self.assertEqual(
+                verdict, self.is_explained(history), (history.log, history.writes, history.reads)
+            )
             verdicts[verdict] += 1
         self.assertGreater(min(verdicts.values()), 150)
 
-    def spoil(self, told, rng):
-        """Move a call in time, take an answer from elsewhere, or lose one."""
-        calls = told.writes if told.writes and rng.random() < 0.6 else told.reads
+    def corrupt(self, history, rng):
+        """Shift a call in time, give it another call's reply, or drop its reply."""
+        calls = history.writes if history.writes and rng.random() < 0.6 else history.reads
         if not calls:
             return
         at = rng.randrange(len(calls))
@@ -225,13 +226,13 @@ class AgreementTests(SynchronousTestCase):
             calls[at] = evolve(call, invoked=call.invoked + shift, returned=call.returned + shift)
         elif choice < 0.8:
             calls[at] = evolve(call, answer=rng.choice(calls).answer)
-        elif calls is told.writes:
+        elif calls is history.writes:
             calls[at] = evolve(call, answer=None, returned=float("inf"))
 
-    def explained(self, told):
-        """Whether the calls, without their positions, have an explanation."""
+    def is_explained(self, history):
+        """Return whether the exhaustive search finds a linearization, ignoring the log positions."""
         commands = {
-            call.operation.id: command for (_, command), call in zip(told.log, told.writes, strict=True)
+            call.operation.id: command for (_, command), call in zip(history.log, history.writes, strict=True)
         }
 
         def step(state, call):
@@ -239,95 +240,95 @@ class AgreementTests(SynchronousTestCase):
             for id_ in state:
                 model.apply(commands[id_])
             if isinstance(call, ReadCall):
-                missing = model.missing(call.query)
+                missing = model.read_refusal(call.query)
                 if isinstance(call.answer, Refusal):
                     return state if call.answer.code is missing else None
-                wrong = missing is not None or model.disagrees(call.query, call.answer)
+                wrong = missing is not None or model.compare_read(call.query, call.answer)
                 return None if wrong else state
-            made = model.apply(commands[call.operation.id])
-            return (*state, call.operation.id) if self.fits(made, call.answer) else None
+            outcome = model.apply(commands[call.operation.id])
+            return (*state, call.operation.id) if self.fits(outcome, call.answer) else None
 
-        return linearizable([*told.writes, *told.reads], (), step)
+        return is_linearizable([*history.writes, *history.reads], (), step)
 
-    def fits(self, made, answer):
-        """Whether a write's answer is that one; the log's index in a receipt is no matter of the state."""
+    def fits(self, outcome, answer):
+        """Return whether a write's reply matches the model's outcome, ignoring the receipt's log index."""
         match answer:
             case None:
                 return True
             case Refusal(code):
-                return code is made.refused
+                return code is outcome.refused
             case Posted(_, seq, _):
-                return made.refused is None and seq == made.seq
-        return made.refused is None and not made.seq and answer.existing is made.existing
+                return outcome.refused is None and seq == outcome.seq
+        return outcome.refused is None and not outcome.seq and answer.existing is outcome.existing
 
 
 class AnomaliesTests(SynchronousTestCase):
     def setUp(self):
-        self.told = told = Told()
-        told.write("1", CreateChannel("", "x"), 0, 1)
-        told.write("2", Publish("ana", "x", "t"), 2, 3)
-        told.write("3", Publish("ana", "y", "t"), 4, 5)
+        self.history = history = RecordedBoard()
+        history.write("1", CreateChannel("", "x"), 0, 1)
+        history.write("2", Publish("ana", "x", "t"), 2, 3)
+        history.write("3", Publish("ana", "y", "t"), 4, 5)
         self.page = History(LINEARIZABLE, PageQuery(StreamKind.CHANNEL, "x", None, None, None, 500))
-        told.read(self.page, 6, 7)
-        self.assertEqual(told.check(), [])
+        history.read(self.page, 6, 7)
+        self.assertEqual(history.check(), [])
 
     def change(self, calls, at, **fields):
         calls[at] = evolve(calls[at], **fields)
 
-    def test_lost_write(self):
-        del self.told.log[2]
-        self.assertEqual(self.told.kinds(), ["lost write"])
+    def test_refusal_by_the_state_machine_missing_from_the_log_is_a_lost_write(self):
+        del self.history.log[2]
+        self.assertEqual(self.history.kinds(), ["lost write"])
 
-    def test_a_write_that_was_not_acknowledged_may_be_lost(self):
-        del self.told.log[2]
+    def test_unacknowledged_write_may_be_missing_from_the_log(self):
+        del self.history.log[2]
         for answer in (None, Refusal(Code.TIMED_OUT), Refusal(Code.NO_LEADER)):
-            self.change(self.told.writes, 2, answer=answer)
-            self.assertEqual(self.told.kinds(), [])
+            self.change(self.history.writes, 2, answer=answer)
+            self.assertEqual(self.history.kinds(), [])
 
-    def test_a_write_that_timed_out_counts_if_it_is_there(self):
-        self.change(self.told.writes, 1, answer=Refusal(Code.TIMED_OUT))
-        self.assertEqual(self.told.kinds(), [])
-        self.change(self.told.writes, 1, invoked=8, returned=9)
-        self.assertEqual(self.told.kinds(), ["future read"])
+    def test_timed_out_write_counts_if_it_is_in_the_log(self):
+        self.change(self.history.writes, 1, answer=Refusal(Code.TIMED_OUT))
+        self.assertEqual(self.history.kinds(), [])
+        self.change(self.history.writes, 1, invoked=8, returned=9)
+        self.assertEqual(self.history.kinds(), ["future read"])
 
-    def test_whoever_gave_up_was_not_answered(self):
-        self.change(self.told.writes, 2, answer=None)
-        self.told.writes[1] = evolve(self.told.writes[1], invoked=5.5, returned=5.6)
-        self.assertEqual(self.told.kinds(), [])
+    def test_abandoned_write_may_take_effect_after_its_client_gave_up(self):
+        self.change(self.history.writes, 2, answer=None)
+        self.history.writes[1] = evolve(self.history.writes[1], invoked=5.5, returned=5.6)
+        self.assertEqual(self.history.kinds(), [])
 
-    def test_invented_write(self):
-        del self.told.writes[1]
-        self.assertEqual(self.told.kinds(), ["invented write"])
+    def test_log_entry_that_no_client_sent_is_an_invented_write(self):
+        del self.history.writes[1]
+        self.assertEqual(self.history.kinds(), ["invented write"])
 
-    def test_refused_write(self):
-        self.change(self.told.writes, 1, answer=Refusal(Code.NO_LEADER))
-        self.assertEqual(self.told.kinds(), ["refused write"])
+    def test_definitely_refused_write_in_the_log_is_reported(self):
+        self.change(self.history.writes, 1, answer=Refusal(Code.NO_LEADER))
+        self.assertEqual(self.history.kinds(), ["refused write"])
 
-    def test_the_same_id_is_once(self):
-        self.told.write("2", Publish("ana", "x", "t"), 8, 9)
-        self.assertEqual(self.told.writes[1].answer, self.told.writes.pop().answer)
-        self.told.write("2", Publish("ana", "x", "other"), 8, 9)
-        self.assertIs(self.told.writes[-1].answer.code, Code.ID_REUSED)
-        self.assertEqual(self.told.kinds(), [])
+    def test_retried_id_takes_effect_once_and_a_reused_id_is_refused(self):
+        self.history.write("2", Publish("ana", "x", "t"), 8, 9)
+        self.assertEqual(self.history.writes[1].answer, self.history.writes.pop().answer)
+        self.history.write("2", Publish("ana", "x", "other"), 8, 9)
+        self.assertIs(self.history.writes[-1].answer.code, Code.ID_REUSED)
+        self.assertEqual(self.history.kinds(), [])
 
-    def test_wrong_answers_to_writes(self):
-        answer = self.told.writes[1].answer
+    def test_write_reply_that_differs_from_the_model_is_a_wrong_answer(self):
+        answer = self.history.writes[1].answer
         for wrong in (
             evolve(answer, seq=2),
             evolve(answer, id="other"),
             evolve(answer, receipt=evolve(answer.receipt, index=1)),
             LoggedIn(existing=False),
         ):
-            self.change(self.told.writes, 1, answer=wrong)
-            self.assertEqual(self.told.kinds(), ["wrong answer"], wrong)
-        self.change(self.told.writes, 1, answer=answer)
-        self.change(self.told.writes, 2, answer=Refusal(Code.NO_SUCH_USER))
-        self.assertEqual(self.told.kinds(), ["wrong answer"])
-        self.change(self.told.writes, 2, answer=answer)
-        self.assertEqual(self.told.kinds(), ["wrong answer"])
+            self.change(self.history.writes, 1, answer=wrong)
+            self.assertEqual(self.history.kinds(), ["wrong answer"], wrong)
+        self.change(self.history.writes, 1, answer=answer)
+        self.change(self.history.writes, 2, answer=Refusal(Code.NO_SUCH_USER))
+        self.assertEqual(self.history.kinds(), ["wrong answer"])
+        self.change(self.history.writes, 2, answer=answer)
+        self.assertEqual(self.history.kinds(), ["wrong answer"])
 
-    def test_wrong_answers_to_reads(self):
-        page = self.told.reads[0].answer
+    def test_read_reply_that_differs_from_the_model_is_a_wrong_answer(self):
+        page = self.history.reads[0].answer
         (post,) = page.posts
         for wrong in (
             evolve(page, posts=()),
@@ -338,84 +339,84 @@ class AnomaliesTests(SynchronousTestCase):
             Refusal(Code.NO_SUCH_CHANNEL),
             UserNames(()),
         ):
-            self.change(self.told.reads, 0, answer=wrong)
-            self.assertEqual(self.told.kinds(), ["wrong answer"], wrong)
-        self.change(self.told.reads, 0, answer=Refusal(Code.TIMED_OUT))
-        self.assertEqual(self.told.kinds(), [])
+            self.change(self.history.reads, 0, answer=wrong)
+            self.assertEqual(self.history.kinds(), ["wrong answer"], wrong)
+        self.change(self.history.reads, 0, answer=Refusal(Code.TIMED_OUT))
+        self.assertEqual(self.history.kinds(), [])
 
-    def test_a_page_may_be_cut_short_where_it_says_so(self):
-        self.told.write("4", Publish("ana", "x", "t"), 8, 9)
-        self.told.read(self.page, 10, 11)
-        page = self.told.reads[1].answer
-        self.change(self.told.reads, 1, answer=evolve(page, posts=page.posts[1:], more=True))
-        self.assertEqual(self.told.kinds(), [])
-        self.change(self.told.reads, 1, answer=evolve(page, posts=page.posts[:1], more=True))
-        self.assertEqual(self.told.kinds(), ["wrong answer"])
+    def test_page_may_omit_older_posts_if_it_sets_more(self):
+        self.history.write("4", Publish("ana", "x", "t"), 8, 9)
+        self.history.read(self.page, 10, 11)
+        page = self.history.reads[1].answer
+        self.change(self.history.reads, 1, answer=evolve(page, posts=page.posts[1:], more=True))
+        self.assertEqual(self.history.kinds(), [])
+        self.change(self.history.reads, 1, answer=evolve(page, posts=page.posts[:1], more=True))
+        self.assertEqual(self.history.kinds(), ["wrong answer"])
 
-    def test_stale_read(self):
-        self.change(self.told.reads, 0, position=self.told.log[0][0], answer=Page((), more=False))
-        self.assertEqual(self.told.kinds(), ["stale read"])
+    def test_read_that_misses_a_completed_write_is_stale(self):
+        self.change(self.history.reads, 0, position=self.history.log[0][0], answer=Page((), more=False))
+        self.assertEqual(self.history.kinds(), ["stale read"])
 
-    def test_a_local_read_may_be_stale(self):
+    def test_local_read_may_be_stale(self):
         local = evolve(self.page, level=ReadLevel.LOCAL)
         self.change(
-            self.told.reads, 0, position=self.told.log[0][0], answer=Page((), more=False), query=local
+            self.history.reads, 0, position=self.history.log[0][0], answer=Page((), more=False), query=local
         )
-        self.assertEqual(self.told.kinds(), [])
+        self.assertEqual(self.history.kinds(), [])
 
-    def test_reads_that_go_back(self):
-        self.change(self.told.writes, 1, answer=None, returned=float("inf"))
-        self.told.reads.append(
+    def test_read_that_shows_less_than_an_earlier_one_is_nonmonotonic(self):
+        self.change(self.history.writes, 1, answer=None, returned=float("inf"))
+        self.history.reads.append(
             evolve(
-                self.told.reads[0],
+                self.history.reads[0],
                 invoked=8,
                 returned=9,
-                position=self.told.log[0][0],
+                position=self.history.log[0][0],
                 answer=Page((), more=False),
             )
         )
-        self.assertIn("nonmonotonic", self.told.kinds())
+        self.assertIn("nonmonotonic", self.history.kinds())
 
-    def test_entries_without_operations_are_no_place_of_their_own(self):
-        """One server has applied that a new leader has begun, and the next one answers from before it: both show the same."""
-        last = self.told.reads[-1]
+    def test_log_entries_without_operations_do_not_order_reads(self):
+        """One server has applied a new leader's empty entry and the next has not, yet both show the same state."""
+        last = self.history.reads[-1]
         for offset, moment in ((1 << 16, 20), (0, 30)):
             again = evolve(last, invoked=moment, returned=moment + 1, position=last.position + offset)
-            self.told.reads.append(again)
-        self.assertEqual(self.told.kinds(), [])
+            self.history.reads.append(again)
+        self.assertEqual(self.history.kinds(), [])
 
-    def test_a_log_that_goes_back(self):
-        self.told.log[1], self.told.log[2] = self.told.log[2], self.told.log[1]
-        self.assertIn("nonmonotonic", self.told.kinds())
+    def test_decreasing_log_positions_are_nonmonotonic(self):
+        self.history.log[1], self.history.log[2] = self.history.log[2], self.history.log[1]
+        self.assertIn("nonmonotonic", self.history.kinds())
 
 
 class EmptyPageTests(SynchronousTestCase):
-    """A stream is known from memory; a local page is read from tables that may not have come as far."""
+    """A stream is looked up in memory, while a local page is read from tables that may lag."""
 
     def read(self, answer, invoked, returned, *, level=ReadLevel.LOCAL, begins=True):
-        """What is found where a page is given at a place before its channel's."""
-        told = Told()
-        told.write("a", CreateChannel("", "y"), 0, 1)
+        """Return the anomalies for a page read at a position before its channel was created."""
+        history = RecordedBoard()
+        history.write("a", CreateChannel("", "y"), 0, 1)
         query = History(level, PageQuery(StreamKind.CHANNEL, "x", None, 0, None, 500))
-        told.reads.append(ReadCall(query, invoked, returned, answer, told.position))
+        history.reads.append(ReadCall(query, invoked, returned, answer, history.position))
         if begins:
-            told.write("b", CreateChannel("", "x"), 5, 6)
-            told.write("c", Publish("ana", "x", "t"), 7, 8)
-        return told.kinds()
+            history.write("b", CreateChannel("", "x"), 5, 6)
+            history.write("c", Publish("ana", "x", "t"), 7, 8)
+        return history.kinds()
 
-    def test_a_local_one_may_be_of_tables_before_its_stream(self):
+    def test_empty_local_page_may_predate_its_channel(self):
         self.assertEqual(self.read(Page((), more=False), 5.5, 9), [])
         self.assertEqual(self.read(Page((), more=False), 9, 10), [])
 
-    def test_a_linearizable_one_may_not(self):
+    def test_empty_linearizable_page_may_not_predate_its_channel(self):
         self.assertEqual(
             self.read(Page((), more=False), 5.5, 9, level=ReadLevel.LINEARIZABLE),
             ["wrong answer"],
         )
 
-    def test_not_before_the_stream_was_asked_for(self):
+    def test_empty_page_before_the_channel_was_requested_is_a_future_read(self):
         self.assertEqual(self.read(Page((), more=False), 2, 3), ["future read"])
 
-    def test_nothing_else_is_put_off(self):
+    def test_early_page_is_wrong_if_it_sets_more_or_the_channel_is_never_created(self):
         self.assertEqual(self.read(Page((), more=True), 5.5, 9), ["wrong answer"])
         self.assertEqual(self.read(Page((), more=False), 5.5, 9, begins=False), ["wrong answer"])

@@ -1,11 +1,11 @@
-"""The black box of users and channels finds what is wrong, and nothing else."""
+"""Tests for the black-box checker of users and channels."""
 
 from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.linearizability.names import Listing, Registration, Sight, check_names
-from bulletin.linearizability.search import linearizable
+from bulletin.linearizability.names import Listing, Observation, Registration, check_names
+from bulletin.linearizability.search import is_linearizable
 
 
 class NamesTests(SynchronousTestCase):
@@ -13,7 +13,7 @@ class NamesTests(SynchronousTestCase):
         found = check_names("users", final, registrations, listings, sights)
         return [anomaly.kind.value for anomaly in found]
 
-    def test_a_good_history_has_none(self):
+    def test_correct_history_has_no_anomalies(self):
         registrations = [
             Registration("ana", 0, 1, existing=False),
             Registration("bia", 2, 3, existing=False),
@@ -29,76 +29,80 @@ class NamesTests(SynchronousTestCase):
             Listing((), 6, 7, after="caio"),
             Listing((), 6, 7, after="nobody"),
         ]
-        sights = [Sight("ana", 6, 7, there=True), Sight("caio", 0, 1, there=False)]
+        sights = [Observation("ana", 6, 7, there=True), Observation("caio", 0, 1, there=False)]
         self.assertEqual(check_names("users", ["ana", "bia", "caio"], registrations, listings, sights), [])
 
-    def test_lost_write(self):
+    def test_acknowledged_or_observed_name_that_is_missing_is_a_lost_write(self):
         self.assertEqual(self.kinds([], [Registration("ana", 0, 1, existing=False)]), ["lost write"])
         self.assertEqual(self.kinds([], [Registration("ana", 0)]), [])
-        self.assertEqual(self.kinds([], sights=[Sight("ana", 0, 1, there=True)]), ["lost write"])
+        self.assertEqual(self.kinds([], sights=[Observation("ana", 0, 1, there=True)]), ["lost write"])
 
-    def test_invented_write(self):
+    def test_name_that_no_call_created_is_an_invented_write(self):
         self.assertEqual(self.kinds(["ana"]), ["invented write"])
 
-    def test_duplicate(self):
+    def test_name_created_or_listed_twice_is_a_duplicate(self):
         twice = [Registration("ana", 0, 1, existing=False)] * 2
         self.assertEqual(self.kinds(["ana"], twice), ["duplicate"])
         self.assertEqual(self.kinds(["ana", "ana"], twice[:1]), ["duplicate"])
 
-    def test_listings_that_no_board_gives(self):
-        asked = [Registration("ana", 0), Registration("bia", 0)]
+    def test_listing_that_is_no_slice_of_the_final_one_is_a_wrong_answer(self):
+        registrations = [Registration("ana", 0), Registration("bia", 0)]
         for listing in (
             Listing(("bia",), 1, 2),
             Listing(("bia", "ana"), 1, 2),
             Listing((), 1, 2, more=True),
             Listing(("ana",), 1, 2, after="nobody"),
         ):
-            self.assertEqual(self.kinds(["ana", "bia"], asked, [listing]), ["wrong answer"], listing)
+            self.assertEqual(self.kinds(["ana", "bia"], registrations, [listing]), ["wrong answer"], listing)
 
-    def test_stale_reads(self):
-        made = [Registration("ana", 0, 1, existing=False)]
-        self.assertEqual(self.kinds(["ana"], made, [Listing((), 2, 3)]), ["stale read"])
-        self.assertEqual(self.kinds(["ana"], made, sights=[Sight("ana", 2, 3, there=False)]), ["stale read"])
+    def test_read_that_misses_an_acknowledged_name_is_stale(self):
+        registrations = [Registration("ana", 0, 1, existing=False)]
+        self.assertEqual(self.kinds(["ana"], registrations, [Listing((), 2, 3)]), ["stale read"])
+        self.assertEqual(
+            self.kinds(["ana"], registrations, sights=[Observation("ana", 2, 3, there=False)]), ["stale read"]
+        )
 
-    def test_future_reads(self):
-        made = [Registration("ana", 2, 3, existing=False)]
-        self.assertEqual(self.kinds(["ana"], made, [Listing(("ana",), 0, 1)]), ["future read"])
+    def test_read_that_shows_a_name_before_its_registration_is_a_future_read(self):
+        registrations = [Registration("ana", 2, 3, existing=False)]
+        self.assertEqual(self.kinds(["ana"], registrations, [Listing(("ana",), 0, 1)]), ["future read"])
         self.assertEqual(
             self.kinds(["ana"], [Registration("ana", 2)], [Listing(("ana",), 0, 1)]), ["future read"]
         )
         self.assertEqual(
-            self.kinds(["ana", "bia"], [*made, Registration("bia", 0)], [Listing(("ana",), 0, 1, more=True)]),
+            self.kinds(
+                ["ana", "bia"], [*registrations, Registration("bia", 0)], [Listing(("ana",), 0, 1, more=True)]
+            ),
             ["future read"],
         )
 
-    def test_reads_that_go_back(self):
+    def test_listing_that_shows_less_than_an_earlier_one_is_nonmonotonic(self):
         listings = [Listing(("ana",), 1, 2), Listing((), 3, 4)]
         self.assertEqual(self.kinds(["ana"], [Registration("ana", 0)], listings), ["nonmonotonic"])
 
-    def test_reordered(self):
-        made = [Registration("ana", 2, 3, existing=False), Registration("bia", 0, 1, existing=False)]
-        self.assertEqual(self.kinds(["ana", "bia"], made), ["reordered"])
+    def test_names_listed_against_real_time_order_are_reordered(self):
+        registrations = [Registration("ana", 2, 3, existing=False), Registration("bia", 0, 1, existing=False)]
+        self.assertEqual(self.kinds(["ana", "bia"], registrations), ["reordered"])
 
 
-def grow(state, call):
-    """A set of names as the search sees it: a tuple, in the order in which they came."""
+def apply_call(state, call):
+    """Apply a call to the search's model of the names: a tuple in order of creation."""
     if isinstance(call, Registration):
         there = call.name in state
         if call.existing is not None and call.existing is not there:
             return None
         return state if there else (*state, call.name)
-    if isinstance(call, Sight):
+    if isinstance(call, Observation):
         return state if call.there is (call.name in state) else None
     start = 0
     if call.after is not None:
         start = state.index(call.after) + 1 if call.after in state else len(state)
-    due = state[start:]
-    fits = due[: len(call.names)] == call.names and call.more is (len(call.names) < len(due))
+    expected = state[start:]
+    fits = expected[: len(call.names)] == call.names and call.more is (len(call.names) < len(expected))
     return state if fits else None
 
 
 class CrossCheckTests(SynchronousTestCase):
-    """Random small histories, right and wrong, with a last listing of all: the greedy check is exact."""
+    """The greedy check is exact on small random histories, both correct and incorrect."""
 
     def interval(self, rng):
         start = rng.uniform(0, 6)
@@ -114,7 +118,7 @@ class CrossCheckTests(SynchronousTestCase):
             if rng.random() < 0.2:
                 registrations.append(Registration(name, self.interval(rng)[0]))
             if rng.random() < 0.2:
-                # Whoever made it was not told so.
+                # The call that created the name was not told so.
                 registrations[-1 if len(registrations) == 1 else -2] = Registration(name, *self.interval(rng))
         listings = []
         for _ in range(rng.randint(0, 2)):
@@ -124,18 +128,18 @@ class CrossCheckTests(SynchronousTestCase):
             more = end > start and rng.random() < 0.3
             listings.append(Listing(final[start:end], *self.interval(rng), after, more))
         sights = [
-            Sight(rng.choice(final), *self.interval(rng), rng.random() < 0.5)
+            Observation(rng.choice(final), *self.interval(rng), rng.random() < 0.5)
             for _ in range(rng.randint(0, 2))
         ]
         return final, registrations, listings, sights
 
-    def test_agreement(self):
+    def test_checker_agrees_with_the_exhaustive_search(self):
         rng = Random(11)
         verdicts = {True: 0, False: 0}
         for _ in range(4000):
             final, registrations, listings, sights = self.history(rng)
             verdict = not check_names("users", final, registrations, listings, sights)
             calls = [*registrations, *listings, *sights, Listing(final, 100, 101)]
-            self.assertEqual(verdict, linearizable(calls, (), grow), calls)
+            self.assertEqual(verdict, is_linearizable(calls, (), apply_call), calls)
             verdicts[verdict] += 1
         self.assertGreater(min(verdicts.values()), 500)

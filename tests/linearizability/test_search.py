@@ -1,10 +1,10 @@
-"""The exhaustive search, on histories whose verdict is plain: one register that is written and read."""
+"""Tests for the exhaustive search, on histories of a single read-write register."""
 
 from typing import NamedTuple
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.linearizability.search import linearizable
+from bulletin.linearizability.search import is_linearizable
 
 
 class Call(NamedTuple):
@@ -22,26 +22,26 @@ def register(state, call):
 
 class SearchTests(SynchronousTestCase):
     def verdict(self, *calls):
-        return linearizable([Call(*call) for call in calls], 0, register)
+        return is_linearizable([Call(*call) for call in calls], 0, register)
 
-    def test_nothing_happened(self):
+    def test_empty_history_is_linearizable(self):
         self.assertTrue(self.verdict())
 
-    def test_one_after_the_other(self):
+    def test_read_after_a_completed_write_must_see_it(self):
         self.assertTrue(self.verdict((0, 1, True, 5), (2, 3, False, 5)))
         self.assertFalse(self.verdict((0, 1, True, 5), (2, 3, False, 0)))
 
-    def test_what_overlaps_may_take_either_order(self):
+    def test_overlapping_calls_may_take_effect_in_either_order(self):
         self.assertTrue(self.verdict((0, 3, True, 5), (1, 2, False, 0)))
         self.assertTrue(self.verdict((0, 3, True, 5), (1, 2, False, 5)))
         self.assertFalse(self.verdict((0, 9, True, 5), (1, 2, False, 5), (3, 4, False, 0)))
 
-    def test_what_never_returned_may_have_happened(self):
+    def test_write_that_never_returned_may_or_may_not_take_effect(self):
         never = float("inf")
         self.assertTrue(self.verdict((0, never, True, 5), (1, 2, False, 0), (3, 4, False, 5)))
         self.assertTrue(self.verdict((0, never, True, 5), (1, 2, False, 0)))
         self.assertFalse(self.verdict((5, never, True, 5), (1, 2, False, 5)))
 
-    def test_a_dozen_at_once(self):
+    def test_impossible_read_is_found_among_a_dozen_concurrent_calls(self):
         calls = [(0, 9, True, number) for number in range(1, 12)] + [(0, 9, False, 12)]
         self.assertFalse(self.verdict(*calls))

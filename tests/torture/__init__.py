@@ -1,1 +1,1 @@
-"""The campaign against real processes: its parts one by one, and a short, seeded share of the whole."""
+"""Tests for the torture campaign: its parts, and a few short seeded runs."""

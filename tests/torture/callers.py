@@ -1,8 +1,8 @@
-"""A caller without a board, for tests of clients."""
+"""A fake connection for testing the workload's clients."""
 
 
-class Caller:
-    """Answers in turn with what a test says."""
+class FakeCaller:
+    """Returns scripted replies in order, and records the calls."""
 
     resend_after = None
 
@@ -10,12 +10,12 @@ class Caller:
         self.replies = list(replies)
         self.calls = []
 
-    def call(self, operation, fields, patience):
+    def call(self, operation, fields, timeout):
         self.calls.append((operation, fields))
         return self.replies.pop(0)
 
     def close(self):
-        """Nothing is open."""
+        """Do nothing, since there is no socket."""
 
 
 def refused(code, *, definite):

@@ -1,22 +1,22 @@
-"""Roles without processes, for tests of what is done to them."""
+"""A fake role process for testing faults and the nemesis."""
 
 from types import SimpleNamespace
 
 
 class Role:
-    """A process that does what a test says."""
+    """A fake process whose state the test controls."""
 
     def __init__(self, name, folder):
         self.name = name
         self.log = folder / f"{name}.log"
         self.log.write_text("")
         self.ready = self.alive = True
-        self.says = "Not yet."
+        self.status_text = "Not yet."
         self.starts = self.stops = self.stop_status = 0
         self.running = SimpleNamespace(returncode=None)
 
     def get(self, path, timeout=1.0):
-        return (200, "Ready.") if self.alive and self.ready else (503, self.says)
+        return (200, "Ready.") if self.alive and self.ready else (503, self.status_text)
 
     def start(self):
         self.alive = self.ready = True

@@ -1,4 +1,4 @@
-"""The board of separate processes that other tests use."""
+"""Tests for the cluster of real processes that other tests use."""
 
 import os
 import shutil
@@ -12,9 +12,9 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 ROOT = Path(__file__).parent.parent.parent
-PATIENCE = 30.0
+EXIT_TIMEOUT_SECONDS = 30.0
 
-# Starts one role, says its pid, and waits to be killed.
+# Starts one role, prints its pid, and waits to be killed.
 HOLDER = """
 import sys
 from pathlib import Path
@@ -34,8 +34,8 @@ def is_alive(pid):
         return False
 
 
-class Lifeline(SynchronousTestCase):
-    def test_no_role_outlives_a_killed_test(self):
+class OrphanTests(SynchronousTestCase):
+    def test_role_exits_when_the_test_process_is_killed(self):
         folder = tempfile.mkdtemp()
         self.addCleanup(shutil.rmtree, folder)
         holder = subprocess.Popen(
@@ -48,8 +48,8 @@ class Lifeline(SynchronousTestCase):
             pid = int(holder.stdout.readline())
             self.assertTrue(is_alive(pid))
             holder.kill()
-        limit = time.monotonic() + PATIENCE
-        while is_alive(pid) and time.monotonic() < limit:
+        deadline = time.monotonic() + EXIT_TIMEOUT_SECONDS
+        while is_alive(pid) and time.monotonic() < deadline:
             time.sleep(0.05)
         left = is_alive(pid)
         if left:

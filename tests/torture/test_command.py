@@ -1,4 +1,4 @@
-"""The command: its sentences and statuses, and a short campaign from a seed."""
+"""Tests for the torture command: usage errors, exit statuses and short seeded campaigns."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from bulletin.torture.command import SECONDS, main, parser
 from bulletin.torture.etcd import WITHOUT, installed
 
 ROOT = Path(__file__).parent.parent.parent
-PATIENCE = 240.0
+CAMPAIGN_TIMEOUT_SECONDS = 240.0
 
 
 def torture(*arguments, **environment):
@@ -27,12 +27,12 @@ def torture(*arguments, **environment):
         cwd=ROOT,
         env=os.environ | environment,
         check=False,
-        timeout=PATIENCE,
+        timeout=CAMPAIGN_TIMEOUT_SECONDS,
     )
 
 
 class OptionsTests(SynchronousTestCase):
-    def test_what_is_wrong_is_said_in_one_sentence(self):
+    def test_usage_error_names_the_bad_argument_in_one_line(self):
         for arguments, words in (
             (["--faults", "kill,quake"], "quake"),
             (["--faults", ","], "kill, pause,"),
@@ -44,20 +44,20 @@ class OptionsTests(SynchronousTestCase):
             (["--loud"], "--loud"),
             (["--keep", str(ROOT)], str(ROOT)),
         ):
-            with redirect_stderr(StringIO()) as said:
+            with redirect_stderr(StringIO()) as errors:
                 try:
                     status = main(arguments)
-                except SystemExit as ended:
-                    status = ended.code
+                except SystemExit as error:
+                    status = error.code
             self.assertEqual(status, 2, arguments)
-            self.assertIn(words, said.getvalue())
-            self.assertEqual(len(said.getvalue().splitlines()), 1, said.getvalue())
+            self.assertIn(words, errors.getvalue())
+            self.assertEqual(len(errors.getvalue().splitlines()), 1, errors.getvalue())
 
-    def test_how_long(self):
+    def test_duration_is_given_in_minutes_or_seconds(self):
         for words, seconds in (([], SECONDS), (["--minutes", "3"], 180.0), (["--seconds", "9"], 9.0)):
             self.assertEqual(parser().parse_args(words).seconds, seconds)
 
-    def test_a_fault_that_is_not_possible_with_so_few_servers(self):
+    def test_fault_that_needs_more_servers_exits_with_2(self):
         done = torture("--servers", "1", "--faults", "majority")
         self.assertEqual((done.returncode, done.stdout), (2, ""))
         self.assertIn("majority", done.stderr)
@@ -66,32 +66,31 @@ class OptionsTests(SynchronousTestCase):
 class CampaignTests(SynchronousTestCase):
     timeout = 300
 
-    def test_a_short_one(self):
-        """What this machine cannot do is left out, and named on the standard error that a failure shows."""
+    def test_short_campaign_passes_and_removes_its_files(self):
+        """Faults that this machine cannot inject are skipped, and listed on standard error."""
         with tempfile.TemporaryDirectory(prefix="bulletin-torture-") as folder:
             done = torture("--seconds", "8", "--seed", "7", TMPDIR=folder)
             left = list(Path(folder).glob("bulletin-torture-*"))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual(left, [])
-        figures = json.loads(done.stdout)
-        self.assertEqual(figures["broken"], 0)
-        self.assertGreater(figures["faults"], 0)
-        self.assertGreater(figures["posts"], 0)
-        self.assertGreaterEqual(figures["stored"], figures["posts"])
-        self.assertEqual(figures["followed"], 2 * figures["stored"])
+        statistics = json.loads(done.stdout)
+        self.assertEqual(statistics["broken"], 0)
+        self.assertGreater(statistics["faults"], 0)
+        self.assertGreater(statistics["posts"], 0)
+        self.assertGreaterEqual(statistics["stored"], statistics["posts"])
+        self.assertEqual(statistics["followed"], 2 * statistics["stored"])
 
-    def test_a_short_one_on_etcd(self):
+    def test_short_campaign_passes_with_the_log_in_etcd(self):
         if not installed():
             raise SkipTest(WITHOUT)
         faults = "kill,etcd-kill,etcd-pause,etcd-cut"
         done = torture("--log", "etcd", "--seconds", "8", "--seed", "7", "--faults", faults)
         self.assertEqual(done.returncode, 0, done.stderr)
-        figures = json.loads(done.stdout)
-        self.assertGreater(figures["faults"], 0)
-        self.assertGreaterEqual(figures["stored"], figures["posts"])
+        statistics = json.loads(done.stdout)
+        self.assertGreater(statistics["faults"], 0)
+        self.assertGreaterEqual(statistics["stored"], statistics["posts"])
 
-    def test_an_interrupted_one(self):
-        """SIGTERM to the command alone ends the campaign, and none of it stays."""
+    def test_sigterm_ends_the_campaign_and_removes_its_files(self):
         with tempfile.TemporaryDirectory(prefix="bulletin-torture-") as folder:
             process = subprocess.Popen(
                 [sys.executable, "-m", "bulletin.torture", "--seed", "7"],
@@ -106,7 +105,7 @@ class CampaignTests(SynchronousTestCase):
             while "servers is up" not in (line := process.stderr.readline()):
                 self.assertTrue(line, "it ended before the board was up")
             process.terminate()
-            printed, said = process.communicate(timeout=PATIENCE)
+            printed, errors = process.communicate(timeout=CAMPAIGN_TIMEOUT_SECONDS)
             left = list(Path(folder).glob("bulletin-torture-*"))
-        self.assertEqual((process.returncode, printed, left), (INTERRUPTED, "", []), said)
-        self.assertNotIn("Traceback", said)
+        self.assertEqual((process.returncode, printed, left), (INTERRUPTED, "", []), errors)
+        self.assertNotIn("Traceback", errors)

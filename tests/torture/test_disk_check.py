@@ -1,4 +1,4 @@
-"""What the disks hold is read back whole, compared, and held against receipts."""
+"""Tests for comparing the servers' disks with each other and with receipts."""
 
 import shutil
 from pathlib import Path
@@ -13,14 +13,14 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import SettingRow, StreamKind
 from bulletin.core.log.interface import encode_batch, index_of
 from bulletin.core.store.records import encode_setting, setting_key
-from bulletin.torture.disk_check import differences, read
+from bulletin.torture.disk_check import differences, read_disk
 from bulletin.torture.record import Change, Receipt
-from bulletin.torture.verdict import Disks, disks
+from bulletin.torture.verdict import DiskReport, check_disks
 from tests.core.board.scripts import create, publish
 from tests.storage.stores import SqliteHarness
 
 
-class ShelvesTests(SynchronousTestCase):
+class DiskCheckTests(SynchronousTestCase):
     def setUp(self):
         harness = SqliteHarness(self)
         scribe = harness.begin()
@@ -51,79 +51,79 @@ class ShelvesTests(SynchronousTestCase):
             shutil.copytree(harness.directory, self.folder / server.name)
         self.board = SimpleNamespace(servers=servers, data=lambda server: self.folder / server.name)
 
-    def compared(self, receipts=()):
-        return disks(self.board, receipts)
+    def check(self, receipts=()):
+        return check_disks(self.board, receipts)
 
     def change(self, name, statement, *bindings):
         connection = apsw.Connection(str(self.folder / name / "board.sqlite"))
         connection.execute(statement, bindings)
         connection.close()
 
-    def spoil_log(self, name):
+    def corrupt_log(self, name):
         path = self.folder / name / "log.1"
         data = path.read_bytes()
         at = data.rindex(b"geral")
         path.write_bytes(data[:at] + b"G" + data[at + 1 :])
 
-    def test_two_that_are_the_same(self):
+    def test_identical_disks_pass(self):
         self.assertEqual(len(self.receipts), 4)
-        self.assertEqual(self.compared(self.receipts), Disks(4, 2, []))
+        self.assertEqual(self.check(self.receipts), DiskReport(4, 2, []))
 
-    def test_a_post_that_one_does_not_have(self):
+    def test_post_missing_on_one_server_is_reported(self):
         self.change("server2", "DELETE FROM posts WHERE key = (SELECT max(key) FROM posts)")
-        broken = self.compared().broken
-        self.assertIn("the database of server2 is damaged: the last post of geral", broken[0])
-        self.assertIn("hold different posts, 1 in number, such as ('geral', 4)", broken[1])
+        violations = self.check().violations
+        self.assertIn("the database of server2 is damaged: the last post of geral", violations[0])
+        self.assertIn("have different posts: 1 differ, such as ('geral', 4)", violations[1])
 
-    def test_a_row_that_was_changed(self):
+    def test_corrupt_row_is_reported(self):
         self.change(
             "server1",
             "UPDATE posts SET body = CAST(body || x'00' AS BLOB) WHERE key = (SELECT min(key) FROM posts)",
         )
-        broken = self.compared().broken
-        self.assertIn("the database of server1 cannot be read at the end: row", broken[0])
+        violations = self.check().violations
+        self.assertIn("the database of server1 cannot be read at the end: row", violations[0])
 
-    def test_receipts_that_are_not_true(self):
+    def test_receipt_that_disagrees_with_the_disk_is_reported(self):
         for change in ({"seq": 5}, {"index": 99}, {"chain": bytes(32)}, {"stream": "avisos"}, {"term": 9}):
-            false = attrs.evolve(self.receipts[-1], **change)
-            broken = self.compared([false]).broken
-            self.assertEqual(len(broken), 1, change)
-            self.assertIn(f"the receipt of {false.stream} {false.seq} (d) says", broken[0])
+            forged = attrs.evolve(self.receipts[-1], **change)
+            violations = self.check([forged]).violations
+            self.assertEqual(len(violations), 1, change)
+            self.assertIn(f"the receipt of {forged.stream} {forged.seq} (d) says", violations[0])
 
-    def test_a_change_that_a_server_does_not_have(self):
+    def test_acknowledged_deletion_missing_on_disk_is_reported(self):
         change = Change(1.0, float("inf"), "")
-        broken = disks(self.board, (), {("geral", 2): change}).broken
-        self.assertEqual(len(broken), 2)
-        self.assertIn("server1 has None as the text of ('geral', 2)", broken[0])
+        violations = check_disks(self.board, (), {("geral", 2): change}).violations
+        self.assertEqual(len(violations), 2)
+        self.assertIn("server1 has None as the text of ('geral', 2)", violations[0])
 
-    def test_settings_and_texts_that_only_one_has(self):
+    def test_setting_present_on_only_one_server_is_reported(self):
         row = SettingRow("topico", "geral", "", "Avisos")
         self.change("server2", "INSERT INTO settings VALUES (?, ?)", setting_key(row), encode_setting(row))
-        broken = self.compared().broken
-        self.assertIn("server2 and server1 have different settings, or changes of posts", broken)
+        violations = self.check().violations
+        self.assertIn("server2 and server1 have different settings or edits", violations)
 
-    def test_terms_that_fall(self):
-        false = attrs.evolve(self.receipts[0], term=9)
-        broken = self.compared([false, *self.receipts[1:]]).broken
-        self.assertEqual(len(broken), 2)
-        self.assertIn("says term 9 at index 3; the receipt of geral 2 (b) says term", broken[0])
+    def test_decreasing_terms_in_receipts_are_reported(self):
+        forged = attrs.evolve(self.receipts[0], term=9)
+        violations = self.check([forged, *self.receipts[1:]]).violations
+        self.assertEqual(len(violations), 2)
+        self.assertIn("says term 9 at index 3; the receipt of geral 2 (b) says term", violations[0])
 
-    def test_an_entry_that_is_not_what_was_written(self):
-        self.spoil_log("server2")
-        self.assertIn("the log of server2", self.compared().broken[0])
+    def test_corrupt_log_entry_is_reported(self):
+        self.corrupt_log("server2")
+        self.assertIn("the log of server2", self.check().violations[0])
 
-    def test_a_log_without_the_post_that_was_made_there(self):
+    def test_stored_post_missing_from_its_log_entry_is_reported(self):
         harness = SqliteHarness(self)
         scribe = harness.begin()
         harness.write(scribe.persist([create("@0", "geral")]), scribe.apply())
-        made, logged = publish("a", "ana", "geral", "a"), publish("b", "ana", "geral", "a")
-        harness.write(scribe.persist([made], body=encode_batch([encode(logged)])), scribe.apply())
+        applied, logged = publish("a", "ana", "geral", "a"), publish("b", "ana", "geral", "a")
+        harness.write(scribe.persist([applied], body=encode_batch([encode(logged)])), scribe.apply())
         harness.stop()
-        shelf = read(harness.directory, "server1")
-        self.assertEqual(shelf.broken, ["the log of server1 has no post a where geral 1 was made"])
+        disk = read_disk(harness.directory, "server1")
+        self.assertEqual(disk.violations, ["the log of server1 lacks post a at the position of geral 1"])
 
-    def test_entries_that_differ(self):
-        one, other = (read(self.folder / name, name) for name in ("server1", "server2"))
+    def test_first_differing_log_entry_is_reported(self):
+        one, other = (read_disk(self.folder / name, name) for name in ("server1", "server2"))
         self.assertEqual(differences(one, other), [])
         other.entries[4] = other.entries[5] = bytes(32)
         self.assertEqual(differences(one, other), ["server2 and server1 have different entries from 4 on"])

@@ -1,4 +1,4 @@
-"""Floods reach every port, and write nothing that a checker would take for somebody's post."""
+"""Tests that floods cover every port, and never write a post that a checker would see."""
 
 from pathlib import Path
 from random import Random
@@ -21,19 +21,19 @@ class FloodTests(SynchronousTestCase):
         self.assertEqual({target.what for target in targets(board)}, listening)
         self.assertEqual(len(targets(board)), 5 + 3 + 6)
 
-    def test_messages_are_sense_and_nonsense_and_no_posts(self):
+    def test_flood_mixes_valid_and_invalid_messages_but_never_posts(self):
         rng = Random(3)
-        sense = nonsense = 0
+        valid = invalid = 0
         for _ in range(2000):
             frames = message(rng)
             self.assertTrue(frames)
-            whole = len(frames) == 2 and b"dados" in frames[1] and frames[1][:1] == b"\x82"
+            looks_valid = len(frames) == 2 and b"dados" in frames[1] and frames[1][:1] == b"\x82"
             try:
-                asked = msgpack.unpackb(frames[-1])["opcao"] if whole else ""
-            except ValueError:  # half of one
-                asked = ""
-            sense += bool(asked)
-            nonsense += not asked
-            self.assertNotIn("publicar", asked)
-            self.assertNotIn("enviar", asked)
-        self.assertGreater(min(sense, nonsense), 300)
+                operation = msgpack.unpackb(frames[-1])["opcao"] if looks_valid else ""
+            except ValueError:  # a truncated message
+                operation = ""
+            valid += bool(operation)
+            invalid += not operation
+            self.assertNotIn("publicar", operation)
+            self.assertNotIn("enviar", operation)
+        self.assertGreater(min(valid, invalid), 300)

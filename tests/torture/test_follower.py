@@ -1,4 +1,4 @@
-"""A follower writes down every post once and in order, also one that comes and goes."""
+"""Tests that a subscriber records every post once and in order."""
 
 import threading
 
@@ -7,16 +7,16 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture import follower
-from bulletin.torture.follower import Follower
+from bulletin.torture.follower import Subscriber
 from bulletin.torture.reader import channels
-from bulletin.torture.record import Record
+from bulletin.torture.record import Recording
 from bulletin.torture.waiting import until
 
 BROKER, PROXY = "inproc://broker", "inproc://proxy"
 
 
-class Board(threading.Thread):
-    """Answers for histories, of as many posts as there are at the moment."""
+class FakeBroker(threading.Thread):
+    """A fake broker that serves history pages for a growing number of posts."""
 
     def __init__(self, context):
         super().__init__(daemon=True)
@@ -30,14 +30,14 @@ class Board(threading.Thread):
         while not self.stop.is_set():
             if self.router.poll(20):
                 route, _, body = self.router.recv_multipart()
-                asked = msgpack.unpackb(body)
-                fields = asked.get("dados", asked.get("data"))
-                self.router.send_multipart([route, b"", self.page(asked, fields)])
+                request = msgpack.unpackb(body)
+                fields = request.get("dados", request.get("data"))
+                self.router.send_multipart([route, b"", self.page(request, fields)])
         self.router.close(0)
         self.publisher.close(0)
 
-    def page(self, asked, fields):
-        since = fields.get("desde", max(0, self.posts - fields["limite"]))  # without it: the newest
+    def page(self, request, fields):
+        since = fields.get("desde", max(0, self.posts - fields["limite"]))  # default to the newest page
         found = list(range(since + 1, self.posts + 1))[: fields["limite"]]
         reply = {
             "status": "sucesso",
@@ -47,9 +47,9 @@ class Board(threading.Thread):
             "timestamp": 1.0,
             "clock": 1,
         }
-        inner = "dados" if "dados" in asked else "data"
-        name = "opcao" if "opcao" in asked else "service"
-        return msgpack.packb({name: asked[name], inner: reply, "timestamp": 1.0, "clock": 1})
+        inner = "dados" if "dados" in request else "data"
+        name = "opcao" if "opcao" in request else "service"
+        return msgpack.packb({name: request[name], inner: reply, "timestamp": 1.0, "clock": 1})
 
     @staticmethod
     def post(seq):
@@ -69,48 +69,48 @@ class Board(threading.Thread):
         }
 
 
-class FollowerTests(SynchronousTestCase):
+class SubscriberTests(SynchronousTestCase):
     def setUp(self):
         self.context = zmq.Context()
-        self.board = Board(self.context)
+        self.board = FakeBroker(self.context)
         self.board.posts = 700
         self.board.start()
-        self.record = Record()
+        self.record = Recording()
 
     def tearDown(self):
         self.board.stop.set()
         self.board.join(30)
         self.context.destroy(0)
 
-    def follow(self, *, restless):
-        made = Follower(
-            self.record, self.context, (BROKER, PROXY), "f0", channels("geral"), restless=restless
+    def follow(self, *, reconnects):
+        subscriber = Subscriber(
+            self.record, self.context, (BROKER, PROXY), "f0", channels("geral"), reconnects=reconnects
         )
-        made.start()
-        return made
+        subscriber.start()
+        return subscriber
 
-    def end(self, made):
-        made.stop.set()
-        made.join(30)
-        self.assertFalse(made.is_alive())
+    def stop_and_check(self, subscriber):
+        subscriber.stop.set()
+        subscriber.join(30)
+        self.assertFalse(subscriber.is_alive())
         shown = [(seq, f"i{seq}") for seq in range(1, self.board.posts + 1)]
         self.assertEqual(self.record.shown["f0"]["geral"], shown)
         self.assertEqual((self.record.crashes, self.record.resets), ([], []))
 
-    def test_one_that_stays(self):
-        made = self.follow(restless=False)
-        until(lambda: made.is_at({"geral": 700}), "all posts were shown")
-        self.end(made)
-        self.assertEqual((made.visits, made.healed), (1, 700))
+    def test_subscriber_catches_up_from_the_history(self):
+        subscriber = self.follow(reconnects=False)
+        until(lambda: subscriber.has_reached({"geral": 700}), "all posts were shown")
+        self.stop_and_check(subscriber)
+        self.assertEqual((subscriber.sessions, subscriber.healed), (1, 700))
 
-    def test_one_that_comes_and_goes(self):
-        self.patch(follower, "VISIT_SECONDS", (0.1, 0.2))
+    def test_reconnecting_subscriber_gets_every_post_exactly_once(self):
+        self.patch(follower, "SESSION_SECONDS", (0.1, 0.2))
         self.patch(follower, "AWAY_SECONDS", (0.0, 0.05))
-        made = self.follow(restless=True)
+        subscriber = self.follow(reconnects=True)
         for posts in range(750, 1000, 50):
-            visits = made.visits
-            until(lambda visits=visits: made.visits > visits, "it comes again")
+            sessions = subscriber.sessions
+            until(lambda sessions=sessions: subscriber.sessions > sessions, "the subscriber reconnects")
             self.board.posts = posts
-        until(lambda: made.is_at({"geral": 950}), "all posts were shown")
-        self.end(made)
-        self.assertGreater(made.visits, 4)
+        until(lambda: subscriber.has_reached({"geral": 950}), "all posts were shown")
+        self.stop_and_check(subscriber)
+        self.assertGreater(subscriber.sessions, 4)

@@ -1,4 +1,4 @@
-"""What a command is told reaches the campaign that it started, once."""
+"""Tests that an interruption of the outer command reaches the campaign exactly once."""
 
 import os
 import signal
@@ -9,13 +9,13 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 ROOT = Path(__file__).parent.parent.parent
-PATIENCE = 120.0
+EXIT_TIMEOUT_SECONDS = 120.0
 
 CAMPAIGN = """
 import os, signal, sys, time
 from bulletin.torture import interruption
 try:
-    interruption.heed()
+    interruption.watch_parent()
     print("up", flush=True)
     while True:  # as a campaign does, until it is told to end
         time.sleep(0.1)
@@ -32,8 +32,8 @@ sys.exit(interruption.run([sys.executable, "-c", {CAMPAIGN!r}], os.environ))
 """
 
 
-class InterruptionTests(SynchronousTestCase):
-    def told(self, tell, status):
+class SignalForwardingTests(SynchronousTestCase):
+    def assert_cleans_up(self, interrupt, status):
         with subprocess.Popen(
             [sys.executable, "-c", COMMAND],
             stdout=subprocess.PIPE,
@@ -44,15 +44,15 @@ class InterruptionTests(SynchronousTestCase):
         ) as process:
             self.addCleanup(process.kill)
             self.assertEqual(process.stdout.readline(), "up\n")
-            tell(process.pid)
-            self.assertEqual(process.communicate(timeout=PATIENCE), ("cleared up\n", ""))
+            interrupt(process.pid)
+            self.assertEqual(process.communicate(timeout=EXIT_TIMEOUT_SECONDS), ("cleared up\n", ""))
         self.assertEqual(process.returncode, status)
 
-    def test_signals(self):
-        """To the command alone, or to all processes of its terminal; the campaign's status is the command's."""
+    def test_signal_lets_the_campaign_clean_up_and_set_the_exit_status(self):
+        """The signal goes either to the command alone or to its whole process group."""
         for number in (signal.SIGINT, signal.SIGTERM):
             for send in (os.kill, os.killpg):
-                self.told(lambda process, send=send, number=number: send(process, number), 7)
+                self.assert_cleans_up(lambda process, send=send, number=number: send(process, number), 7)
 
-    def test_a_command_that_is_killed(self):
-        self.told(lambda process: os.kill(process, signal.SIGKILL), -signal.SIGKILL)
+    def test_campaign_cleans_up_when_the_command_is_killed(self):
+        self.assert_cleans_up(lambda process: os.kill(process, signal.SIGKILL), -signal.SIGKILL)

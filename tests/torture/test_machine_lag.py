@@ -1,24 +1,24 @@
-"""A machine that stands still is noticed."""
+"""Tests for detecting stalls of the machine."""
 
 from pathlib import Path
 
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.machine_lag import AFTERMATH_SECONDS, BEAT_SECONDS, Pulse
+from bulletin.torture.machine_lag import AFTERMATH_SECONDS, BEAT_SECONDS, StallDetector
 
 
-class PulseTests(SynchronousTestCase):
-    def test_beats_that_are_late(self):
+class StallDetectorTests(SynchronousTestCase):
+    def test_late_heartbeats_are_recorded_as_stalls(self):
         clock = Clock()
-        pulse = Pulse(Path(self.mktemp()), clock.seconds)
+        stall_detector = StallDetector(Path(self.mktemp()), clock.seconds)
         began = 0.0
         for took in (0.25, 0.3, 1.2, 3.25, 0.25):
             clock.advance(took)
-            began = pulse.beat(began)
+            began = stall_detector.beat(began)
             self.assertEqual(began, clock.seconds())
-        self.assertEqual(pulse.late, [(1.75, 5.0 + AFTERMATH_SECONDS)])
-        self.assertAlmostEqual(pulse.slowest, 3.25 - BEAT_SECONDS)
+        self.assertEqual(stall_detector.late, [(1.75, 5.0 + AFTERMATH_SECONDS)])
+        self.assertAlmostEqual(stall_detector.slowest, 3.25 - BEAT_SECONDS)
         for begin, end, lost in (
             (0.0, 0.2, 0.0),
             (0.0, 0.5, 0.05),
@@ -26,12 +26,12 @@ class PulseTests(SynchronousTestCase):
             (4.9, 9.0, 3.0),
             (5.0, 9.0, 0.0),
         ):
-            self.assertAlmostEqual(pulse.lost(begin, end), lost, msg=str((begin, end)))
+            self.assertAlmostEqual(stall_detector.lost(begin, end), lost, msg=str((begin, end)))
 
-    def test_its_file_is_its_own(self):
+    def test_scratch_file_is_removed_on_stop(self):
         path = Path(self.mktemp())
-        pulse = Pulse(path)
-        pulse.start()
-        pulse.stop.set()
-        pulse.join(30)
-        self.assertFalse(pulse.is_alive() or path.exists())
+        stall_detector = StallDetector(path)
+        stall_detector.start()
+        stall_detector.stop.set()
+        stall_detector.join(30)
+        self.assertFalse(stall_detector.is_alive() or path.exists())

@@ -1,4 +1,4 @@
-"""Faults come several at a time, never more than the board is said to stand, and nothing that goes wrong goes unnoticed."""
+"""Tests that the nemesis stays within the cluster's fault tolerance and reports every failure."""
 
 import re
 from pathlib import Path
@@ -8,17 +8,17 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.faults.fault import Fault
-from bulletin.torture.nemesis import RECOVERY_SECONDS, Storm
+from bulletin.torture.nemesis import RECOVERY_TIMEOUT_SECONDS, Nemesis
 from tests.torture.roles import Role
 
 
-class Shake(Fault):
+class MinorityFault(Fault):
     kind = "shake"
     seconds = (1.0, 5.0)
-    begun = 0
+    started = 0
 
     def begin(self):
-        type(self).begun += 1
+        type(self).started += 1
         for role in self.claims:
             role.ready = False
 
@@ -27,140 +27,150 @@ class Shake(Fault):
             role.ready = True
 
 
-class Quake(Shake):
+class ExclusiveFault(MinorityFault):
     kind = "quake"
-    alone = True
-    excuses = delays = True
+    is_exclusive = True
+    excuses_errors = excuses_delays = True
 
     @classmethod
-    def pick(cls, scene, rng, free, budget):
-        assert len(free) == len(scene.board.roles)
+    def pick(cls, context, rng, free, budget):
+        assert len(free) == len(context.board.roles)
         return tuple(free)
 
 
-class Noise(Shake):
+class ExcusingFault(MinorityFault):
     kind = "noise"
-    excuses = True
+    excuses_errors = True
 
 
-class Spoil(Shake):
+class PermanentFault(MinorityFault):
     kind = "spoil"
 
     def end(self):
-        """It never recovers."""
+        """Leave the roles broken."""
 
 
-class StormTests(SynchronousTestCase):
+class NemesisTests(SynchronousTestCase):
     def setUp(self):
         folder = Path(self.mktemp())
         folder.mkdir()
         self.servers = [Role(f"server{number}", folder) for number in range(1, 6)]
         roles = [*self.servers, Role("broker", folder)]
         board = SimpleNamespace(servers=self.servers, roles=roles, leader=lambda: self.servers[0])
-        self.said = []
-        self.scene = SimpleNamespace(
-            board=board, say=self.said.append, broken=[], held=set(), may_end={}, copies={}
+        self.log_lines = []
+        self.context = SimpleNamespace(
+            board=board,
+            log_event=self.log_lines.append,
+            violations=[],
+            held=set(),
+            allowed_exits={},
+            copies={},
         )
         self.clock = Clock()
 
-    def storm(self, *kinds, seed=1):
-        return Storm(self.scene, {kind.kind: kind for kind in kinds}, seed, self.clock.seconds)
+    def make_nemesis(self, *kinds, seed=1):
+        return Nemesis(self.context, {kind.kind: kind for kind in kinds}, seed, self.clock.seconds)
 
-    def go(self, storm, seconds, *, more=True, each=lambda: None):
+    def advance_by(self, nemesis, seconds, *, more=True, each=lambda: None):
         for _ in range(int(seconds * 10)):
-            storm.step(more=more)
+            nemesis.step(more=more)
             each()
             self.clock.advance(0.1)
 
-    def broken(self):
+    def unready_count(self):
         return sum(not server.ready for server in self.servers)
 
-    def test_never_more_than_a_minority_at_once(self):
-        storm, seen = self.storm(Shake), set()
-        self.go(storm, 300, each=lambda: seen.add(self.broken()))
+    def test_at_most_a_minority_of_servers_is_broken_at_once(self):
+        nemesis, seen = self.make_nemesis(MinorityFault), set()
+        self.advance_by(nemesis, 300, each=lambda: seen.add(self.unready_count()))
         self.assertEqual(max(seen), 2)
-        self.assertGreater(storm.counts["shake"], 50)
-        self.assertEqual((storm.together, self.scene.broken), (2, []))
+        self.assertGreater(nemesis.counts["shake"], 50)
+        self.assertEqual((nemesis.concurrent_max, self.context.violations), (2, []))
 
-    def test_a_fault_that_is_alone_waits_until_all_are_whole(self):
-        storm, seen = self.storm(Shake, Quake), set()
-        self.go(storm, 300, each=lambda: seen.add(self.broken()))
+    def test_exclusive_fault_waits_until_all_roles_are_healthy(self):
+        nemesis, seen = self.make_nemesis(MinorityFault, ExclusiveFault), set()
+        self.advance_by(nemesis, 300, each=lambda: seen.add(self.unready_count()))
         self.assertEqual(seen, {0, 1, 2, 5})
-        self.assertGreater(min(storm.counts.values()), 10)
-        self.assertEqual(len(storm.excused), storm.counts["quake"] - (not storm.calm and self.broken() == 5))
+        self.assertGreater(min(nemesis.counts.values()), 10)
+        self.assertEqual(
+            len(nemesis.excused),
+            nemesis.counts["quake"] - (not nemesis.is_idle and self.unready_count() == 5),
+        )
 
-    def test_what_keeps_answers_from_clients_is_noted(self):
-        storm = self.storm(Shake, Quake)
-        self.go(storm, 100)
-        self.assertGreater(len(storm.delayed), 5)
-        self.assertEqual(storm.delayed, storm.excused)
-        storm = self.storm(Shake, Noise)
-        self.go(storm, 100)
-        self.assertGreater(len(storm.excused), 5)
-        self.assertEqual(storm.delayed, [])
+    def test_faults_record_when_errors_and_delays_are_excused(self):
+        nemesis = self.make_nemesis(MinorityFault, ExclusiveFault)
+        self.advance_by(nemesis, 100)
+        self.assertGreater(len(nemesis.delayed), 5)
+        self.assertEqual(nemesis.delayed, nemesis.excused)
+        nemesis = self.make_nemesis(MinorityFault, ExcusingFault)
+        self.advance_by(nemesis, 100)
+        self.assertGreater(len(nemesis.excused), 5)
+        self.assertEqual(nemesis.delayed, [])
 
-    def test_the_same_seed_brings_the_same(self):
-        told = []
+    def test_same_seed_gives_the_same_faults(self):
+        logs = []
         for _ in range(2):
             self.setUp()
-            self.go(self.storm(Shake, Quake, seed=9), 100)
-            told.append(self.said)
-        self.assertEqual(*told)
+            self.advance_by(self.make_nemesis(MinorityFault, ExclusiveFault, seed=9), 100)
+            logs.append(self.log_lines)
+        self.assertEqual(*logs)
         self.setUp()
-        self.go(self.storm(Shake, Quake, seed=10), 100)
-        self.assertNotEqual(told[0], self.said)
+        self.advance_by(self.make_nemesis(MinorityFault, ExclusiveFault, seed=10), 100)
+        self.assertNotEqual(logs[0], self.log_lines)
 
-    def test_when_no_more_may_begin_those_under_way_end(self):
-        storm = self.storm(Shake)
-        self.go(storm, 20)
-        self.go(storm, 0.5, more=False)
-        self.assertTrue(storm.calm)
-        self.assertEqual(self.broken(), 0)
+    def test_active_faults_end_when_injection_stops(self):
+        nemesis = self.make_nemesis(MinorityFault)
+        self.advance_by(nemesis, 20)
+        self.advance_by(nemesis, 0.5, more=False)
+        self.assertTrue(nemesis.is_idle)
+        self.assertEqual(self.unready_count(), 0)
 
-    def test_a_server_that_does_not_recover_is_a_broken_promise(self):
-        storm = self.storm(Spoil)
-        self.go(storm, RECOVERY_SECONDS - 1)
-        self.assertEqual(self.scene.broken, [])
-        self.go(storm, 10)
-        self.assertIn("all was not well within 90 s: server", self.scene.broken[0])
-        self.assertIn("Not yet.", self.scene.broken[0])
-        self.assertTrue(storm.stuck)
+    def test_server_that_does_not_recover_is_a_violation(self):
+        nemesis = self.make_nemesis(PermanentFault)
+        self.advance_by(nemesis, RECOVERY_TIMEOUT_SECONDS - 1)
+        self.assertEqual(self.context.violations, [])
+        self.advance_by(nemesis, 10)
+        self.assertIn("within 90 s: server", self.context.violations[0])
+        self.assertIn("Not yet.", self.context.violations[0])
+        self.assertTrue(nemesis.has_violation)
 
-    def test_a_role_that_ends_by_itself_is_a_broken_promise_and_is_started_again(self):
-        storm = self.storm(Shake)
+    def test_unexpected_exit_is_a_violation_and_the_role_is_restarted(self):
+        nemesis = self.make_nemesis(MinorityFault)
         self.servers[2].end(1, "server: it is broken.")
-        storm.step(more=False)
-        self.assertEqual(self.scene.broken, ["server3 ended by itself with status 1: server: it is broken."])
-        self.assertFalse(storm.calm)
-        self.go(storm, 2, more=False)
+        nemesis.step(more=False)
+        self.assertEqual(
+            self.context.violations, ["server3 exited unexpectedly with status 1: server: it is broken."]
+        )
+        self.assertFalse(nemesis.is_idle)
+        self.advance_by(nemesis, 2, more=False)
         self.assertTrue(self.servers[2].alive)
-        self.assertTrue(storm.calm)
+        self.assertTrue(nemesis.is_idle)
 
-    def test_a_role_that_may_end_with_such_words_is_only_started_again(self):
-        self.scene.may_end["server3"] = re.compile("sync failed")
-        storm = self.storm(Shake)
+    def test_allowed_exit_is_no_violation_and_the_role_is_restarted(self):
+        self.context.allowed_exits["server3"] = re.compile("sync failed")
+        nemesis = self.make_nemesis(MinorityFault)
         self.servers[2].end(1, "server: a sync failed.")
-        self.go(storm, 2, more=False)
-        self.assertEqual((self.scene.broken, self.servers[2].alive, storm.spontaneous), ([], True, 1))
-        self.assertEqual(len(storm.excused), 1)  # others may have been broken already
+        self.advance_by(nemesis, 2, more=False)
+        self.assertEqual((self.context.violations, self.servers[2].alive, nemesis.exit_count), ([], True, 1))
+        self.assertEqual(len(nemesis.excused), 1)  # others may have been broken already
         self.servers[2].end(-11, "server: a sync failed.")
-        storm.step(more=False)
-        self.assertIn("status -11", self.scene.broken[0])
+        nemesis.step(more=False)
+        self.assertIn("status -11", self.context.violations[0])
 
-    def test_what_is_drawn_does_not_depend_on_how_long_it_waits(self):
-        told = []
+    def test_fault_sequence_does_not_depend_on_recovery_time(self):
+        logs = []
         for waits in (False, True):
             self.setUp()
-            self.scene.may_end["server3"] = re.compile("sync failed")
+            self.context.allowed_exits["server3"] = re.compile("sync failed")
             if waits:
                 self.servers[2].end(1, "server: a sync failed.")
-            self.go(self.storm(Quake, seed=9), 40)
-            told.append([sentence for sentence in self.said if sentence.startswith("quake")][:3])
-        self.assertEqual(*told)
+            self.advance_by(self.make_nemesis(ExclusiveFault, seed=9), 40)
+            logs.append([message for message in self.log_lines if message.startswith("quake")][:3])
+        self.assertEqual(*logs)
 
-    def test_a_role_that_a_fault_holds_stays_down(self):
-        self.scene.held.add("server3")
-        storm = self.storm(Shake)
+    def test_role_stopped_by_a_fault_is_not_restarted(self):
+        self.context.held.add("server3")
+        nemesis = self.make_nemesis(MinorityFault)
         self.servers[2].end(-9, "")
-        self.go(storm, 5, more=False)
-        self.assertEqual((self.scene.broken, self.servers[2].alive), ([], False))
+        self.advance_by(nemesis, 5, more=False)
+        self.assertEqual((self.context.violations, self.servers[2].alive), ([], False))

@@ -1,22 +1,22 @@
-"""Links that several faults cut at once are whole when the last of them is over."""
+"""Tests for the reference counting of cut links."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.network import Cuts
+from bulletin.torture.network import CutCounts
 
 AB, BA, AC = ("a", "b"), ("b", "a"), ("a", "c")
 
 
 class CutsTests(SynchronousTestCase):
-    def test_a_link_that_is_cut_twice(self):
-        cuts = Cuts()
+    def test_link_cut_twice_is_restored_only_after_both_cuts_end(self):
+        cuts = CutCounts()
         self.assertEqual(cuts.add([AB, BA]), [AB, BA])
         self.assertEqual(cuts.add([AB, AC]), [AC])
         self.assertEqual(cuts.remove([AB, BA]), [BA])
         self.assertEqual(cuts.remove([AB, AC]), [AB, AC])
         self.assertEqual(cuts.add([AB]), [AB])
 
-    def test_a_link_that_is_named_twice(self):
-        cuts = Cuts()
+    def test_link_listed_twice_in_one_cut_is_reported_once(self):
+        cuts = CutCounts()
         self.assertEqual(cuts.add([AB, AB]), [AB])
         self.assertEqual(cuts.remove([AB, AB]), [AB])

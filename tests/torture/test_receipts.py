@@ -1,4 +1,4 @@
-"""A receipt that says anything else than what the servers have is found, by each of the sources alone."""
+"""Tests for checking receipts against stored posts, the deduplication window and each other."""
 
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
@@ -7,8 +7,8 @@ from bulletin.core.board.commands import Scope
 from bulletin.core.board.dedup import Remembered, operation_key, operation_record
 from bulletin.core.board.outcome import Answer
 from bulletin.core.log.interface import position_of
-from bulletin.torture.disk_check import Held, Shelf
-from bulletin.torture.receipts import false_receipts, terms_that_fall
+from bulletin.torture.disk_check import DiskContents, DiskPost
+from bulletin.torture.receipts import check_term_order, mismatched_receipts
 from bulletin.torture.record import Receipt
 
 
@@ -19,29 +19,31 @@ def receipt(seq, index, term):
 RECEIPTS = [receipt(1, 3, 1), receipt(2, 5, 2), receipt(3, 6, 2)]
 
 
-def shelf_of(receipts, window=100):
-    """A server that has what these say, and remembers as many operations as fit the window."""
+def disk_with(receipts, window=100):
+    """Return a disk that matches these receipts, with a deduplication window of the given size."""
     remembered = Remembered(window, 0, ())
-    shelf = Shelf("server1", 6, remembered, len(receipts) > window)
+    disk = DiskContents("server1", 6, remembered, len(receipts) > window)
     for one in receipts:
         answer = Answer("", "", one.id, False, one.seq, one.index, one.term, one.chain, one.clock - 2)
         key = operation_key(Scope.USER, one.user, one.id)
         remembered.add(key, operation_record(bytes(8), answer, None))
-        shelf.posts[one.stream, one.seq] = Held(one.chain, position_of(one.index, 1), one.id, one.clock - 2)
-    return shelf
+        disk.posts[one.stream, one.seq] = DiskPost(
+            one.chain, position_of(one.index, 1), one.id, one.clock - 2
+        )
+    return disk
 
 
 class ReceiptsTests(SynchronousTestCase):
-    def wrong(self, shelf, receipts):
-        return [sentence for _, sentence in false_receipts(shelf, receipts)]
+    def wrong(self, disk, receipts):
+        return [message for _, message in mismatched_receipts(disk, receipts)]
 
-    def test_true_ones(self):
-        self.assertEqual(self.wrong(shelf_of(RECEIPTS), RECEIPTS), [])
-        self.assertEqual(self.wrong(shelf_of(RECEIPTS, window=1), RECEIPTS), [])
-        self.assertEqual(terms_that_fall(RECEIPTS), [])
+    def test_correct_receipts_pass(self):
+        self.assertEqual(self.wrong(disk_with(RECEIPTS), RECEIPTS), [])
+        self.assertEqual(self.wrong(disk_with(RECEIPTS, window=1), RECEIPTS), [])
+        self.assertEqual(check_term_order(RECEIPTS), [])
 
-    def test_what_is_not_what_the_post_has(self):
-        for change, words in (
+    def test_receipt_that_disagrees_with_the_stored_post_is_reported(self):
+        for change, expected in (
             ({"seq": 4}, "server1 has nothing there"),
             ({"stream": "avisos"}, "server1 has nothing there"),
             ({"index": 99}, "at index 5, of i2"),
@@ -49,35 +51,35 @@ class ReceiptsTests(SynchronousTestCase):
             ({"id": "i9"}, "of i2"),
             ({"clock": 20}, "clock 20, which does not come after the post's, 20 on server1"),
         ):
-            false = attrs.evolve(RECEIPTS[1], **change)
-            (sentence,) = self.wrong(shelf_of(RECEIPTS), [RECEIPTS[0], false])
-            self.assertIn(words, sentence)
-            self.assertIn(f"the receipt of {false.stream} {false.seq} ({false.id}) says", sentence)
+            forged = attrs.evolve(RECEIPTS[1], **change)
+            (message,) = self.wrong(disk_with(RECEIPTS), [RECEIPTS[0], forged])
+            self.assertIn(expected, message)
+            self.assertIn(f"the receipt of {forged.stream} {forged.seq} ({forged.id}) says", message)
 
-    def test_a_term_that_is_not_what_is_remembered(self):
-        false = attrs.evolve(RECEIPTS[1], term=1)
-        (sentence,) = self.wrong(shelf_of(RECEIPTS), [false])
-        self.assertIn("says term 1 at index 5; what server1 would tell again is seq 2, term 2", sentence)
+    def test_term_that_disagrees_with_the_deduplication_window_is_reported(self):
+        forged = attrs.evolve(RECEIPTS[1], term=1)
+        (message,) = self.wrong(disk_with(RECEIPTS), [forged])
+        self.assertIn("says term 1 at index 5; server1 would answer a retry with seq 2, term 2", message)
 
-    def test_what_is_forgotten_too_early(self):
-        shelf = shelf_of(RECEIPTS[:2])
-        extra = shelf_of(RECEIPTS)
-        shelf.posts = extra.posts
-        (sentence,) = self.wrong(shelf, RECEIPTS)
-        self.assertIn("(i3) says index 6; server1 has forgotten it", sentence)
-        shelf.forgets = True
-        self.assertEqual(len(self.wrong(shelf, RECEIPTS)), 1)
+    def test_operation_evicted_too_early_from_the_window_is_reported(self):
+        disk = disk_with(RECEIPTS[:2])
+        extra = disk_with(RECEIPTS)
+        disk.posts = extra.posts
+        (message,) = self.wrong(disk, RECEIPTS)
+        self.assertIn("(i3) says index 6; server1 lacks it in its deduplication window", message)
+        disk.has_evicted = True
+        self.assertEqual(len(self.wrong(disk, RECEIPTS)), 1)
 
-    def test_of_what_nobody_has_any_more_the_other_receipts_say_something(self):
-        false = attrs.evolve(RECEIPTS[0], term=9)
-        shelf = shelf_of(RECEIPTS, window=2)
-        self.assertEqual(self.wrong(shelf, [false, *RECEIPTS[1:]]), [])
-        (sentence,) = terms_that_fall([*RECEIPTS[1:], false])
+    def test_wrong_term_outside_the_window_is_found_through_other_receipts(self):
+        forged = attrs.evolve(RECEIPTS[0], term=9)
+        disk = disk_with(RECEIPTS, window=2)
+        self.assertEqual(self.wrong(disk, [forged, *RECEIPTS[1:]]), [])
+        (message,) = check_term_order([*RECEIPTS[1:], forged])
         self.assertEqual(
-            sentence,
+            message,
             "the receipt of geral 1 (i1) says term 9 at index 3; the receipt of geral 2 (i2) says term 2 at index 5",
         )
 
-    def test_one_entry_has_one_term(self):
+    def test_two_terms_for_one_log_entry_are_reported(self):
         other = attrs.evolve(RECEIPTS[2], index=5, term=3)
-        self.assertEqual(len(terms_that_fall([RECEIPTS[1], other])), 1)
+        self.assertEqual(len(check_term_order([RECEIPTS[1], other])), 1)

@@ -1,19 +1,19 @@
-"""What is made of what clients wrote down."""
+"""Tests for the recorded history of a campaign."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.record import WRONG_MAX, Record
+from bulletin.torture.record import CONTENT_VIOLATIONS_MAX, Recording
 
 
 class RecordTests(SynchronousTestCase):
-    def test_the_longest_pause(self):
-        record = Record()
+    def test_longest_pause_is_the_largest_gap_between_acknowledgements(self):
+        record = Recording()
         self.assertEqual(record.longest_pause(), float("inf"))
         record.acknowledged += [5.0, 1.0, 2.0]
         self.assertEqual(record.longest_pause(), 3.0)
 
-    def test_not_every_wrong_page_is_told(self):
-        record = Record()
-        for number in range(2 * WRONG_MAX):
-            record.found_wrong(str(number))
-        self.assertEqual(record.wrong, [str(number) for number in range(WRONG_MAX)])
+    def test_number_of_content_violations_kept_is_bounded(self):
+        record = Recording()
+        for number in range(2 * CONTENT_VIOLATIONS_MAX):
+            record.report_wrong_content(str(number))
+        self.assertEqual(record.wrong, [str(number) for number in range(CONTENT_VIOLATIONS_MAX)])

@@ -1,22 +1,22 @@
-"""What registrars write down of users and channels is what they were told."""
+"""Tests that registrars record the replies about users and channels."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.linearizability.names import Listing
-from bulletin.torture.record import Record
+from bulletin.torture.record import Recording
 from bulletin.torture.registrar import CHANNELS, NAMES_MAX, USERS, Registrar
-from tests.torture.callers import Caller, refused
+from tests.torture.callers import FakeCaller, refused
 
 
 class RegistrarTests(SynchronousTestCase):
     def registrar(self, *replies):
-        self.record = Record()
-        self.record.stop.set()  # it does not rest
-        self.caller = Caller(*replies)
-        return Registrar(self.record, self.caller, "n0", patience=1.0)
+        self.record = Recording()
+        self.record.stop.set()  # skip the pause after each call
+        self.caller = FakeCaller(*replies)
+        return Registrar(self.record, self.caller, "n0", timeout=1.0)
 
-    def test_what_a_registration_was_told(self):
+    def test_registration_is_recorded_unless_it_was_definitely_refused(self):
         registrar = self.registrar(
             {"status": "sucesso", "existente": False},
             {"status": "sucesso", "existente": True},
@@ -35,31 +35,31 @@ class RegistrarTests(SynchronousTestCase):
         self.assertEqual(len(self.record.failures), 3)
         self.assertEqual(self.record.names[StreamKind.CHANNEL].registrations, [])
 
-    def test_names_are_registered_again_when_there_are_enough(self):
+    def test_names_wrap_around_after_the_maximum(self):
         registrar = self.registrar(*[{"status": "OK", "existente": False}] * (NAMES_MAX + 1))
         for _ in range(NAMES_MAX + 1):
             registrar.register(CHANNELS)
         names = [call.name for call in self.record.names[StreamKind.CHANNEL].registrations]
         self.assertEqual((len(set(names)), names[-1]), (NAMES_MAX, "c0"))
 
-    def test_a_listing(self):
+    def test_answered_listing_is_recorded_and_an_unanswered_one_is_a_failure(self):
         registrar = self.registrar({"status": "sucesso", "lista": ["c3", "c4"], "mais": True}, None)
         registrar.list(CHANNELS)
         registrar.list(CHANNELS)
         (listing,) = self.record.names[StreamKind.CHANNEL].listings
         after = self.caller.calls[0][1].get("desde")
-        told = Listing(("c3", "c4"), listing.invoked, listing.returned, after, more=True)
-        self.assertEqual(listing, told)
+        expected = Listing(("c3", "c4"), listing.invoked, listing.returned, after, more=True)
+        self.assertEqual(listing, expected)
         self.assertEqual(len(self.record.failures), 1)
 
-    def test_what_a_look_shows(self):
+    def test_lookup_records_whether_the_name_exists(self):
         registrar = self.registrar(
             {"status": "sucesso", "messages": []},
             refused("usuario_inexistente", definite=True),
             refused("canal_inexistente", definite=True),
         )
         for _ in range(3):
-            registrar.look(USERS)
+            registrar.look_up(USERS)
         sights = self.record.names[StreamKind.INBOX].sights
         self.assertEqual([sight.there for sight in sights], [True, False])
         self.assertEqual([failure.code for failure in self.record.failures], ["canal_inexistente"])

@@ -1,4 +1,4 @@
-"""Which errors, delays, names and disks are broken promises."""
+"""Tests for which errors, delays, posts and names count as violations."""
 
 from math import inf
 
@@ -6,12 +6,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.linearizability.anomaly import Kind
-from bulletin.linearizability.names import Listing, Registration, Sight
-from bulletin.linearizability.streams import Post, Stored
+from bulletin.linearizability.names import Listing, Observation, Registration
+from bulletin.linearizability.streams import PostCall, StoredPost
 from bulletin.torture import verdict
 from bulletin.torture.flood import USER
-from bulletin.torture.record import UNANSWERED, Failure, Late, Record
-from bulletin.torture.verdict import Spans, names, too_late, unexcused
+from bulletin.torture.record import UNANSWERED, Failure, LateCall, Recording
+from bulletin.torture.verdict import Spans, check_listings, unexcused_delays, unexcused_errors
 
 
 def failure(code, invoked=10.0, returned=12.0):
@@ -19,9 +19,9 @@ def failure(code, invoked=10.0, returned=12.0):
 
 
 class SpansTests(SynchronousTestCase):
-    def test_what_they_meet(self):
+    def test_overlap_with_any_span_is_detected(self):
         spans = Spans([(5.0, 6.0), (1.0, 3.0), (2.0, 2.5), (8.0, 9.0), (8.5, 12.0)])
-        for begin, end, met in (
+        for begin, end, expected in (
             (0.0, 0.9, False),
             (0.0, 1.0, True),
             (2.7, 2.8, True),
@@ -31,79 +31,79 @@ class SpansTests(SynchronousTestCase):
             (11.0, 11.5, True),
             (12.1, 13.0, False),
         ):
-            self.assertIs(spans.meet(begin, end), met, (begin, end))
-        self.assertFalse(Spans([]).meet(0.0, inf))
+            self.assertIs(spans.overlaps(begin, end), expected, (begin, end))
+        self.assertFalse(Spans([]).overlaps(0.0, inf))
 
-    def test_what_overlaps_counts_once(self):
+    def test_overlapping_spans_count_once_in_the_total(self):
         self.assertEqual(Spans([(4.0, 6.0), (1.0, 3.0), (2.0, 3.5)]).seconds, 4.5)
         self.assertEqual(Spans([]).seconds, 0)
 
 
 class UnexcusedTests(SynchronousTestCase):
-    def test_an_error_while_something_explains_it(self):
+    def test_error_during_a_fault_is_excused(self):
         for code in ("sem_lider", "tempo_esgotado", "sobrecarregado", UNANSWERED):
-            self.assertEqual(unexcused([failure(code)], Spans([(11.0, 20.0)])), [])
-            self.assertEqual(unexcused([failure(code)], Spans([(5.0, 10.5)])), [])
+            self.assertEqual(unexcused_errors([failure(code)], Spans([(11.0, 20.0)])), [])
+            self.assertEqual(unexcused_errors([failure(code)], Spans([(5.0, 10.5)])), [])
 
-    def test_one_that_nothing_explains(self):
+    def test_error_outside_any_fault_is_not_excused(self):
         late = failure("sem_lider")
-        self.assertEqual(unexcused([late], Spans([])), [late])
-        self.assertEqual(unexcused([late], Spans([(1.0, 9.0), (12.5, 20.0)])), [late])
+        self.assertEqual(unexcused_errors([late], Spans([])), [late])
+        self.assertEqual(unexcused_errors([late], Spans([(1.0, 9.0), (12.5, 20.0)])), [late])
 
-    def test_one_that_may_never_be_seen(self):
+    def test_unexpected_error_code_is_never_excused(self):
         wrong = failure("canal_inexistente")
-        self.assertEqual(unexcused([wrong], Spans([(0.0, 100.0)])), [wrong])
+        self.assertEqual(unexcused_errors([wrong], Spans([(0.0, 100.0)])), [wrong])
 
 
 class TooLateTests(SynchronousTestCase):
     def late(self, *, repeats=False, took=5.5, excused=(), delayed=(), lost=0.0):
-        call = Late("w0-1", 10.0, 10.0 + took, "sem_lider", repeats=repeats)
-        found = too_late([call], Spans(excused), Spans(delayed), lambda begin, end: lost)
+        call = LateCall("w0-1", 10.0, 10.0 + took, "sem_lider", repeats=repeats)
+        found = unexcused_delays([call], Spans(excused), Spans(delayed), lambda begin, end: lost)
         return found == [call]
 
-    def test_an_answer_that_nothing_delays(self):
+    def test_late_reply_without_a_delaying_fault_is_a_violation(self):
         self.assertTrue(self.late())
         self.assertTrue(self.late(delayed=[(0.0, 9.9), (15.6, 20.0)]))
 
-    def test_an_error_that_is_excused_has_to_come_in_time(self):
+    def test_excused_error_must_still_arrive_in_time(self):
         self.assertTrue(self.late(excused=[(10.0, 16.0)]))
 
-    def test_who_sends_again_may_never_hear_it(self):
+    def test_retrying_client_may_be_late_while_errors_are_excused(self):
         self.assertFalse(self.late(repeats=True, excused=[(10.0, 16.0)]))
         self.assertTrue(self.late(repeats=True))
 
-    def test_a_broker_that_did_not_run_or_links_that_were_slow(self):
+    def test_late_reply_during_a_delaying_fault_is_excused(self):
         self.assertFalse(self.late(delayed=[(15.0, 20.0)]))
         self.assertFalse(self.late(repeats=True, delayed=[(15.0, 20.0)]))
 
-    def test_a_machine_that_stood_still_for_as_long(self):
+    def test_machine_stall_extends_the_deadline_by_its_length(self):
         self.assertFalse(self.late(lost=0.6))
         self.assertTrue(self.late(lost=0.4))
 
 
 class HistoriesTests(SynchronousTestCase):
-    def test_a_follower_that_was_not_shown_the_last_post(self):
-        record = Record()
-        record.posts.append(Post("geral", "a", 1.0, 2.0, 1))
-        stored = [Stored("geral", 1, "a", 3, 1.0)]
+    def test_subscriber_that_missed_the_last_post_is_reported(self):
+        record = Recording()
+        record.posts.append(PostCall("geral", "a", 1.0, 2.0, 1))
+        stored = [StoredPost("geral", 1, "a", 3, 1.0)]
         record.shown["f0"]["geral"].append((1, "a"))
-        self.assertEqual(verdict.histories(record, stored), [])
+        self.assertEqual(verdict.check_histories(record, stored), [])
         record.shown["f1"]["geral"].clear()
-        (found,) = verdict.histories(record, stored)
+        (found,) = verdict.check_histories(record, stored)
         self.assertEqual((found.kind, "f1" in found.what), (Kind.UNOBSERVED, True))
 
 
 class PagesTests(SynchronousTestCase):
-    def test_what_somebody_saw_is_there_at_the_end(self):
-        record = Record()
+    def test_post_seen_by_a_reader_must_be_in_the_final_history(self):
+        record = Recording()
         record.ids |= {("geral", 1): "a", ("geral", 2): "b"}
-        stored = [Stored("geral", seq, id_, 3, 1.0) for seq, id_ in ((1, "a"), (2, "b"), (3, "c"))]
-        self.assertEqual(verdict.pages(record, stored), [])
+        stored = [StoredPost("geral", seq, id_, 3, 1.0) for seq, id_ in ((1, "a"), (2, "b"), (3, "c"))]
+        self.assertEqual(verdict.check_pages(record, stored), [])
         record.ids["geral", 2] = "x"
         record.ids["geral", 9] = "y"
-        record.found_wrong("a page of geral has gaps")
+        record.report_wrong_content("a page of geral has gaps")
         self.assertEqual(
-            verdict.pages(record, stored),
+            verdict.check_pages(record, stored),
             [
                 "a page of geral has gaps",
                 "geral 2 was x, and is b at the end",
@@ -114,7 +114,7 @@ class PagesTests(SynchronousTestCase):
 
 class NamesTests(SynchronousTestCase):
     def setUp(self):
-        self.record = Record()
+        self.record = Recording()
         self.users = self.record.names[StreamKind.INBOX]
         self.users.registrations += [
             Registration("u0", 1.0, 2.0, existing=False),
@@ -122,35 +122,40 @@ class NamesTests(SynchronousTestCase):
             Registration("u0", 5.0, 6.0, existing=True),
         ]
         self.users.listings.append(Listing(("u0", "u1"), 7.0, 8.0))
-        self.users.sights += [Sight("u1", 1.0, 1.5, there=False), Sight("u1", 7.0, 8.0, there=True)]
-
-    def judged(self, users, channels=()):
-        return [
-            anomaly.kind
-            for anomaly in names(self.record, {StreamKind.INBOX: users, StreamKind.CHANNEL: channels})
+        self.users.sights += [
+            Observation("u1", 1.0, 1.5, there=False),
+            Observation("u1", 7.0, 8.0, there=True),
         ]
 
-    def test_names_as_they_should_be(self):
-        self.assertEqual(self.judged(["u0", "u1"]), [])
+    def anomaly_kinds(self, users, channels=()):
+        return [
+            anomaly.kind
+            for anomaly in check_listings(
+                self.record, {StreamKind.INBOX: users, StreamKind.CHANNEL: channels}
+            )
+        ]
 
-    def test_whom_a_flood_logs_in(self):
-        self.assertEqual(self.judged(["u0", "u1", USER]), [])
-        self.assertEqual(self.judged(["u0", "u1", "mallory"]), [Kind.INVENTED_WRITE])
+    def test_consistent_names_pass(self):
+        self.assertEqual(self.anomaly_kinds(["u0", "u1"]), [])
 
-    def test_a_name_that_is_gone(self):
-        self.assertIn(Kind.LOST_WRITE, self.judged(["u0"]))
+    def test_flood_user_is_allowed_but_an_unknown_user_is_an_invented_write(self):
+        self.assertEqual(self.anomaly_kinds(["u0", "u1", USER]), [])
+        self.assertEqual(self.anomaly_kinds(["u0", "u1", "mallory"]), [Kind.INVENTED_WRITE])
 
-    def test_a_listing_that_is_behind(self):
+    def test_missing_acknowledged_name_is_a_lost_write(self):
+        self.assertIn(Kind.LOST_WRITE, self.anomaly_kinds(["u0"]))
+
+    def test_outdated_listing_is_a_stale_read(self):
         self.users.listings.append(Listing(("u0",), 7.0, 8.0))
-        self.assertEqual(self.judged(["u0", "u1"]), [Kind.STALE_READ])
+        self.assertEqual(self.anomaly_kinds(["u0", "u1"]), [Kind.STALE_READ])
 
-    def test_a_look_that_misses_a_name_that_was_acknowledged(self):
-        self.users.sights.append(Sight("u1", 4.5, 5.0, there=False))
-        self.assertEqual(self.judged(["u0", "u1"]), [Kind.STALE_READ])
+    def test_lookup_that_misses_an_acknowledged_name_is_a_stale_read(self):
+        self.users.sights.append(Observation("u1", 4.5, 5.0, there=False))
+        self.assertEqual(self.anomaly_kinds(["u0", "u1"]), [Kind.STALE_READ])
 
-    def test_two_that_were_told_that_they_were_the_first(self):
+    def test_name_created_twice_is_a_duplicate(self):
         self.users.registrations.append(Registration("u1", 3.0, 4.0, existing=False))
-        self.assertIn(Kind.DUPLICATE, self.judged(["u0", "u1"]))
+        self.assertIn(Kind.DUPLICATE, self.anomaly_kinds(["u0", "u1"]))
 
-    def test_channels_are_judged_by_what_is_said_of_channels(self):
-        self.assertEqual(self.judged(["u0", "u1"], ["u0"]), [Kind.INVENTED_WRITE])
+    def test_user_registration_does_not_explain_a_channel_of_the_same_name(self):
+        self.assertEqual(self.anomaly_kinds(["u0", "u1"], ["u0"]), [Kind.INVENTED_WRITE])

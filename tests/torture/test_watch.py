@@ -1,11 +1,11 @@
-"""What must not be at any moment is noticed in the pages of metrics."""
+"""Tests for the monitor that checks invariants in the servers' metrics."""
 
 from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import MIB
-from bulletin.torture.watch import Watch, memory
+from bulletin.torture.watch import Monitor, memory
 
 
 def page(*, index=7, digest="ab", term=3, leads=False, written=None, commit=None):
@@ -18,7 +18,7 @@ def page(*, index=7, digest="ab", term=3, leads=False, written=None, commit=None
     )
 
 
-class Server:
+class FakeServer:
     def __init__(self, name, text):
         self.name, self.text, self.process = name, text, None
 
@@ -26,54 +26,54 @@ class Server:
         return (200, self.text) if self.text else (0, "refused")
 
 
-class WatchTests(SynchronousTestCase):
-    def watch(self, *pages):
-        servers = [Server(f"server{number}", text) for number, text in enumerate(pages, 1)]
-        return Watch(SimpleNamespace(servers=servers, roles=servers, log_members=()))
+class MonitorTests(SynchronousTestCase):
+    def monitor(self, *pages):
+        servers = [FakeServer(f"server{number}", text) for number, text in enumerate(pages, 1)]
+        return Monitor(SimpleNamespace(servers=servers, roles=servers, log_members=()))
 
-    def test_servers_that_agree(self):
-        watch = self.watch(page(leads=True), page(), page(index=6, digest="cd"))
-        watch.look()
-        self.assertEqual((watch.faults(), watch.compared), ([], 1))
+    def test_servers_that_agree_pass(self):
+        monitor = self.monitor(page(leads=True), page(), page(index=6, digest="cd"))
+        monitor.sample()
+        self.assertEqual((monitor.all_violations(), monitor.compared), ([], 1))
 
-    def test_two_states_at_one_index(self):
-        watch = self.watch(page(), page(digest="cd"))
-        watch.look()
-        self.assertEqual(watch.faults(), ["server1 and server2 have different states at entry 7"])
+    def test_different_digests_at_one_index_are_reported(self):
+        monitor = self.monitor(page(), page(digest="cd"))
+        monitor.sample()
+        self.assertEqual(monitor.all_violations(), ["server1 and server2 have different states at entry 7"])
 
-    def test_two_states_at_one_index_at_different_times(self):
-        watch = self.watch(page(), page(index=6, digest="ab"))
-        watch.look()
-        watch.board.servers[1].text = page(digest="cd")
-        watch.look()
-        watch.look()
-        self.assertEqual(watch.faults(), ["server1 and server2 have different states at entry 7"])
+    def test_different_digests_at_one_index_are_reported_across_samples(self):
+        monitor = self.monitor(page(), page(index=6, digest="ab"))
+        monitor.sample()
+        monitor.board.servers[1].text = page(digest="cd")
+        monitor.sample()
+        monitor.sample()
+        self.assertEqual(monitor.all_violations(), ["server1 and server2 have different states at entry 7"])
 
-    def test_two_leaders_of_one_term(self):
-        watch = self.watch(page(leads=True), page(term=2, leads=True))
-        watch.look()
-        self.assertEqual(watch.faults(), [])
-        watch.board.servers[1].text = page(leads=True)
-        watch.look()
-        self.assertEqual(watch.faults(), ["server1 and server2 both led in term 3.0"])
+    def test_two_leaders_in_one_term_are_reported(self):
+        monitor = self.monitor(page(leads=True), page(term=2, leads=True))
+        monitor.sample()
+        self.assertEqual(monitor.all_violations(), [])
+        monitor.board.servers[1].text = page(leads=True)
+        monitor.sample()
+        self.assertEqual(monitor.all_violations(), ["server1 and server2 were both leader in term 3.0"])
 
-    def test_who_does_not_answer_is_passed_over(self):
-        watch = self.watch(page(), "")
-        watch.look()
-        self.assertEqual(watch.faults(), [])
-        self.assertFalse(watch.level())
+    def test_unreachable_server_is_no_violation_but_prevents_convergence(self):
+        monitor = self.monitor(page(), "")
+        monitor.sample()
+        self.assertEqual(monitor.all_violations(), [])
+        self.assertFalse(monitor.has_converged())
 
-    def test_level(self):
-        self.assertTrue(self.watch(page(), page(leads=True)).level())
-        self.assertFalse(self.watch(page(), page(index=8)).level())
-        self.assertFalse(self.watch(page(), page(written=6)).level())
-        self.assertFalse(self.watch("", "").level())
+    def test_convergence_requires_equal_and_fully_written_states(self):
+        self.assertTrue(self.monitor(page(), page(leads=True)).has_converged())
+        self.assertFalse(self.monitor(page(), page(index=8)).has_converged())
+        self.assertFalse(self.monitor(page(), page(written=6)).has_converged())
+        self.assertFalse(self.monitor("", "").has_converged())
 
-    def test_memory_above_its_bound(self):
-        watch = self.watch(page())
-        watch.peaks = {"broker": 1024 * MIB, "server2": 2049 * MIB}
-        self.assertEqual(watch.faults(), ["server2 had 2049 MiB; 2048 are allowed"])
+    def test_memory_above_the_limit_is_reported(self):
+        monitor = self.monitor(page())
+        monitor.peaks = {"broker": 1024 * MIB, "server2": 2049 * MIB}
+        self.assertEqual(monitor.all_violations(), ["server2 used 2049 MiB; the limit is 2048 MiB"])
 
-    def test_memory_of_this_process_and_of_none(self):
+    def test_memory_is_positive_for_a_live_process_and_zero_for_a_missing_one(self):
         self.assertGreater(memory("self", "VmRSS"), MIB)
         self.assertEqual(memory(2**30, "VmRSS"), 0)

@@ -1,19 +1,20 @@
-"""The faults of a campaign.  Each class chooses its victims, breaks them, and repairs them.
+"""The faults that a campaign can inject. Each class chooses its victims, breaks them and repairs them.
 
-=================  =====================================================================================================
-``processes.py``   servers, broker, proxy, reference killed, stopped, paused; a majority; all at once
-``links.py``       links between hosts cut in one direction or both, or slow and lossy
-``disks.py``       disks that hang, fail, are full
-``changes.py``     roles that come back with another clock, at another address, or without their data
-``strangers.py``   subscribers that do not read, floods
-``etcd.py``        members of etcd killed or paused, servers cut off from them
-``probe.py``       checks the answers of a board that cannot do everything
-=================  =====================================================================================================
+::
 
-A new fault is a subclass of :class:`~bulletin.torture.faults.fault.Fault` in :data:`KINDS`.  ``pick`` chooses the victims, within
-the number of servers that may be broken; ``begin`` and ``end`` are called from one thread; ``over`` tells when all is well again.
-If that takes too long, the board has broken a promise.  Set ``alone`` if no other fault may be active, ``excuses`` if clients may
-see errors, and ``delays`` if answers may take longer than is promised.
+    processes          roles are killed, stopped or paused: one, a majority, or all
+    partitions         links are cut in one or both directions, or made slow and lossy
+    disks              disks stall, fail or fill up
+    reconfiguration    roles restart with a skewed clock, on another port, or without their data
+    abusive_clients    subscribers that never read, and message floods
+    etcd               etcd members are killed or paused, or servers are cut off from them
+    probe              checks the replies of a degraded cluster
+
+To add a fault, subclass :class:`~bulletin.torture.faults.base.Fault` and list it in :data:`KINDS`. ``pick``
+chooses the victims within the budget of broken servers. ``begin`` and ``end`` are called from one thread, and
+``has_recovered`` is polled afterwards; a recovery that takes too long is a violation. Set ``is_exclusive`` if
+no other fault may be active, ``excuses_errors`` if clients may see errors, and ``excuses_delays`` if replies
+may be late.
 """
 
 from typing import Final
@@ -55,4 +56,4 @@ KINDS: Final[dict[str, type[Fault]]] = {
         etcd.Outage,
     )
 }
-"""All of them, by their names on the command line."""
+"""All fault classes, by their names on the command line."""

@@ -1,4 +1,4 @@
-"""Disks that hang, fail or are full."""
+"""Faults that make a server's disk stall, fail or fill up."""
 
 import re
 from contextlib import suppress
@@ -9,221 +9,215 @@ from typing import Final
 
 from bulletin.core.limits import MIB
 from bulletin.torture.cluster import RoleProcess, values_of
-from bulletin.torture.faults.fault import READY, Conditions, Fault, Scene
-from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe
+from bulletin.torture.faults.fault import READY, Conditions, Fault, FaultContext
+from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 from bulletin.torture.faults.processes import majority_of
 from bulletin.torture.waiting import InVainError, until
 
 SYNC_FAILED: Final = re.compile(r"^server: Cannot use")
-ENDS_FULL: Final = re.compile(r"^server: The disk of .* is full")
+DISK_FULL_EXIT: Final = re.compile(r"^server: The disk of .* is full")
 
 DISK_FULL: Final = "disco_cheio"
 
-SAYS_FULL: Final = "is full"
-"""Part of the answer of ``/readyz`` from a server whose disk is full."""
+DISK_FULL_TEXT: Final = "is full"
+"""Text that ``/readyz`` includes when the server's disk is full."""
 
-ANEW_SHARE: Final = 0.5
-"""The share of servers with a full disk that are killed, and started again before there is room."""
+RESTART_SHARE: Final = 0.5
+"""The share of servers with a full disk that are restarted before space is freed."""
 
-NOTICED_SECONDS: Final = 30.0
-"""Maximum time until a server notices that its disk is full, if it writes all the time."""
-
-
-UNDER_WAY_SECONDS: Final = 0.3
-"""A sync takes less than this if the library does not interfere."""
+NOTICE_TIMEOUT_SECONDS: Final = 30.0
+"""How long a server that writes constantly may take to notice that its disk is full."""
 
 
-class _Ordered(Fault):
-    """A disk that misbehaves through a preloaded library, which reads its orders from a file."""
+FSYNC_IN_FLIGHT_SECONDS: Final = 0.3
+"""The time within which an fsync in flight completes, unless a fault delays it."""
 
-    word: str
+
+class _LibraryFault(Fault):
+    """A disk fault injected by the preloaded library, which reads its mode from a control file."""
+
+    mode: str
 
     @classmethod
     def obstacle(cls, conditions: Conditions) -> str | None:
-        """It takes the library."""
-        return super().obstacle(conditions) or conditions.abilities.disk_orders
+        return super().obstacle(conditions) or conditions.capabilities.disk_faults
 
     def begin(self) -> None:
-        """Write the order."""
         for server in self.claims:
-            self.scene.orders(server).write_text(self.word)
+            self.context.control_file(server).write_text(self.mode)
 
     def end(self) -> None:
-        """Have the disk work normally again."""
         for server in self.claims:
-            self.scene.orders(server).write_text("ok")
+            self.context.control_file(server).write_text("ok")
 
 
-class Stall(_Ordered):
-    """Syncs that do not return for a while."""
+class Stall(_LibraryFault):
+    """Makes a server's fsync calls hang for a while."""
 
     kind = "stall"
-    word = "hang"
+    mode = "hang"
     seconds = (0.5, 10.0)
 
 
-class SyncFails(_Ordered):
-    """A sync that fails.  The server must stop, since it is unknown what is on its disk, and is started again."""
+class SyncFails(_LibraryFault):
+    """Makes a server's fsync calls fail. The server must exit, since the state of its disk is unknown."""
 
     kind = "sync-fails"
-    word = "eio"
+    mode = "eio"
     seconds = (3.0, 6.0)
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
         self._before = {server.name: server.process for server in claims}
         self._written: dict[str, float] = {}
-        self._went_on: list[str] = []
+        self._survivors: list[str] = []
 
     def begin(self) -> None:
-        """Let syncs fail from the next one on."""
         for server in self.claims:
-            self.scene.may_end[server.name] = SYNC_FAILED
+            self.context.allowed_exits[server.name] = SYNC_FAILED
         super().begin()
-        Event().wait(UNDER_WAY_SECONDS)  # a sync that had begun before may still succeed
-        self._written = {server.name: written_by(server) for server in self.claims}
+        Event().wait(FSYNC_IN_FLIGHT_SECONDS)  # an fsync in flight may still succeed
+        self._written = {server.name: synced_writes(server) for server in self.claims}
 
     def end(self) -> None:
-        """Check whether a server reported a successful sync."""
-        self._went_on = [
+        """Record the servers that reported a successful fsync, and repair the disk."""
+        self._survivors = [
             server.name
             for server in self.claims
-            if server.process is self._before[server.name] and written_by(server) > self._written[server.name]
+            if server.process is self._before[server.name]
+            and synced_writes(server) > self._written[server.name]
         ]
         super().end()
 
-    def over(self) -> bool:
-        """Whether the servers are ready again, and started again if they had anything to sync."""
-        if not super().over():
+    def has_recovered(self) -> bool:
+        """Return whether the servers are ready again, and report those that survived a failed fsync."""
+        if not super().has_recovered():
             return False
         for server in self.claims:
-            if server.name in self._went_on:
-                self.scene.broken.append(f"{server.name} went on although its syncs failed")
-            self.scene.may_end.pop(server.name)
+            if server.name in self._survivors:
+                self.context.violations.append(f"{server.name} kept running although its fsync calls failed")
+            self.context.allowed_exits.pop(server.name)
         return True
 
 
 class Full(Fault):
-    """A full disk: its server ends, and its next start waits for room.
+    """Fills a server's disk. The server exits, and its next start waits for free space.
 
-    The disk is the server's own small file system, if possible; else the library refuses writes.  A server that needed no
-    new room meanwhile may not notice.
+    If possible, the server's private file system is filled; otherwise, the preloaded library fails its
+    writes. A server that needs no new space in the meantime may not notice.
     """
 
     kind = "full"
     seconds = (3.0, 10.0)
-    anew_share = ANEW_SHARE
+    restart_share = RESTART_SHARE
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
-        self._anew = rng.random() < self.anew_share
-        self._by_word = scene.abilities.mounts is not None
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
+        self._restarts = rng.random() < self.restart_share
+        self._uses_library = context.capabilities.mounts is not None
 
     @classmethod
     def obstacle(cls, conditions: Conditions) -> str | None:
-        """It takes mounts or the library."""
-        able = conditions.abilities
-        return super().obstacle(conditions) or (able.mounts and able.disk_orders)
+        available = conditions.capabilities
+        return super().obstacle(conditions) or (available.mounts and available.disk_faults)
 
     def begin(self) -> None:
-        """Fill the disks."""
         for server in self.claims:
-            self.scene.may_end[server.name] = ENDS_FULL
-            if self._by_word:
-                self.scene.orders(server).write_text("enospc")
+            self.context.allowed_exits[server.name] = DISK_FULL_EXIT
+            if self._uses_library:
+                self.context.control_file(server).write_text("enospc")
             else:
-                fill(self.scene, server)
+                fill(self.context, server)
 
     def end(self) -> None:
-        """Make room; sometimes only after another start."""
+        """Free the space, sometimes only after restarting the server on its full disk."""
         for server in self.claims:
-            if self._anew and says_full(server):
-                self._start_on_it(server)
-            if self._by_word:
-                self.scene.orders(server).write_text("ok")
+            if self._restarts and reports_full_disk(server):
+                self._restart_on_full_disk(server)
+            if self._uses_library:
+                self.context.control_file(server).write_text("ok")
             else:
-                self.scene.filler(server).unlink()
+                self.context.filler(server).unlink()
 
-    def over(self) -> bool:
-        """Whether it is well again."""
-        if not super().over():
+    def has_recovered(self) -> bool:
+        if not super().has_recovered():
             return False
         for server in self.claims:
-            self.scene.may_end.pop(server.name)
+            self.context.allowed_exits.pop(server.name)
         return True
 
-    def _start_on_it(self, server: RoleProcess) -> None:
-        """Kill a server, and start it on its full disk.  It must not take part, and has to say so."""
-        self.scene.say(f"{server.name} starts again on its full disk")
+    def _restart_on_full_disk(self, server: RoleProcess) -> None:
+        """Restart a server on its full disk, and check that it reports this instead of becoming ready."""
+        self.context.log_event(f"{server.name} restarts on its full disk")
         server.kill()
         server.start()
         try:
-            until(lambda: says_full(server), "", NOTICED_SECONDS)
+            until(lambda: reports_full_disk(server), "", NOTICE_TIMEOUT_SECONDS)
         except InVainError:
-            status, said = server.get("/readyz")
-            self.scene.broken.append(
-                f"{server.name}, started on a full disk, does not say so: {status} {said.strip()}"
+            status, body = server.get("/readyz")
+            self.context.violations.append(
+                f"{server.name} started on a full disk but does not report it: {status} {body.strip()}"
             )
 
 
 class FullMajority(Full):
-    """So many servers have full disks that no majority is left: everything but local reads must be refused.
+    """Fills the disks of a majority of servers, so that everything but local reads must be refused.
 
-    The library refuses all writes.  On a file system that is really full, a server could go on for minutes with the free
-    room in its files, and refuse nothing.
+    This always uses the preloaded library. On a file system that is really full, a server could keep using
+    the free space inside its files for minutes, and refuse nothing.
     """
 
     kind = "full-majority"
     etcd = False
-    alone = True
-    excuses = True
+    is_exclusive = True
+    excuses_errors = True
     weight = 1
     seconds = (3.0, 10.0)
-    anew_share = 0.0
+    restart_share = 0.0
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
-        self._by_word = True
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
+        self._uses_library = True
 
     @classmethod
     def obstacle(cls, conditions: Conditions) -> str | None:
-        """It takes the library."""
-        return super().obstacle(conditions) or conditions.abilities.disk_orders
+        return super().obstacle(conditions) or conditions.capabilities.disk_faults
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """A majority."""
         del budget
-        return majority_of(scene, rng) if len(free) == len(scene.board.roles) else None
+        return majority_of(context, rng) if len(free) == len(context.board.roles) else None
 
     def begin(self) -> None:
         """Fill the disks, and check the board's answers."""
         super().begin()
-        with Probe(self.scene) as probe:
+        with Probe(self.context) as probe:
             code = probe.write()
-            if code not in {DISK_FULL, *WITHOUT_MAJORITY}:
-                self.scene.broken.append(f"with full disks a write came to {code or 'success'}")
+            if code not in {DISK_FULL, *NO_QUORUM_CODES}:
+                self.context.violations.append(
+                    f"a write with a majority of full disks returned {code or 'success'}"
+                )
             probe.read()
 
 
-def written_by(server: RoleProcess) -> float:
-    """The number of writes that a server has synced since its start, by its metrics; NaN if it does not answer."""
+def synced_writes(server: RoleProcess) -> float:
+    """Return the number of synced writes in a server's metrics, or NaN if it does not reply."""
     status, page = server.get("/metrics")
     return values_of(page).get("bulletin_server_disk_writes_total", nan) if status == READY else nan
 
 
-def says_full(server: RoleProcess) -> bool:
-    """Whether a server is not ready, and says that its disk is full."""
-    status, said = server.get("/readyz")
-    return status != READY and SAYS_FULL in said
+def reports_full_disk(server: RoleProcess) -> bool:
+    """Return whether a server reports a full disk as the reason for not being ready."""
+    status, body = server.get("/readyz")
+    return status != READY and DISK_FULL_TEXT in body
 
 
-def fill(scene: Scene, server: RoleProcess) -> None:
-    """Fill a server's file system, while the server may write to it, too."""
-    with scene.filler(server).open("wb", buffering=0) as file:
+def fill(context: FaultContext, server: RoleProcess) -> None:
+    """Fill a server's file system, even while the server writes to it."""
+    with context.filler(server).open("wb", buffering=0) as file:
         for size in (MIB, 4096):
-            with suppress(OSError):  # no room: a smaller piece may fit
+            with suppress(OSError):  # the disk is full, but a smaller write may still fit
                 while True:
                     file.write(bytes(size))

@@ -1,4 +1,4 @@
-"""Faults of etcd, for boards whose log it has."""
+"""Faults for clusters whose log is stored in etcd."""
 
 from math import inf
 from random import Random
@@ -8,121 +8,117 @@ from typing import ClassVar, Final
 from bulletin.simulation.network_faults import both_ways
 from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.etcd import EtcdMember
-from bulletin.torture.faults.fault import READY, Fault, Scene
+from bulletin.torture.faults.fault import READY, Fault, FaultContext
 from bulletin.torture.faults.links import Cut
-from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe
+from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 from bulletin.torture.faults.processes import Kill, Pause
 
 LEADER_SHARE: Final = 0.5
-"""The share of kills that choose the leader on purpose."""
+"""The share of kills that deliberately target etcd's leader."""
 
-REST_SECONDS: Final = 3.0
-"""Pause between two faults of members: a request may have to wait for one new leader of etcd, but not for two."""
+COOLDOWN_SECONDS: Final = 3.0
+"""The pause between two member faults. A request may have to wait for one etcd election, but not for two."""
 
 
-def whole_members(scene: Scene, free: list[RoleProcess]) -> list[EtcdMember]:
-    """The members of etcd, if all are ready; else none, since a further fault could break a majority."""
-    members = [each for each in scene.board.log_members if isinstance(each, EtcdMember)]
+def healthy_members(context: FaultContext, free: list[RoleProcess]) -> list[EtcdMember]:
+    """Return etcd's members if all are healthy, and otherwise none, since another fault could cost the quorum."""
+    members = [each for each in context.board.log_members if isinstance(each, EtcdMember)]
     return members if all(each in free and each.get("/readyz")[0] == READY for each in members) else []
 
 
-class _Member(Fault):
-    """A fault of one member.  It claims all members, so that no other fault breaks one meanwhile."""
+class _MemberFault(Fault):
+    """A fault of one etcd member. It claims all members, so that no other fault breaks a second one."""
 
     etcd = True
     servers_min = 1
-    way: ClassVar[type[Fault]]
+    fault_class: ClassVar[type[Fault]]
     leader_share: ClassVar[float]
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
         leader = next((each for each in claims if isinstance(each, EtcdMember) and each.leads()), claims[0])
         victim = leader if rng.random() < self.leader_share else rng.choice(claims)
-        self.detail = f"{victim.name}, which leads" if victim is leader else victim.name
-        self._way = self.way(scene, rng, (victim,))
+        self.detail = f"{victim.name} (leader)" if victim is leader else victim.name
+        self._inner = self.fault_class(context, rng, (victim,))
         self._ended_at = inf
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """All of them."""
         del rng, budget
-        return tuple(whole_members(scene, free)) or None
+        return tuple(healthy_members(context, free)) or None
 
     def begin(self) -> None:
-        """Begin the member's fault."""
-        self._way.begin()
+        self._inner.begin()
 
     def end(self) -> None:
-        """End the member's fault."""
-        self._way.end()
+        self._inner.end()
         self._ended_at = monotonic()
 
-    def over(self) -> bool:
-        """Whether all is well, and has been for a while."""
-        return monotonic() - self._ended_at >= REST_SECONDS and super().over()
+    def has_recovered(self) -> bool:
+        """Return whether all members are ready and ``COOLDOWN_SECONDS`` have passed since the fault ended."""
+        return monotonic() - self._ended_at >= COOLDOWN_SECONDS and super().has_recovered()
 
     def __str__(self) -> str:
         return f"{self.kind} {self.detail}"
 
 
-class KillMember(_Member):
-    """A member is killed."""
+class KillMember(_MemberFault):
+    """Kills one etcd member."""
 
     kind = "etcd-kill"
-    way = Kill
+    fault_class = Kill
     leader_share = LEADER_SHARE
 
 
-class PauseLeader(_Member):
-    """The leader stands still."""
+class PauseLeader(_MemberFault):
+    """Pauses etcd's leader."""
 
     kind = "etcd-pause"
-    way = Pause
+    fault_class = Pause
     leader_share = 1.0
 
 
 class CutOff(Cut):
-    """A server does not reach some of etcd's members, or none."""
+    """Cuts a server off from some or all etcd members."""
 
     kind = "etcd-cut"
     etcd = True
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
-        members = [member.name for member in scene.board.log_members]
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
+        members = [member.name for member in context.board.log_members]
         cut = rng.sample(members, rng.randint(1, len(members)))
         self.detail = f"from {' '.join(cut)}"
         self.links = both_ways(self.victims, cut)
 
 
 class Outage(Kill):
-    """A majority of members is killed: writes must be refused in time, and local reads must go on."""
+    """Kills a majority of etcd members. Writes must be refused in time, and local reads must still work."""
 
     kind = "etcd-outage"
     etcd = True
-    alone = True
+    is_exclusive = True
     weight = 1
-    excuses = True
+    excuses_errors = True
     seconds = (0.0, 3.0)
     servers_min = 1
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """A majority of the members."""
         del budget
-        members = whole_members(scene, free)
+        members = healthy_members(context, free)
         return tuple(rng.sample(members, len(members) // 2 + 1)) if members else None
 
     def begin(self) -> None:
-        """Kill them, and check the board's answers."""
+        """Kill the members and check the cluster's replies."""
         super().begin()
-        with Probe(self.scene) as probe:
+        with Probe(self.context) as probe:
             code = probe.write()
-            if code not in WITHOUT_MAJORITY:
-                self.scene.broken.append(f"a write without etcd came to {code or 'success'}")
+            if code not in NO_QUORUM_CODES:
+                self.context.violations.append(f"a write without etcd returned {code or 'success'}")
             probe.read()
-            self.detail = f"(a write came to {code})"
+            self.detail = f"(a write returned {code})"

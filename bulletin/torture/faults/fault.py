@@ -1,4 +1,4 @@
-"""The base class of faults, and the scene that they act on."""
+"""The base class of faults, and the context in which they act."""
 
 import re
 import shutil
@@ -10,135 +10,135 @@ from typing import ClassVar
 import attrs
 
 from bulletin.monitoring.control_socket import SOCKET
-from bulletin.torture.abilities import Abilities
+from bulletin.torture.abilities import Capabilities
 from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.network import Network
-from bulletin.torture.record import Late
+from bulletin.torture.record import LateCall
 
 READY = 200
-"""The status of ``/readyz`` of a role that does its work."""
+"""The HTTP status of ``/readyz`` when a role is ready."""
 
 
 @attrs.frozen
 class Conditions:
     """The conditions that decide which faults are possible.
 
-    :param abilities: what this machine can do.
-    :param servers: how many there are.
+    :param capabilities: what this machine can do.
+    :param servers: the number of servers.
     :param etcd: whether the log is in etcd.
     """
 
-    abilities: Abilities
+    capabilities: Capabilities
     servers: int
     etcd: bool = False
 
 
 @attrs.define(eq=False)
-class Scene:
-    """A board, and everything that faults need.
+class FaultContext:
+    """The cluster under test, and the state that faults share with the nemesis.
 
-    :param board: the board.
-    :param abilities: what this machine can do.
-    :param network: the hosts of its roles, or None: all are on the loopback.
-    :param say: writes a line into the campaign's log.
-    :param broken: promises that were found broken, in words.
-    :param held: roles that a fault has stopped, and that must not be started by others.
-    :param may_end: roles that may end by themselves, with a pattern for the last line of their logs.
-    :param late: calls made by faults that took longer than a board may take.
+    :param board: the cluster.
+    :param capabilities: what this machine can do.
+    :param network: the roles' network namespaces, or None if all roles use the loopback interface.
+    :param log_event: writes a line into the campaign's log.
+    :param violations: descriptions of the violations found so far.
+    :param held: roles that a fault has stopped, and that the nemesis must not restart.
+    :param allowed_exits: roles that are allowed to exit, each with a pattern for the last line of its log.
+    :param late: calls made by faults whose replies were late.
     """
 
     board: Board
-    abilities: Abilities
+    capabilities: Capabilities
     network: Network | None
-    say: Callable[[str], None]
-    broken: list[str] = attrs.Factory(list)
-    late: list[Late] = attrs.Factory(list)
+    log_event: Callable[[str], None]
+    violations: list[str] = attrs.Factory(list)
+    late: list[LateCall] = attrs.Factory(list)
     held: set[str] = attrs.Factory(set)
-    may_end: dict[str, "re.Pattern[str]"] = attrs.Factory(dict)
+    allowed_exits: dict[str, "re.Pattern[str]"] = attrs.Factory(dict)
 
-    def orders(self, server: RoleProcess) -> Path:
-        """The file that tells a server's disk how to misbehave."""
+    def control_file(self, server: RoleProcess) -> Path:
+        """Return the file that selects the fault mode of a server's disk."""
         return self.board.folder / f"{server.name}.orders"
 
     def filler(self, server: RoleProcess) -> Path:
-        """The file that fills a server's disk, if that is its own file system."""
+        """Return the file that fills a server's private file system."""
         return self.board.data(server) / "filler"
 
 
 def copy_directory(source: Path, target: Path) -> None:
-    """Copy a server's directory, without what fills its disk."""
+    """Copy a server's data directory, without the filler file and the control socket."""
     shutil.copytree(source, target, ignore=shutil.ignore_patterns("filler", "lost+found", SOCKET))
 
 
 class Fault:
-    """Something that is broken for a while.
+    """A temporary fault of some roles.
 
-    The storm calls :meth:`begin`, then :meth:`end` when the time is up, then :meth:`over` until it returns True.  No other
-    fault breaks the claimed roles meanwhile.
+    The nemesis calls :meth:`begin`, then :meth:`end` when the time is up, and then :meth:`has_recovered`
+    until it returns True. No other fault touches the claimed roles in the meantime.
 
-    :param scene: the board, and all that faults need.
-    :param rng: for random choices.
-    :param claims: the roles that :meth:`pick` has chosen.
+    :param context: the cluster and the shared state.
+    :param rng: the source of random choices.
+    :param claims: the roles that :meth:`pick` chose.
     """
 
     kind: ClassVar[str]
-    """Its name on the command line."""
+    """The fault's name on the command line."""
 
     seconds: ClassVar[tuple[float, float]] = (0.5, 4.0)
     """The shortest and the longest duration."""
 
-    alone: ClassVar[bool] = False
+    is_exclusive: ClassVar[bool] = False
     """Whether no other fault may be active at the same time."""
 
     servers_min: ClassVar[int] = 3
-    """The smallest board for it: with 3 servers, one may be broken.  1 if the fault breaks no server, or all."""
+    """The smallest cluster for this fault: 3 if it breaks a minority of servers, 1 if it breaks none or all."""
 
     etcd: ClassVar[bool | None] = None
-    """Whether it is for boards whose log is in etcd, or for the others; None: for all."""
+    """True if the fault requires the log in etcd, False if it requires the built-in log, None if either works."""
 
     weight: ClassVar[int] = 2
-    """How often it comes, relative to other faults."""
+    """How often this fault is chosen, relative to the others."""
 
-    excuses: bool = False
-    """Whether clients may see errors because of it."""
+    excuses_errors: bool = False
+    """Whether clients may see errors during this fault."""
 
-    delays: ClassVar[bool] = False
-    """Whether answers may come later than promised because of it: the broker does not run, or links are slow."""
+    excuses_delays: ClassVar[bool] = False
+    """Whether replies may miss their deadline during this fault, as when the broker is down or links are slow."""
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        self.scene = scene
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        self.context = context
         self.rng = rng
         self.claims = claims
         self.detail = ""
-        """Further information for the log."""
+        """Extra text for the campaign's log."""
 
     @classmethod
     def obstacle(cls, conditions: Conditions) -> str | None:
-        """Why it cannot happen here, or None."""
+        """Return why this fault is impossible under the conditions, or None."""
         if cls.etcd not in {None, conditions.etcd}:
-            return "it takes --log etcd" if cls.etcd else "with --log etcd, one server is enough"
-        return None if conditions.servers >= cls.servers_min else "it takes three servers"
+            return "needs --log etcd" if cls.etcd else "with --log etcd, one server is enough"
+        return None if conditions.servers >= cls.servers_min else "needs three servers"
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """Choose the roles to break; None: not now.
+        """Choose the roles to break, or return None if the fault is not possible right now.
 
-        :param free: the roles that are whole.
-        :param budget: how many further servers may be broken.
+        :param free: the roles that are healthy.
+        :param budget: how many more servers may be broken.
         """
-        servers = servers_of(scene, free)
+        servers = weighted_servers(context, free)
         return (rng.choice(servers),) if budget and servers else None
 
     def begin(self) -> None:
-        """Break it."""
+        """Inject the fault."""
 
     def end(self) -> None:
-        """Repair it, except for what the board has to do by itself."""
+        """Undo the fault, leaving to the cluster whatever it must recover by itself."""
 
-    def over(self) -> bool:
-        """Whether all is well again."""
+    def has_recovered(self) -> bool:
+        """Return whether all claimed roles are ready again."""
         return all(role.get("/readyz")[0] == READY for role in self.claims)
 
     def __str__(self) -> str:
@@ -146,8 +146,8 @@ class Fault:
         return " ".join(word for word in (self.kind, names, self.detail) if word)
 
 
-def servers_of(scene: Scene, free: list[RoleProcess]) -> list[RoleProcess]:
-    """The servers among some roles.  The leader is listed twice, so that it is chosen more often."""
-    leader = scene.board.leader()
-    servers = [role for role in free if role in scene.board.servers]
+def weighted_servers(context: FaultContext, free: list[RoleProcess]) -> list[RoleProcess]:
+    """Return the servers among some roles, with the leader listed twice so that it is chosen more often."""
+    leader = context.board.leader()
+    servers = [role for role in free if role in context.board.servers]
     return servers if leader is None or leader not in servers else [*servers, leader]

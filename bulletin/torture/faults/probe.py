@@ -1,4 +1,4 @@
-"""Checks that a board that cannot do everything answers in time, and with the right code."""
+"""Checks that a degraded cluster replies in time and with the right error code."""
 
 from time import monotonic
 from types import TracebackType
@@ -7,46 +7,48 @@ from typing import Final, Self
 import zmq
 
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.faults.fault import Scene
+from bulletin.torture.faults.fault import FaultContext
 from bulletin.torture.load import CHANNELS
-from bulletin.torture.record import ANSWERED_SECONDS, UNANSWERED, Late
+from bulletin.torture.record import REPLY_DEADLINE_SECONDS, UNANSWERED, LateCall
 
-PATIENCE: Final = 8.0
-"""Seconds to wait for an answer.  Late answers are judged at the end, when it is known whether the machine was slow."""
+REPLY_TIMEOUT_SECONDS: Final = 8.0
+"""How long to wait for a reply. Late replies are judged at the end, when machine stalls are known."""
 
-WITHOUT_MAJORITY: Final = {"sem_lider", "sem_servidores", "tempo_esgotado", UNANSWERED}
-"""Possible results of a write without a majority.  One without an answer is late, and judged as such."""
+NO_QUORUM_CODES: Final = {"sem_lider", "sem_servidores", "tempo_esgotado", UNANSWERED}
+"""The acceptable results of a write without a quorum. A missing reply is judged separately, as a late one."""
 
 
 class Probe:
-    """A client that checks the answers of a broken board; a context manager.
+    """A client, used as a context manager, that checks the replies of a degraded cluster.
 
-    :param scene: where broken promises are noted.
+    :param context: where violations and late replies are recorded.
     """
 
-    def __init__(self, scene: Scene) -> None:
-        self._scene = scene
-        self._context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
-        self._caller = Caller(self._context, scene.board.broker_endpoint, None)
+    def __init__(self, context: FaultContext) -> None:
+        self._context = context
+        self._zmq_context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
+        self._caller = Caller(self._zmq_context, context.board.broker_endpoint, None)
 
     def write(self) -> str:
-        """Request a write that would change nothing.  Returns the refusal's code, or an empty string after a success."""
-        reply = self._ask("cadastrar canal", {"canal": CHANNELS[0]})
+        """Send a write that would change nothing. Return its error code, or an empty string on success."""
+        reply = self._call("cadastrar canal", {"canal": CHANNELS[0]})
         return UNANSWERED if reply is None else str(reply.get("erro", ""))
 
     def read(self) -> None:
-        """Make a local read, which every running server can answer."""
-        reply = self._ask("listar historico", {"canal": CHANNELS[0], "leitura": "local"})
+        """Check a local read, which every running server must answer."""
+        reply = self._call("listar historico", {"canal": CHANNELS[0], "leitura": "local"})
         if reply is not None and reply["status"] != "sucesso":
-            self._scene.broken.append(f"a local read was refused: {reply}")
+            self._context.violations.append(f"a local read was refused: {reply}")
 
-    def _ask(self, operation: str, fields: Reply) -> Reply | None:
-        begun = monotonic()
-        reply = self._caller.call(operation, fields, PATIENCE)
+    def _call(self, operation: str, fields: Reply) -> Reply | None:
+        started = monotonic()
+        reply = self._caller.call(operation, fields, REPLY_TIMEOUT_SECONDS)
         ended = monotonic()
-        if ended - begun > ANSWERED_SECONDS:
+        if ended - started > REPLY_DEADLINE_SECONDS:
             code = UNANSWERED if reply is None else reply.get("erro") or reply["status"]
-            self._scene.late.append(Late(f"a probe, {operation!r},", begun, ended, code, repeats=False))
+            self._context.late.append(
+                LateCall(f"a probe, {operation!r},", started, ended, code, repeats=False)
+            )
         return reply
 
     def __enter__(self) -> Self:
@@ -56,4 +58,4 @@ class Probe:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self._caller.close()
-        self._context.destroy(0)
+        self._zmq_context.destroy(0)

@@ -1,4 +1,4 @@
-"""Processes that are killed, stopped or paused: one, some, all."""
+"""Faults that kill, stop or pause processes: one, a majority, or all of them."""
 
 import signal
 import subprocess
@@ -8,53 +8,50 @@ from typing import ClassVar, Final
 
 from bulletin.core.server.server import TRIM_SECONDS
 from bulletin.torture.cluster import STOP_SECONDS, RoleProcess
-from bulletin.torture.faults.fault import Fault, Scene
-from bulletin.torture.faults.probe import WITHOUT_MAJORITY, Probe
+from bulletin.torture.faults.fault import Fault, FaultContext
+from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 
-LIFE_SECONDS: Final = (0.2, 1.5)
-"""Time after which a server is killed while it starts, which takes about a second."""
+KILL_DELAY_SECONDS: Final = (0.2, 1.5)
+"""The range of delays after which a starting server is killed. Startup takes about a second."""
 
 
 SHORT_RETAIN_SECONDS: Final = 20
-"""The servers' ``--retain-seconds``.  With the default, no server would be away long enough to need a snapshot."""
+"""The servers' ``--retain-seconds``. With the default, no outage would be long enough to need a snapshot."""
 
 
 class Kill(Fault):
-    """``kill -9`` of a server; it is started again later."""
+    """Kills a server with SIGKILL, and restarts it later."""
 
     kind = "kill"
 
     def begin(self) -> None:
-        """Kill it."""
         for role in self.claims:
-            self.scene.held.add(role.name)
+            self.context.held.add(role.name)
             role.kill()
 
     def end(self) -> None:
-        """Start it."""
         for role in self.claims:
             role.start()
-            self.scene.held.discard(role.name)
+            self.context.held.discard(role.name)
 
 
 class Restarts(Kill):
-    """A server that is killed again and again while it starts."""
+    """Kills a server repeatedly while it is starting."""
 
     kind = "restarts"
     seconds = (0.0, 1.0)
 
     def end(self) -> None:
-        """Start and kill it some times, then start it."""
         for _ in range(self.rng.randint(2, 4)):
             for role in self.claims:
                 role.start()
-                Event().wait(self.rng.uniform(*LIFE_SECONDS))
+                Event().wait(self.rng.uniform(*KILL_DELAY_SECONDS))
                 role.kill()
         super().end()
 
 
 class Behind(Kill):
-    """A server that is away for longer than the others keep their logs."""
+    """Keeps a server down for longer than its peers retain their logs, so that it needs a snapshot."""
 
     kind = "behind"
     weight = 1
@@ -62,166 +59,159 @@ class Behind(Kill):
 
 
 class Pause(Fault):
-    """SIGSTOP, and SIGCONT later."""
+    """Pauses a server with SIGSTOP, and resumes it later."""
 
     kind = "pause"
     seconds = (0.3, 6.0)
 
     def begin(self) -> None:
-        """Pause it."""
         for role in self.claims:
             role.signal(signal.SIGSTOP)
 
     def end(self) -> None:
-        """Continue it."""
         for role in self.claims:
             role.signal(signal.SIGCONT)
 
 
 class Stop(Fault):
-    """SIGTERM, after which a role must end with status 0."""
+    """Stops a server with SIGTERM, after which it must exit with status 0."""
 
     kind = "stop"
 
     def begin(self) -> None:
-        """Tell it to stop."""
         for role in self.claims:
-            self.scene.held.add(role.name)
+            self.context.held.add(role.name)
             role.signal(signal.SIGTERM)
 
     def end(self) -> None:
-        """Check that it has stopped, and start it."""
+        """Check that the roles exited cleanly, and restart them."""
         for role in self.claims:
             try:
                 status = role.running.wait(STOP_SECONDS)
             except subprocess.TimeoutExpired:
-                self.scene.broken.append(f"{role.name} did not stop within {STOP_SECONDS:g} s of SIGTERM")
+                self.context.violations.append(
+                    f"{role.name} did not stop within {STOP_SECONDS:g} s of SIGTERM"
+                )
                 role.kill()
             else:
                 if status:
-                    self.scene.broken.append(f"{role.name} ended with status {status} after SIGTERM")
+                    self.context.violations.append(f"{role.name} exited with status {status} after SIGTERM")
             role.start()
-            self.scene.held.discard(role.name)
+            self.context.held.discard(role.name)
 
 
 class _EdgeFault(Fault):
-    """One role that is no server is killed, stopped, or paused."""
+    """Kills, stops or pauses the broker, the proxy or the reference."""
 
     servers_min = 1
     role_name: ClassVar[str]
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """That role."""
-        del scene, rng, budget
+        del context, rng, budget
         return tuple(role for role in free if role.name == cls.role_name) or None
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
-        self._way = rng.choice((Kill, Stop, Pause))(scene, rng, claims)
-        self.detail = self._way.kind
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
+        self._inner = rng.choice((Kill, Stop, Pause))(context, rng, claims)
+        self.detail = self._inner.kind
 
     def begin(self) -> None:
-        """Begin the chosen fault."""
-        self._way.begin()
+        self._inner.begin()
 
     def end(self) -> None:
-        """End the chosen fault."""
-        self._way.end()
+        self._inner.end()
 
 
 class Broker(_EdgeFault):
-    """The broker: clients wait for answers in vain, and repeat their requests."""
+    """Takes the broker down, so that clients time out and retry."""
 
     kind = role_name = "broker"
-    excuses = delays = True
+    excuses_errors = excuses_delays = True
 
 
 class Proxy(_EdgeFault):
-    """The proxy: publications are lost."""
+    """Takes the proxy down, so that publications are lost."""
 
     kind = role_name = "proxy"
 
 
 class Reference(_EdgeFault):
-    """The reference: no new servers can register, and no clocks are synchronised."""
+    """Takes the reference down, so that servers can neither register nor synchronize their clocks."""
 
     kind = role_name = "reference"
 
 
 class Everything(Fault):
-    """All processes at once, as in a power cut, except that the kernel still writes what was not synced."""
+    """Kills all processes at once. Unlike in a power loss, the kernel still writes unsynced data."""
 
     kind = "everything"
     servers_min = 1
-    alone = True
+    is_exclusive = True
     weight = 1
-    excuses = delays = True
+    excuses_errors = excuses_delays = True
     seconds = (0.2, 3.0)
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """All roles."""
         del rng, budget
-        return tuple(free) if len(free) == len(scene.board.roles) else None
+        return tuple(free) if len(free) == len(context.board.roles) else None
 
     def begin(self) -> None:
-        """Kill them all before one of them can notice."""
-        self.scene.held.update(role.name for role in self.claims)
+        """Kill all roles before any of them can notice."""
+        self.context.held.update(role.name for role in self.claims)
         for role in self.claims:
             role.signal(signal.SIGKILL)
         for role in self.claims:
             role.running.wait()
 
     def end(self) -> None:
-        """Start them, in any order."""
+        """Restart the roles in random order."""
         for role in self.rng.sample(self.claims, len(self.claims)):
             role.start()
-        self.scene.held.difference_update(role.name for role in self.claims)
+        self.context.held.difference_update(role.name for role in self.claims)
 
 
-def majority_of(scene: Scene, rng: Random) -> tuple[RoleProcess, ...]:
-    """Choose so many servers that no majority is left."""
-    servers = scene.board.servers
+def majority_of(context: FaultContext, rng: Random) -> tuple[RoleProcess, ...]:
+    """Choose a random majority of the servers."""
+    servers = context.board.servers
     return tuple(rng.sample(servers, len(servers) // 2 + 1))
 
 
 class Majority(Fault):
-    """A majority of servers is killed: writes must be refused in time, and local reads must go on."""
+    """Kills a majority of the servers. Writes must be refused in time, and local reads must still work."""
 
     kind = "majority"
     etcd = False
-    alone = True
+    is_exclusive = True
     weight = 1
-    excuses = True
+    excuses_errors = True
     seconds = (0.0, 2.0)
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """A majority, of which one may be the leader; at least one server stays."""
         del budget
-        return majority_of(scene, rng) if len(free) == len(scene.board.roles) else None
+        return majority_of(context, rng) if len(free) == len(context.board.roles) else None
 
     def begin(self) -> None:
-        """Kill them, and check the answers of the others."""
+        """Kill the servers and check the replies of the remaining ones."""
         for role in self.claims:
-            self.scene.held.add(role.name)
+            self.context.held.add(role.name)
             role.kill()
-        with Probe(self.scene) as probe:
+        with Probe(self.context) as probe:
             code = probe.write()
-            if code not in WITHOUT_MAJORITY:
-                self.scene.broken.append(f"a write without a majority came to {code or 'success'}")
+            if code not in NO_QUORUM_CODES:
+                self.context.violations.append(f"a write without a quorum returned {code or 'success'}")
             probe.read()
-            self.detail = f"(a write came to {code})"
+            self.detail = f"(a write returned {code})"
 
     def end(self) -> None:
-        """Start them."""
         for role in self.claims:
             role.start()
-            self.scene.held.discard(role.name)
+            self.context.held.discard(role.name)

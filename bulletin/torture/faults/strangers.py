@@ -1,4 +1,4 @@
-"""Peers that do harm: subscribers that do not read, and floods at every port."""
+"""Faults caused by misbehaving clients: subscribers that never read, and message floods."""
 
 import subprocess
 from random import Random
@@ -6,77 +6,71 @@ from random import Random
 import zmq
 
 from bulletin.torture import flood
-from bulletin.torture.calls import patient_socket
+from bulletin.torture.calls import reconnecting_socket
 from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.faults.fault import Fault, Scene
+from bulletin.torture.faults.fault import Fault, FaultContext
 
 
 class SlowReader(Fault):
-    """Subscribers to everything that never read."""
+    """Connects subscribers that subscribe to everything and never read."""
 
     kind = "slow-reader"
     servers_min = 1
     seconds = (4.0, 12.0)
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
-        self._context: zmq.Context[zmq.Socket[bytes]] | None = None
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
+        self._zmq_context: zmq.Context[zmq.Socket[bytes]] | None = None
         self._sockets: list[zmq.Socket[bytes]] = []
         self._count = rng.randint(1, 8)
-        self.detail = f"{self._count} of them"
+        self.detail = f"{self._count} subscribers"
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """Nobody is broken by it."""
-        del scene, rng, free, budget
+        del context, rng, free, budget
         return ()
 
     def begin(self) -> None:
-        """Subscribe."""
-        self._context = zmq.Context()
-        proxy = self.scene.board.proxy_endpoint
+        self._zmq_context = zmq.Context()
+        proxy = self.context.board.proxy_endpoint
         for _ in range(self._count):
-            socket = patient_socket(self._context, zmq.SUB, proxy, rcvhwm=1, rcvbuf=4096)
+            socket = reconnecting_socket(self._zmq_context, zmq.SUB, proxy, rcvhwm=1, rcvbuf=4096)
             socket.subscribe(b"")
-            self._sockets.append(socket)  # without a reference, it would be closed
+            self._sockets.append(socket)  # keep a reference, or the socket is closed
 
     def end(self) -> None:
-        """Close the sockets."""
-        assert self._context is not None
-        self._context.destroy(0)
+        assert self._zmq_context is not None
+        self._zmq_context.destroy(0)
 
 
 class Flood(Fault):
-    """A flood of valid and invalid messages to one of the ports."""
+    """Floods one of the cluster's ports with valid and invalid messages."""
 
     kind = "flood"
     servers_min = 1
     seconds = (1.0, 4.0)
 
-    def __init__(self, scene: Scene, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
-        super().__init__(scene, rng, claims)
+    def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
+        super().__init__(context, rng, claims)
         self._process: subprocess.Popen[bytes] | None = None
-        self._target = rng.choice(flood.targets(scene.board))
-        self.excuses = self._target.what in flood.OF_REQUESTS
+        self._target = rng.choice(flood.targets(context.board))
+        self.excuses_errors = self._target.what in flood.REQUEST_PATH_PORTS
         self._seed = rng.randrange(2**32)
-        self.detail = f"at the {self._target.what} of {self._target.role}"
+        self.detail = f"at the {self._target.what} port of {self._target.role}"
 
     @classmethod
     def pick(
-        cls, scene: Scene, rng: Random, free: list[RoleProcess], budget: int
+        cls, context: FaultContext, rng: Random, free: list[RoleProcess], budget: int
     ) -> tuple[RoleProcess, ...] | None:
-        """Nobody is broken by it."""
-        del scene, rng, free, budget
+        del context, rng, free, budget
         return ()
 
     def begin(self) -> None:
-        """Begin to send."""
         self._process = flood.start(self._target, self._seed)
 
     def end(self) -> None:
-        """Stop."""
         assert self._process is not None
         self._process.kill()
         self._process.wait()

@@ -1,1 +1,1 @@
-"""A command of earlier versions; see :mod:`bulletin.torture.sqlite.__main__`."""
+"""A removed command, kept only to point to its replacement."""

@@ -1,13 +1,13 @@
-"""``python -m bulletin.torture.sqlite``: says that this command does not exist any more."""
+"""Entry point of ``python -m bulletin.torture.sqlite``, which only reports that the command was removed."""
 
 import sys
 
 
 def main() -> int:
-    """Name the command that tests the same promises."""
+    """Print which command tests the same guarantees."""
     sys.stdout.write(
-        "Servers don't repair a damaged database any more: they put it aside, and copy that of the others. So there is no campaign"
-        " for it. To test stored data, run: python -m bulletin.torture\n"
+        "This command was removed: servers now set a corrupt database aside and install a snapshot from a peer."
+        " To test stored data, run: python -m bulletin.torture\n"
     )
     return 0
 

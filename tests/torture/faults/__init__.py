@@ -1,1 +1,1 @@
-"""The faults, each with what it acts on played by a test."""
+"""Tests for the faults, which act on fake roles here."""

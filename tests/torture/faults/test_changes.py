@@ -1,4 +1,4 @@
-"""Roles that come back other than they went."""
+"""Tests for the faults that restart a role with a different configuration."""
 
 from pathlib import Path
 from random import Random
@@ -10,7 +10,7 @@ from bulletin.torture.faults.changes import Clock, Forget, Move
 from tests.torture.roles import Role
 
 
-class ChangesTests(SynchronousTestCase):
+class ReconfigurationTests(SynchronousTestCase):
     def setUp(self):
         self.folder = Path(self.mktemp())
         (self.folder / "reference").mkdir(parents=True)
@@ -21,39 +21,39 @@ class ChangesTests(SynchronousTestCase):
         board = SimpleNamespace(
             servers=[self.server], reference=self.reference, base=10_000, folder=self.folder
         )
-        self.scene = SimpleNamespace(board=board, held=set(), say=lambda _: None, copy=lambda _: None)
+        self.context = SimpleNamespace(board=board, held=set(), log_event=lambda _: None, copy=lambda _: None)
 
-    def over(self, kind, role, seed=1):
-        fault = kind(self.scene, Random(seed), (role,))
+    def inject_and_undo(self, kind, role, seed=1):
+        fault = kind(self.context, Random(seed), (role,))
         fault.begin()
-        self.assertEqual((role.alive, self.scene.held), (False, {role.name}))
+        self.assertEqual((role.alive, self.context.held), (False, {role.name}))
         fault.end()
-        self.assertEqual((role.alive, self.scene.held), (True, set()))
-        self.assertTrue(fault.over())
+        self.assertEqual((role.alive, self.context.held), (True, set()))
+        self.assertTrue(fault.has_recovered())
 
-    def listens(self):
+    def listen_address(self):
         return self.server.command[2]
 
-    def test_a_server_moves_to_its_other_port_and_back(self):
-        self.over(Move, self.server)
-        self.assertEqual(self.listens(), "tcp://127.0.0.1:10013")
-        self.over(Move, self.server)
-        self.assertEqual(self.listens(), "tcp://127.0.0.1:10006")
+    def test_server_moves_to_its_other_port_and_back(self):
+        self.inject_and_undo(Move, self.server)
+        self.assertEqual(self.listen_address(), "tcp://127.0.0.1:10013")
+        self.inject_and_undo(Move, self.server)
+        self.assertEqual(self.listen_address(), "tcp://127.0.0.1:10006")
 
-    def test_a_server_gets_another_clock_each_time(self):
+    def test_server_gets_a_new_clock_offset_and_drift_each_time(self):
         before = list(self.server.command)
         seen = set()
         for seed in range(10):
-            self.over(Clock, self.server, seed)
+            self.inject_and_undo(Clock, self.server, seed)
             self.assertEqual(self.server.command[:5], before)
             self.assertEqual(self.server.command[5::2], ["--clock-offset", "--clock-drift"])
             seen.add(tuple(self.server.command[6::2]))
         self.assertGreater(len(seen), 3)
 
-    def test_the_reference_forgets(self):
+    def test_reference_restarts_without_its_data_directory(self):
         self.assertEqual(
-            Forget.pick(self.scene, Random(1), [self.reference, self.server], 0), (self.reference,)
+            Forget.pick(self.context, Random(1), [self.reference, self.server], 0), (self.reference,)
         )
-        self.assertIsNone(Forget.pick(self.scene, Random(1), [self.server], 1))
-        self.over(Forget, self.reference)
+        self.assertIsNone(Forget.pick(self.context, Random(1), [self.server], 1))
+        self.inject_and_undo(Forget, self.reference)
         self.assertFalse((self.folder / "reference").exists())

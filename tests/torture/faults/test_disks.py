@@ -1,4 +1,4 @@
-"""A server on a full disk has to say so, also one that is started on it."""
+"""Tests for the faults that fill a disk or make fsync fail."""
 
 from pathlib import Path
 from random import Random
@@ -7,7 +7,7 @@ from types import SimpleNamespace
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.faults import disks
-from bulletin.torture.faults.disks import Full, SyncFails, says_full
+from bulletin.torture.faults.disks import Full, SyncFails, reports_full_disk
 from bulletin.torture.waiting import InVainError
 from tests.torture.roles import Role
 
@@ -19,67 +19,69 @@ class FullTests(SynchronousTestCase):
         folder = Path(self.mktemp())
         folder.mkdir()
         self.server = Role("server1", folder)
-        self.orders = folder / "orders"
-        self.scene = SimpleNamespace(
-            abilities=SimpleNamespace(mounts="no right", disk_orders=None),
-            orders=lambda server: self.orders,
-            broken=[],
-            may_end={},
-            say=lambda line: None,
+        self.control_file = folder / "orders"
+        self.context = SimpleNamespace(
+            capabilities=SimpleNamespace(mounts="no right", disk_faults=None),
+            control_file=lambda server: self.control_file,
+            violations=[],
+            allowed_exits={},
+            log_event=lambda line: None,
         )
         self.waited = []
         self.patch(disks, "until", self.until)
 
-    def until(self, condition, what, patience):
-        self.waited.append(patience)
+    def until(self, condition, what, timeout):
+        self.waited.append(timeout)
         if not condition():
             raise InVainError(what)
 
-    def struck(self, *, anew):
-        fault = Full(self.scene, Random(1), (self.server,))
-        fault._anew = anew
+    def inject(self, *, restarts):
+        fault = Full(self.context, Random(1), (self.server,))
+        fault._restarts = restarts
         fault.begin()
-        self.assertEqual(self.orders.read_text(), "enospc")
-        self.server.ready, self.server.says = False, FULL
+        self.assertEqual(self.control_file.read_text(), "enospc")
+        self.server.ready, self.server.status_text = False, FULL
         return fault
 
-    def test_it_is_started_again_before_there_is_room_or_not(self):
-        for anew in (False, True):
-            server, fault = self.server, self.struck(anew=anew)
+    def test_server_is_restarted_on_its_full_disk_only_if_drawn(self):
+        for restarts in (False, True):
+            server, fault = self.server, self.inject(restarts=restarts)
             server.start = lambda server=server: setattr(server, "alive", True)
             fault.end()
-            self.assertEqual((self.orders.read_text(), self.scene.broken), ("ok", []))
-            self.assertEqual(len(self.waited), anew)
+            self.assertEqual((self.control_file.read_text(), self.context.violations), ("ok", []))
+            self.assertEqual(len(self.waited), restarts)
 
-    def test_one_that_takes_part_on_a_full_disk(self):
-        self.struck(anew=True).end()  # a role is ready once it is started
-        self.assertEqual(self.scene.broken, ["server1, started on a full disk, does not say so: 200 Ready."])
+    def test_server_that_becomes_ready_on_a_full_disk_is_a_violation(self):
+        self.inject(restarts=True).end()  # a role is ready once it is started
+        self.assertEqual(
+            self.context.violations, ["server1 started on a full disk but does not report it: 200 Ready."]
+        )
 
-    def test_one_that_has_not_noticed_is_left_alone(self):
-        fault = self.struck(anew=True)
+    def test_server_that_has_not_noticed_its_full_disk_is_not_restarted(self):
+        fault = self.inject(restarts=True)
         self.server.ready = True
-        self.assertFalse(says_full(self.server))
+        self.assertFalse(reports_full_disk(self.server))
         fault.end()
-        self.assertEqual((self.server.starts, self.scene.broken), (0, []))
+        self.assertEqual((self.server.starts, self.context.violations), (0, []))
 
-    def test_a_majority_is_full_by_word_also_where_file_systems_can_be_filled(self):
-        """On a full file system a server may go on within its files: nothing could be demanded of it."""
-        self.scene.abilities.mounts = None
-        fault = disks.FullMajority(self.scene, Random(1), (self.server,))
+    def test_full_majority_uses_the_library_even_if_mounts_are_available(self):
+        """On a really full file system, a server may keep writing inside its existing files."""
+        self.context.capabilities.mounts = None
+        fault = disks.FullMajority(self.context, Random(1), (self.server,))
         Full.begin(fault)
-        self.assertEqual(self.orders.read_text(), "enospc")
+        self.assertEqual(self.control_file.read_text(), "enospc")
         fault.end()
-        self.assertEqual(self.orders.read_text(), "ok")
+        self.assertEqual(self.control_file.read_text(), "ok")
 
-    def test_some_are_started_again(self):
-        drawn = {Full(self.scene, Random(seed), (self.server,))._anew for seed in range(20)}
+    def test_only_single_server_faults_restart_on_a_full_disk(self):
+        drawn = {Full(self.context, Random(seed), (self.server,))._restarts for seed in range(20)}
         self.assertEqual(drawn, {False, True})
-        majority = {disks.FullMajority(self.scene, Random(seed), ())._anew for seed in range(20)}
+        majority = {disks.FullMajority(self.context, Random(seed), ())._restarts for seed in range(20)}
         self.assertEqual(majority, {False})
 
 
-class Writing(Role):
-    """A server that counts its writes."""
+class WritingRole(Role):
+    """A fake server that reports a write counter in its metrics."""
 
     process, writes = "the first", 7
 
@@ -90,28 +92,32 @@ class Writing(Role):
 
 class SyncFailsTests(SynchronousTestCase):
     def setUp(self):
-        self.patch(disks, "UNDER_WAY_SECONDS", 0.0)
+        self.patch(disks, "FSYNC_IN_FLIGHT_SECONDS", 0.0)
         folder = Path(self.mktemp())
         folder.mkdir()
-        self.server = Writing("server1", folder)
-        self.scene = SimpleNamespace(orders=lambda server: folder / "orders", broken=[], may_end={})
-        self.fault = SyncFails(self.scene, Random(1), (self.server,))
+        self.server = WritingRole("server1", folder)
+        self.context = SimpleNamespace(
+            control_file=lambda server: folder / "orders", violations=[], allowed_exits={}
+        )
+        self.fault = SyncFails(self.context, Random(1), (self.server,))
         self.fault.begin()
-        self.assertEqual(self.scene.may_end, {"server1": disks.SYNC_FAILED})
+        self.assertEqual(self.context.allowed_exits, {"server1": disks.SYNC_FAILED})
 
-    def after(self):
+    def violations_after_recovery(self):
         self.fault.end()
-        self.assertTrue(self.fault.over())
-        self.assertEqual(self.scene.may_end, {})
-        return self.scene.broken
+        self.assertTrue(self.fault.has_recovered())
+        self.assertEqual(self.context.allowed_exits, {})
+        return self.context.violations
 
-    def test_one_that_went_on_writing(self):
+    def test_server_that_keeps_writing_after_a_failed_fsync_is_a_violation(self):
         self.server.writes += 1
-        self.assertEqual(self.after(), ["server1 went on although its syncs failed"])
+        self.assertEqual(
+            self.violations_after_recovery(), ["server1 kept running although its fsync calls failed"]
+        )
 
-    def test_one_that_had_nothing_to_write(self):
-        self.assertEqual(self.after(), [])
+    def test_idle_server_may_survive_a_failing_fsync(self):
+        self.assertEqual(self.violations_after_recovery(), [])
 
-    def test_one_that_was_started_again(self):
+    def test_writes_after_a_restart_are_no_violation(self):
         self.server.process, self.server.writes = "the second", 20
-        self.assertEqual(self.after(), [])
+        self.assertEqual(self.violations_after_recovery(), [])
