@@ -63,7 +63,7 @@ from bulletin.core.wire.requests import (
     Upload,
     Write,
 )
-from bulletin.linearizability.accounts import Accounts, Requester, auth_method_of
+from bulletin.linearizability.account_model import Accounts, Requester, auth_method_of
 
 
 @attrs.frozen

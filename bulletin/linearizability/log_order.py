@@ -44,7 +44,7 @@ from bulletin.core.wire.requests import (
     Write,
 )
 from bulletin.linearizability import anomaly
-from bulletin.linearizability.accounts import auth_method_of
+from bulletin.linearizability.account_model import auth_method_of
 from bulletin.linearizability.anomaly import Anomaly, worst_first
 from bulletin.linearizability.board_model import (
     BoardModel,

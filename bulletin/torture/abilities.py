@@ -16,7 +16,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.torture import interruption, lag
+from bulletin.torture import signal_forwarding, slow_link
 
 NAMESPACE_VARIABLE: Final = "TORTURE_INSIDE"
 """The environment variable that is empty inside the namespaces, or says why they are unavailable."""
@@ -79,14 +79,14 @@ def enter_namespaces(arguments: Sequence[str]) -> int | None:
     """
     if NAMESPACE_VARIABLE in os.environ:
         if not os.environ[NAMESPACE_VARIABLE]:
-            interruption.watch_parent()
+            signal_forwarding.watch_parent()
         return None
     unshare = _unshare_command()
     if isinstance(unshare, str):
         os.environ[NAMESPACE_VARIABLE] = unshare
         return None
     command = [*unshare, "--", sys.executable, "-m", "bulletin.torture", *arguments]
-    return interruption.run(command, os.environ | {NAMESPACE_VARIABLE: ""})
+    return signal_forwarding.run(command, os.environ | {NAMESPACE_VARIABLE: ""})
 
 
 def detect_capabilities() -> Capabilities:
@@ -102,9 +102,9 @@ def detect_capabilities() -> Capabilities:
 
 def _probe_tun() -> str | None:
     try:
-        os.close(lag.open_device("probe"))
+        os.close(slow_link.open_device("probe"))
     except OSError as error:
-        return f"{lag.DEVICE} cannot be used ({error.strerror})"
+        return f"{slow_link.DEVICE} cannot be used ({error.strerror})"
     return None
 
 

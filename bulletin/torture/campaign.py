@@ -12,21 +12,21 @@ import attrs
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.linearizability.streams import StoredPost
-from bulletin.torture import registrar, verdict
+from bulletin.torture import final_checks, registrar
 from bulletin.torture.abilities import Capabilities, compile_library, mount, unmount
 from bulletin.torture.cluster import Board, NotReadyError
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.faults import KINDS
-from bulletin.torture.faults.changes import CLOCK_DRIFTS_PPM, CLOCK_OFFSETS_SECONDS, set_option
-from bulletin.torture.faults.fault import FaultContext, copy_directory
+from bulletin.torture.faults.base import FaultContext, copy_directory
 from bulletin.torture.faults.processes import SHORT_RETAIN_SECONDS
+from bulletin.torture.faults.reconfiguration import CLOCK_DRIFTS_PPM, CLOCK_OFFSETS_SECONDS, set_option
+from bulletin.torture.final_checks import Spans
 from bulletin.torture.load import JOIN_TIMEOUT_SECONDS, Load, LoadError
 from bulletin.torture.machine_lag import StallDetector
 from bulletin.torture.nemesis import Nemesis
 from bulletin.torture.network import Network
 from bulletin.torture.reader import UnreadableError, read_full_listing, whole_history
-from bulletin.torture.record import Recording
-from bulletin.torture.verdict import Spans
+from bulletin.torture.recording import Recording
 from bulletin.torture.waiting import InVainError, until
 from bulletin.torture.watch import Monitor, check_logs
 
@@ -202,12 +202,12 @@ class Campaign:
         violations += [*record.crashes, *record.resets, *self._unexplained(record)]
         if stored:
             anomalies = [
-                *verdict.check_histories(record, stored),
-                *verdict.check_listings(record, self._names),
+                *final_checks.check_histories(record, stored),
+                *final_checks.check_listings(record, self._names),
             ]
-            disks = verdict.check_disks(self.board, record.receipts, record.changes)
+            disks = final_checks.check_disks(self.board, record.receipts, record.changes)
             self._disks_read = disks.read
-            violations += [*map(str, anomalies), *verdict.check_pages(record, stored), *disks.violations]
+            violations += [*map(str, anomalies), *final_checks.check_pages(record, stored), *disks.violations]
             if disks.posts != len(stored):
                 violations.append(
                     f"the history has {len(stored)} posts, but the first server's disk has {disks.posts}"
@@ -222,8 +222,8 @@ class Campaign:
         nemesis, stall_detector, started = self.nemesis, self.stall_detector, self._started
         excused = Spans([*nemesis.excused, *stall_detector.late])
         delayed = Spans([*nemesis.delayed, *stall_detector.late])
-        errors = verdict.unexcused_errors(record.failures, excused)
-        late = verdict.unexcused_delays(
+        errors = final_checks.unexcused_errors(record.failures, excused)
+        late = final_checks.unexcused_delays(
             [*record.late, *self.context.late], excused, delayed, stall_detector.lost
         )
         return [

@@ -16,8 +16,8 @@ from bulletin.torture.abilities import detect_capabilities, enter_namespaces, ha
 from bulletin.torture.campaign import Campaign, Outcome, Plan
 from bulletin.torture.etcd import WITHOUT, installed
 from bulletin.torture.faults import KINDS
-from bulletin.torture.faults.changes import SERVERS_MAX
-from bulletin.torture.faults.fault import Conditions
+from bulletin.torture.faults.base import Conditions
+from bulletin.torture.faults.reconfiguration import SERVERS_MAX
 
 PROGRAM: Final = "python -m bulletin.torture"
 

@@ -12,12 +12,12 @@ from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import registrar
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import WorkloadClient
 from bulletin.torture.cluster import Board
-from bulletin.torture.follower import Subscriber
 from bulletin.torture.reader import HistoryReader
-from bulletin.torture.record import Recording
+from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import NameOperations, Registrar
+from bulletin.torture.subscriber import Subscriber
+from bulletin.torture.workload_client import WorkloadClient
 from bulletin.torture.writer import Writer
 
 CHANNELS: Final = ("geral", "noticias", "avisos")

@@ -15,7 +15,7 @@ from typing import Final
 import attrs
 
 from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.faults.fault import Fault, FaultContext
+from bulletin.torture.faults.base import Fault, FaultContext
 
 RECOVERY_TIMEOUT_SECONDS: Final = 90.0
 """How long the cluster may take to recover from a fault on a busy machine."""

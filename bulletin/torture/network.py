@@ -15,7 +15,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.torture import lag
+from bulletin.torture import slow_link
 from bulletin.torture.waiting import until
 
 NETWORK: Final = "10.99"
@@ -139,11 +139,11 @@ class Network:
         restored = self._cuts.remove(links)
         ip(*(f"rule delete {self._selector(link)} blackhole priority {CUT_PRIORITY}" for link in restored))
 
-    def slow(self, links: Sequence[tuple[str, str]], quality: lag.Quality) -> SlowRoute:
+    def slow(self, links: Sequence[tuple[str, str]], quality: slow_link.Quality) -> SlowRoute:
         """Make links slow and unreliable."""
         self._tables += 1
         device = f"slow{self._tables}"
-        process = lag.start(device, quality)
+        process = slow_link.start(device, quality)
         slow = SlowRoute(device, self._tables, list(links), process)
         until(lambda: device in devices(), f"the device {device}")
         ip(

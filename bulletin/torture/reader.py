@@ -8,9 +8,9 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost, StreamRead
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import CallResult, WorkloadClient
-from bulletin.torture.record import Recording
+from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import NameOperations
+from bulletin.torture.workload_client import CallResult, WorkloadClient
 from bulletin.torture.writer import text_digest, text_of, version_of
 
 OLDER_SHARE: Final = 0.3

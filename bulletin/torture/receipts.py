@@ -12,7 +12,7 @@ from bulletin.core.board.commands import Scope
 from bulletin.core.board.dedup import operation_key
 from bulletin.core.log.interface import index_of
 from bulletin.torture.disk_check import DiskContents
-from bulletin.torture.record import Receipt
+from bulletin.torture.recording import Receipt
 
 
 def check_term_order(receipts: Iterable[Receipt]) -> list[str]:

@@ -8,8 +8,8 @@ import attrs
 from bulletin.core.board.outcome import StreamKind
 from bulletin.linearizability.names import Listing, Observation, Registration
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import WorkloadClient
-from bulletin.torture.record import Recording
+from bulletin.torture.recording import Recording
+from bulletin.torture.workload_client import WorkloadClient
 
 NAMES_MAX: Final = 500
 """The number of user names, and of channel names, that registrars cycle through."""

@@ -8,8 +8,8 @@ from typing import Any, Final
 
 from bulletin.linearizability.streams import PostCall
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.client import WorkloadClient
-from bulletin.torture.record import Change, Receipt, Recording
+from bulletin.torture.recording import Change, Receipt, Recording
+from bulletin.torture.workload_client import WorkloadClient
 
 PRIVATE_SHARE: Final = 0.15
 """The share of a writer's posts that are private messages."""

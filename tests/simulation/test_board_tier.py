@@ -4,7 +4,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.options import BoardOptions
-from tests.simulation.seeds import make_seed_test, regressions
+from tests.simulation.seed_tests import make_seed_test, regressions
 
 SEEDS = range(4)
 

@@ -6,7 +6,7 @@ from bulletin.simulation.log_tier.cluster import LogCluster
 from bulletin.simulation.log_tier.liveness import check_recovery
 from bulletin.simulation.log_tier.options import LogOptions
 from bulletin.simulation.log_tier.server import RaftServer
-from tests.simulation.seeds import make_seed_test, regressions
+from tests.simulation.seed_tests import make_seed_test, regressions
 
 SEEDS = range(16)
 

@@ -14,8 +14,8 @@ from bulletin.core.board.outcome import SettingRow, StreamKind
 from bulletin.core.log.interface import encode_batch, index_of
 from bulletin.core.store.records import encode_setting, setting_key
 from bulletin.torture.disk_check import differences, read_disk
-from bulletin.torture.record import Change, Receipt
-from bulletin.torture.verdict import DiskReport, check_disks
+from bulletin.torture.final_checks import DiskReport, check_disks
+from bulletin.torture.recording import Change, Receipt
 from tests.core.board.scripts import create, publish
 from tests.storage.stores import SqliteHarness
 

@@ -7,9 +7,9 @@ from types import SimpleNamespace
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.faults.fault import Fault
+from bulletin.torture.faults.base import Fault
 from bulletin.torture.nemesis import RECOVERY_TIMEOUT_SECONDS, Nemesis
-from tests.torture.roles import Role
+from tests.torture.fake_role import FakeRole
 
 
 class MinorityFault(Fault):
@@ -54,8 +54,8 @@ class NemesisTests(SynchronousTestCase):
     def setUp(self):
         folder = Path(self.mktemp())
         folder.mkdir()
-        self.servers = [Role(f"server{number}", folder) for number in range(1, 6)]
-        roles = [*self.servers, Role("broker", folder)]
+        self.servers = [FakeRole(f"server{number}", folder) for number in range(1, 6)]
+        roles = [*self.servers, FakeRole("broker", folder)]
         board = SimpleNamespace(servers=self.servers, roles=roles, leader=lambda: self.servers[0])
         self.log_lines = []
         self.context = SimpleNamespace(

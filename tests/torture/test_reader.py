@@ -15,10 +15,10 @@ from bulletin.torture.reader import (
     read_full_listing,
     whole_history,
 )
-from bulletin.torture.record import Change, Recording
+from bulletin.torture.recording import Change, Recording
 from bulletin.torture.registrar import USERS
 from bulletin.torture.writer import text_digest, text_of
-from tests.torture.callers import FakeCaller
+from tests.torture.fake_caller import FakeCaller
 
 NEWEST_DRAW = reader.OLDER_SHARE
 """A random value for which the reader fetches the newest page."""

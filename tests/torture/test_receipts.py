@@ -9,7 +9,7 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.log.interface import position_of
 from bulletin.torture.disk_check import DiskContents, DiskPost
 from bulletin.torture.receipts import check_term_order, mismatched_receipts
-from bulletin.torture.record import Receipt
+from bulletin.torture.recording import Receipt
 
 
 def receipt(seq, index, term):

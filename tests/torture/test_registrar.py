@@ -4,9 +4,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.linearizability.names import Listing
-from bulletin.torture.record import Recording
+from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import CHANNELS, NAMES_MAX, USERS, Registrar
-from tests.torture.callers import FakeCaller, refused
+from tests.torture.fake_caller import FakeCaller, refused
 
 
 class RegistrarTests(SynchronousTestCase):

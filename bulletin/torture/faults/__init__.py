@@ -19,8 +19,8 @@ may be late.
 
 from typing import Final
 
-from bulletin.torture.faults import changes, disks, etcd, links, processes, strangers
-from bulletin.torture.faults.fault import Fault
+from bulletin.torture.faults import abusive_clients, disks, etcd, partitions, processes, reconfiguration
+from bulletin.torture.faults.base import Fault
 
 KINDS: Final[dict[str, type[Fault]]] = {
     kind.kind: kind
@@ -35,21 +35,21 @@ KINDS: Final[dict[str, type[Fault]]] = {
         processes.Majority,
         processes.Restarts,
         processes.Behind,
-        links.Isolate,
-        links.Halves,
-        links.OneWay,
-        links.Partial,
-        links.Edges,
-        links.SlowLinks,
+        partitions.Isolate,
+        partitions.Halves,
+        partitions.OneWay,
+        partitions.Partial,
+        partitions.Edges,
+        partitions.SlowLinks,
         disks.Stall,
         disks.SyncFails,
         disks.Full,
         disks.FullMajority,
-        changes.Clock,
-        changes.Move,
-        changes.Forget,
-        strangers.SlowReader,
-        strangers.Flood,
+        reconfiguration.Clock,
+        reconfiguration.Move,
+        reconfiguration.Forget,
+        abusive_clients.SlowReader,
+        abusive_clients.Flood,
         etcd.KillMember,
         etcd.PauseLeader,
         etcd.CutOff,

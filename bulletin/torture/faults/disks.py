@@ -9,7 +9,7 @@ from typing import Final
 
 from bulletin.core.limits import MIB
 from bulletin.torture.cluster import RoleProcess, values_of
-from bulletin.torture.faults.fault import READY, Conditions, Fault, FaultContext
+from bulletin.torture.faults.base import READY, Conditions, Fault, FaultContext
 from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 from bulletin.torture.faults.processes import majority_of
 from bulletin.torture.waiting import InVainError, until

@@ -8,8 +8,8 @@ from typing import ClassVar, Final
 from bulletin.simulation.network_faults import both_ways
 from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.etcd import EtcdMember
-from bulletin.torture.faults.fault import READY, Fault, FaultContext
-from bulletin.torture.faults.links import Cut
+from bulletin.torture.faults.base import READY, Fault, FaultContext
+from bulletin.torture.faults.partitions import Cut
 from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 from bulletin.torture.faults.processes import Kill, Pause
 

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 
 from bulletin.core.server.server import TRIM_SECONDS
 from bulletin.torture.cluster import STOP_SECONDS, RoleProcess
-from bulletin.torture.faults.fault import Fault, FaultContext
+from bulletin.torture.faults.base import Fault, FaultContext
 from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 
 KILL_DELAY_SECONDS: Final = (0.2, 1.5)

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.torture.faults import disks
 from bulletin.torture.faults.disks import Full, SyncFails, reports_full_disk
 from bulletin.torture.waiting import InVainError
-from tests.torture.roles import Role
+from tests.torture.fake_role import FakeRole
 
 FULL = "The disk is full: free 18 MiB there."
 
@@ -18,7 +18,7 @@ class FullTests(SynchronousTestCase):
     def setUp(self):
         folder = Path(self.mktemp())
         folder.mkdir()
-        self.server = Role("server1", folder)
+        self.server = FakeRole("server1", folder)
         self.control_file = folder / "orders"
         self.context = SimpleNamespace(
             capabilities=SimpleNamespace(mounts="no right", disk_faults=None),
@@ -80,7 +80,7 @@ class FullTests(SynchronousTestCase):
         self.assertEqual(majority, {False})
 
 
-class WritingRole(Role):
+class WritingRole(FakeRole):
     """A fake server that reports a write counter in its metrics."""
 
     process, writes = "the first", 7

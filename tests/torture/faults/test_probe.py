@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.faults import probe
 from bulletin.torture.faults.probe import Probe
-from bulletin.torture.record import UNANSWERED, LateCall
+from bulletin.torture.recording import UNANSWERED, LateCall
 
 REFUSED = {"status": "erro", "erro": "sem_lider", "definitivo": True}
 

@@ -8,7 +8,7 @@ import zmq
 from bulletin.torture import flood
 from bulletin.torture.calls import reconnecting_socket
 from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.faults.fault import Fault, FaultContext
+from bulletin.torture.faults.base import Fault, FaultContext
 
 
 class SlowReader(Fault):

@@ -9,7 +9,7 @@ from typing import Any
 import attrs
 
 from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.record import UNANSWERED, Failure, Recording
+from bulletin.torture.recording import UNANSWERED, Failure, Recording
 
 
 @attrs.frozen

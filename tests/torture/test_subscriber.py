@@ -6,10 +6,10 @@ import msgpack
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture import follower
-from bulletin.torture.follower import Subscriber
+from bulletin.torture import subscriber as subscriber_module
 from bulletin.torture.reader import channels
-from bulletin.torture.record import Recording
+from bulletin.torture.recording import Recording
+from bulletin.torture.subscriber import Subscriber
 from bulletin.torture.waiting import until
 
 BROKER, PROXY = "inproc://broker", "inproc://proxy"
@@ -104,8 +104,8 @@ class SubscriberTests(SynchronousTestCase):
         self.assertEqual((subscriber.sessions, subscriber.healed), (1, 700))
 
     def test_reconnecting_subscriber_gets_every_post_exactly_once(self):
-        self.patch(follower, "SESSION_SECONDS", (0.1, 0.2))
-        self.patch(follower, "AWAY_SECONDS", (0.0, 0.05))
+        self.patch(subscriber_module, "SESSION_SECONDS", (0.1, 0.2))
+        self.patch(subscriber_module, "AWAY_SECONDS", (0.0, 0.05))
         subscriber = self.follow(reconnects=True)
         for posts in range(750, 1000, 50):
             sessions = subscriber.sessions

@@ -8,10 +8,10 @@ from bulletin.core.board.outcome import StreamKind
 from bulletin.linearizability.anomaly import Kind
 from bulletin.linearizability.names import Listing, Observation, Registration
 from bulletin.linearizability.streams import PostCall, StoredPost
-from bulletin.torture import verdict
+from bulletin.torture import final_checks
+from bulletin.torture.final_checks import Spans, check_listings, unexcused_delays, unexcused_errors
 from bulletin.torture.flood import USER
-from bulletin.torture.record import UNANSWERED, Failure, LateCall, Recording
-from bulletin.torture.verdict import Spans, check_listings, unexcused_delays, unexcused_errors
+from bulletin.torture.recording import UNANSWERED, Failure, LateCall, Recording
 
 
 def failure(code, invoked=10.0, returned=12.0):
@@ -87,9 +87,9 @@ class HistoriesTests(SynchronousTestCase):
         record.posts.append(PostCall("geral", "a", 1.0, 2.0, 1))
         stored = [StoredPost("geral", 1, "a", 3, 1.0)]
         record.shown["f0"]["geral"].append((1, "a"))
-        self.assertEqual(verdict.check_histories(record, stored), [])
+        self.assertEqual(final_checks.check_histories(record, stored), [])
         record.shown["f1"]["geral"].clear()
-        (found,) = verdict.check_histories(record, stored)
+        (found,) = final_checks.check_histories(record, stored)
         self.assertEqual((found.kind, "f1" in found.what), (Kind.UNOBSERVED, True))
 
 
@@ -98,12 +98,12 @@ class PagesTests(SynchronousTestCase):
         record = Recording()
         record.ids |= {("geral", 1): "a", ("geral", 2): "b"}
         stored = [StoredPost("geral", seq, id_, 3, 1.0) for seq, id_ in ((1, "a"), (2, "b"), (3, "c"))]
-        self.assertEqual(verdict.check_pages(record, stored), [])
+        self.assertEqual(final_checks.check_pages(record, stored), [])
         record.ids["geral", 2] = "x"
         record.ids["geral", 9] = "y"
         record.report_wrong_content("a page of geral has gaps")
         self.assertEqual(
-            verdict.check_pages(record, stored),
+            final_checks.check_pages(record, stored),
             [
                 "a page of geral has gaps",
                 "geral 2 was x, and is b at the end",

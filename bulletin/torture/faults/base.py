@@ -13,7 +13,7 @@ from bulletin.monitoring.control_socket import SOCKET
 from bulletin.torture.abilities import Capabilities
 from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.network import Network
-from bulletin.torture.record import LateCall
+from bulletin.torture.recording import LateCall
 
 READY = 200
 """The HTTP status of ``/readyz`` when a role is ready."""

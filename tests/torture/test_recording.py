@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.record import CONTENT_VIOLATIONS_MAX, Recording
+from bulletin.torture.recording import CONTENT_VIOLATIONS_MAX, Recording
 
 
 class RecordTests(SynchronousTestCase):

@@ -4,9 +4,9 @@ from random import Random
 
 from bulletin.simulation.network_faults import both_ways
 from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.faults.fault import Conditions, Fault, FaultContext
-from bulletin.torture.lag import Quality
+from bulletin.torture.faults.base import Conditions, Fault, FaultContext
 from bulletin.torture.network import Network, SlowRoute
+from bulletin.torture.slow_link import Quality
 
 Link = tuple[str, str]
 """The role names of a sender and a receiver."""

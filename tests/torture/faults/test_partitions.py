@@ -7,8 +7,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.abilities import Capabilities
 from bulletin.torture.faults import KINDS
-from bulletin.torture.faults.fault import Conditions
-from bulletin.torture.faults.links import Edges, Halves, Isolate, OneWay, Partial
+from bulletin.torture.faults.base import Conditions
+from bulletin.torture.faults.partitions import Edges, Halves, Isolate, OneWay, Partial
 
 
 class FakeNetwork:

@@ -5,9 +5,9 @@ from unittest import mock
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture import client
-from bulletin.torture.client import WorkloadClient
-from bulletin.torture.record import UNANSWERED, LateCall, Recording
+from bulletin.torture import workload_client
+from bulletin.torture.recording import UNANSWERED, LateCall, Recording
+from bulletin.torture.workload_client import WorkloadClient
 
 
 class SlowCaller:
@@ -30,7 +30,7 @@ class Idle(WorkloadClient):
 class LateTests(SynchronousTestCase):
     def late(self, resend_after, *calls):
         clock, record = Clock(), Recording()
-        with mock.patch.object(client, "monotonic", clock.seconds):
+        with mock.patch.object(workload_client, "monotonic", clock.seconds):
             one = Idle(record, SlowCaller(clock, resend_after, *calls), "w0")
             for number, _ in enumerate(calls):
                 one.call(f"w0-{number}", "publicar mensagem", {}, 8.0)

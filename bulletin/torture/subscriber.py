@@ -14,7 +14,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
 from bulletin.torture.calls import reconnecting_socket
-from bulletin.torture.record import Recording
+from bulletin.torture.recording import Recording
 
 CALL_TIMEOUT_SECONDS: Final = 5.0
 """The timeout for one history page, after which the reader retries."""

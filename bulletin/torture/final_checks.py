@@ -22,7 +22,7 @@ from bulletin.torture import flood
 from bulletin.torture.cluster import Board
 from bulletin.torture.disk_check import DiskContents, Place, differences, read_disk
 from bulletin.torture.receipts import check_term_order, mismatched_receipts
-from bulletin.torture.record import (
+from bulletin.torture.recording import (
     REPLY_DEADLINE_SECONDS,
     UNANSWERED,
     Change,

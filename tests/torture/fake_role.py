@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 
-class Role:
+class FakeRole:
     """A fake process whose state the test controls."""
 
     def __init__(self, name, folder):

@@ -13,9 +13,9 @@ EXIT_TIMEOUT_SECONDS = 120.0
 
 CAMPAIGN = """
 import os, signal, sys, time
-from bulletin.torture import interruption
+from bulletin.torture import signal_forwarding
 try:
-    interruption.watch_parent()
+    signal_forwarding.watch_parent()
     print("up", flush=True)
     while True:  # as a campaign does, until it is told to end
         time.sleep(0.1)
@@ -27,8 +27,8 @@ except KeyboardInterrupt:
 
 COMMAND = f"""
 import os, sys
-from bulletin.torture import interruption
-sys.exit(interruption.run([sys.executable, "-c", {CAMPAIGN!r}], os.environ))
+from bulletin.torture import signal_forwarding
+sys.exit(signal_forwarding.run([sys.executable, "-c", {CAMPAIGN!r}], os.environ))
 """
 
 

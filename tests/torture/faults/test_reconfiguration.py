@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.faults.changes import Clock, Forget, Move
-from tests.torture.roles import Role
+from bulletin.torture.faults.reconfiguration import Clock, Forget, Move
+from tests.torture.fake_role import FakeRole
 
 
 class ReconfigurationTests(SynchronousTestCase):
@@ -15,9 +15,9 @@ class ReconfigurationTests(SynchronousTestCase):
         self.folder = Path(self.mktemp())
         (self.folder / "reference").mkdir(parents=True)
         (self.folder / "reference" / "ranks").write_bytes(b"all that it knew")
-        self.server = Role("server1", self.folder)
+        self.server = FakeRole("server1", self.folder)
         self.server.command = ["twistd", "--listen", "tcp://127.0.0.1:10006", "--expect", "3"]
-        self.reference = Role("reference", self.folder)
+        self.reference = FakeRole("reference", self.folder)
         board = SimpleNamespace(
             servers=[self.server], reference=self.reference, base=10_000, folder=self.folder
         )

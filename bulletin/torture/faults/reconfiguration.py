@@ -5,7 +5,7 @@ from random import Random
 from typing import Final
 
 from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.faults.fault import FaultContext
+from bulletin.torture.faults.base import FaultContext
 from bulletin.torture.faults.processes import Kill
 
 CLOCK_OFFSETS_SECONDS: Final = (-3600.0, -5.0, -0.2, 0.0, 0.2, 5.0, 3600.0)
