@@ -6,10 +6,10 @@ from typing import Any, Final, Protocol
 import attrs
 
 from bulletin.simulation.board_tier import options as board_options
-from bulletin.simulation.board_tier.cluster import BoardCluster
+from bulletin.simulation.board_tier.run import BoardRun
 from bulletin.simulation.fault_scheduler import RunOptions
 from bulletin.simulation.log_tier import options as log_options
-from bulletin.simulation.log_tier.cluster import LogCluster
+from bulletin.simulation.log_tier.run import LogRun
 from bulletin.simulation.run import Run
 
 
@@ -44,7 +44,7 @@ LOG_TIER: Final = Tier(
     "log",
     "the replicated log and its disks",
     log_options.LogOptions.draw,
-    LogCluster,
+    LogRun,
     log_options.KINDS,
     log_options.REQUIRED_EVENTS,
 )
@@ -52,7 +52,7 @@ BOARD_TIER: Final = Tier(
     "board",
     "all roles with clients",
     board_options.BoardOptions.draw,
-    BoardCluster,
+    BoardRun,
     board_options.KINDS,
     board_options.REQUIRED_EVENTS,
 )

@@ -2,8 +2,8 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.options import BoardOptions
+from bulletin.simulation.board_tier.run import BoardRun
 from tests.simulation.seed_tests import make_seed_test, regressions
 
 SEEDS = range(4)
@@ -15,6 +15,6 @@ class SeedTests(SynchronousTestCase):
 
 for _seed, _why in [*((seed, "") for seed in SEEDS), *regressions("board")]:
     _test = make_seed_test(
-        BoardCluster, _seed, BoardOptions.draw(_seed), lambda board: board.counts["reads"], _why
+        BoardRun, _seed, BoardOptions.draw(_seed), lambda board: board.counts["reads"], _why
     )
     setattr(SeedTests, f"test_invariants_hold_for_seed_{_seed}", _test)

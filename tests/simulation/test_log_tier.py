@@ -2,9 +2,9 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.simulation.log_tier.cluster import LogCluster
 from bulletin.simulation.log_tier.liveness import check_recovery
 from bulletin.simulation.log_tier.options import LogOptions
+from bulletin.simulation.log_tier.run import LogRun
 from bulletin.simulation.log_tier.server import RaftServer
 from tests.simulation.seed_tests import make_seed_test, regressions
 
@@ -17,33 +17,33 @@ class SeedTests(SynchronousTestCase):
 
 for _seed, _why in [*((seed, "") for seed in SEEDS), *regressions("log")]:
     _test = make_seed_test(
-        LogCluster, _seed, LogOptions.draw(_seed), lambda cluster: len(cluster.acknowledged), _why
+        LogRun, _seed, LogOptions.draw(_seed), lambda cluster: len(cluster.acknowledged), _why
     )
     setattr(SeedTests, f"test_invariants_hold_for_seed_{_seed}", _test)
 
 
 class ScenarioTests(SynchronousTestCase):
-    def cluster(self, servers: int, seed: int = 1) -> tuple[LogCluster, RaftServer]:
+    def cluster(self, servers: int, seed: int = 1) -> tuple[LogRun, RaftServer]:
         """Start a cluster with one client, and return it with its leader."""
-        cluster = LogCluster(seed, LogOptions(servers, faults=(), seconds=0.0, clients=1, retained=65_536))
+        cluster = LogRun(seed, LogOptions(servers, faults=(), seconds=0.0, clients=1, retained=65_536))
         cluster.schedule_request()
         cluster.time.run_until(3.0)
         leader = cluster.leader()
         assert leader is not None
         return cluster, leader
 
-    def cut(self, cluster: LogCluster, *pairs: tuple[int, int]) -> None:
+    def cut(self, cluster: LogRun, *pairs: tuple[int, int]) -> None:
         for one, other in pairs:
             cluster.network.cut |= {(one, other), (other, one)}
 
-    def acknowledged_in(self, cluster: LogCluster, seconds: float) -> int:
+    def acknowledged_in(self, cluster: LogRun, seconds: float) -> int:
         before = len(cluster.acknowledged)
         cluster.time.run_until(cluster.time.now + seconds)
         return len(cluster.acknowledged) - before
 
-    def assert_recovers(self, cluster: LogCluster) -> None:
+    def assert_recovers(self, cluster: LogRun) -> None:
         cluster.repair_all()
-        check_recovery(cluster)
+        check_recovery(cluster, cluster.safety)
 
     # Partial partitions, after Howard and Abraham (2020)
 

@@ -1,23 +1,15 @@
-"""The cluster of the board tier: its machines, their network, and the phases of a run."""
+"""The cluster of the board tier: its machines and their network."""
 
 from collections.abc import Callable, Iterable
 from random import Random
 from typing import Any, Final
-from unittest.mock import patch
 
 import attrs
 
-from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
-from bulletin.core.log.membership import Roster
-from bulletin.core.server import server as servers
-from bulletin.core.wire.publications import Published
 from bulletin.simulation.board_tier.clients import Call, SimulatedClient
-from bulletin.simulation.board_tier.faults import BoardFaults
-from bulletin.simulation.board_tier.liveness import check_quorum, check_recovery
 from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.board_tier.roles import SimulatedBroker, SimulatedReference, SimulatedServer
-from bulletin.simulation.board_tier.safety import BoardSafety
 from bulletin.simulation.machine import Machine
 from bulletin.simulation.network import Network, Packet
 from bulletin.simulation.run import Run
@@ -51,24 +43,24 @@ class OrderedNetwork(Network[int, Sent]):
 
 
 class BoardCluster(Run):
-    """One run of the board tier: servers, brokers, the reference and clients.
+    """Servers, brokers, the reference and clients. A subclass adds the faults and the checks.
 
     :param seed: determines every random choice.
     :param options: overrides the options derived from the seed.
     """
 
-    faults: BoardFaults
+    rng: Random
 
     def __init__(self, seed: int, options: BoardOptions | None = None, *, trace: bool = False) -> None:
         super().__init__(trace=trace)
-        draw = Random(seed)
+        self._seeds = Random(seed)
         self.options = options = options or BoardOptions.draw(seed)
-        self.network = OrderedNetwork(self.time, Random(draw.random()), self._deliver)
+        self.network = OrderedNetwork(self.time, Random(self._seeds.random()), self._deliver)
         self.machines: list[Machine] = []
 
         def make(kind: Callable[..., Any], count: int, *arguments: Any) -> list[Any]:
             created = [
-                kind(self, len(self.machines) + place, Random(draw.random()), *arguments)
+                kind(self, len(self.machines) + place, Random(self._seeds.random()), *arguments)
                 for place in range(count)
             ]
             self.machines += created
@@ -87,9 +79,6 @@ class BoardCluster(Run):
         """The last log index that the reply to each broker request reflects."""
         self.reply_indexes: dict[bytes, int] = {}
         """The last log index that each reply reflects, keyed by the reply's bytes."""
-        self.safety = BoardSafety(self)
-        self.faults = BoardFaults(self, Random(draw.random()))
-        self.rng = Random(draw.random())
         self.network.latency = lambda link: options.round_trip / 2 * (max(link) < options.servers)
 
     def now(self) -> Instant:
@@ -112,30 +101,6 @@ class BoardCluster(Run):
         if recipient.runs and recipient.incarnation == sent.life:
             recipient.later(0, recipient.received, sender, *sent.parts)  # type: ignore[attr-defined]
 
-    def _run(self) -> None:
-        for machine in self.machines:
-            machine.start()
-        self.wait_until(self.is_ready, 30.0, "L1: the cluster did not bootstrap")
-        document = self.servers[0].core.document
-        self.faults.begin()
-        # Trim short logs often, so that a server that was down needs a snapshot.
-        is_short = self.options.retained < 65_536
-        with patch.object(servers, "TRIM_SECONDS", 0.5 if is_short else servers.TRIM_SECONDS):
-            self.time.run_until(self.time.now + self.options.seconds)
-        self.faults.stop()
-        self.network.heal()
-        has_quorum = check_quorum(self, Roster.of(document))
-        for server in self.servers:
-            if server.log_files.is_corrupt:  # a restart reads the whole log, and finds the corruption
-                server.crash(power=False)
-        self.repair(self.machines)
-        if has_quorum:
-            check_recovery(self)
-        else:
-            self.count_event("quorum_lost")
-            self.time.run_until(self.time.now + 6.0)  # the cluster may be unavailable, but must lose nothing
-        self.safety.check_history(document)
-
     def repair(self, machines: Iterable[Machine]) -> None:
         for machine in machines:
             machine.repair()
@@ -150,6 +115,3 @@ class BoardCluster(Run):
 
     def is_ready(self) -> bool:
         return all(server.core.unready() is None for server in self.servers)
-
-    def on_delivered(self, stream: Stream, post: Published) -> None:
-        self.safety.check_delivered(stream, post)

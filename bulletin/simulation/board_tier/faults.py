@@ -3,22 +3,19 @@
 from collections.abc import Sequence
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING
 
+from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer
 from bulletin.simulation.machine_faults import MachineFaults
-
-if TYPE_CHECKING:
-    from bulletin.simulation.board_tier.cluster import BoardCluster
 
 
 class BoardFaults(MachineFaults):
     """Injects the faults of the board tier."""
 
     slow_delays = (0.02, 0.2)
-    _cluster: "BoardCluster"
+    _cluster: BoardCluster
 
-    def __init__(self, board: "BoardCluster", rng: Random) -> None:
+    def __init__(self, board: BoardCluster, rng: Random) -> None:
         super().__init__(board, rng, lambda _number: rng)
 
     def begin(self) -> None:

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.board.settings import POLICY, PRIVATE
@@ -12,19 +12,16 @@ from bulletin.core.log.membership import Roster
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.requests import ListChannels, Login, ReadLevel, Set
 from bulletin.simulation.board_tier.clients import CHANNELS
+from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer
 from bulletin.simulation.quorum import minimal_quorum
-
-if TYPE_CHECKING:
-    from bulletin.simulation.board_tier.cluster import BoardCluster
-
 
 _OUTAGE_CODES: Final = frozenset(
     (Code.NO_LEADER, Code.NO_SERVERS, Code.TIMED_OUT, Code.OVERLOADED, Code.DISK_FULL)
 )
 
 
-def check_quorum(cluster: "BoardCluster", initial_members: Roster) -> bool:
+def check_quorum(cluster: BoardCluster, initial_members: Roster) -> bool:
     """Check that a minimal quorum of intact servers serves clients while the rest stay down.
 
     Return False if there is no such quorum.
@@ -54,7 +51,7 @@ def _is_serving(servers: Collection[SimulatedServer]) -> bool:
     return any(server.leads for server in servers) and not any(one.core.impediment() for one in servers)
 
 
-def _wait_for_answer(cluster: "BoardCluster", request: Login | ListChannels, message: str) -> None:
+def _wait_for_answer(cluster: BoardCluster, request: Login | ListChannels, message: str) -> None:
     """Retry a request until it is answered. A refusal on grounds of policy counts as an answer."""
     until = cluster.time.now + 15.0
     while True:
@@ -69,7 +66,7 @@ def _wait_for_answer(cluster: "BoardCluster", request: Login | ListChannels, mes
         assert cluster.time.now < until, message
 
 
-def check_recovery(cluster: "BoardCluster") -> None:
+def check_recovery(cluster: BoardCluster) -> None:
     """Check that the repaired cluster completes all calls, converges and delivers all posts."""
     # Wait for stalled disks first: one could still depose its leader after all servers are ready.
     cluster.time.run_until(max(cluster.time.now, *(server.disk_idle_at for server in cluster.servers)))
@@ -91,18 +88,18 @@ def check_recovery(cluster: "BoardCluster") -> None:
     cluster.wait_until(partial(_have_readers_caught_up, cluster), 30.0, "S14: a reader did not catch up")
 
 
-def _has_converged(cluster: "BoardCluster") -> bool:
+def _has_converged(cluster: BoardCluster) -> bool:
     return len({(server.core.applied, server.core.written) for server in cluster.servers}) == 1
 
 
-def _heads(cluster: "BoardCluster") -> dict[str, int]:
+def _heads(cluster: BoardCluster) -> dict[str, int]:
     board = cluster.servers[0].core.board
     return {
         head.name: head.seq for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)
     }
 
 
-def _have_readers_caught_up(cluster: "BoardCluster") -> bool:
+def _have_readers_caught_up(cluster: BoardCluster) -> bool:
     heads = _heads(cluster)
     return all(
         cursor >= heads.get(stream.name, 0) or client.reader.streams[stream].refused

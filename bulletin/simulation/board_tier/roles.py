@@ -3,11 +3,11 @@
 from collections.abc import Callable, Iterable
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final, Protocol
 
 from bulletin.core.board.history import Page, PageQuery, SearchQuery
 from bulletin.core.broker import Dispatcher, Envelope
-from bulletin.core.clocks import LamportClock
+from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import RETAIN_SECONDS
 from bulletin.core.log.interface import Entry
@@ -22,17 +22,39 @@ from bulletin.core.wire import broker as broker_wire, peers as peer_wire, refere
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import Query
+from bulletin.simulation.board_tier.clients import SimulatedClient
+from bulletin.simulation.board_tier.options import BoardOptions
 from bulletin.simulation.disk import SimulatedFiles
+from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.machine import Machine, ServerMachine
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
-
-if TYPE_CHECKING:
-    from bulletin.simulation.board_tier.cluster import BoardCluster
-
 
 BROKER_TICK_SECONDS: Final = 0.05
 
 REFERENCE_TICK_SECONDS: Final = 1.0
+
+
+class RoleCluster(FaultTarget, Protocol):
+    """The board-tier cluster, as a server, a broker or the reference sees it."""
+
+    machines: list[Machine]
+    servers: "list[SimulatedServer]"
+    brokers: "list[SimulatedBroker]"
+    reference: "SimulatedReference"
+    clients: list[SimulatedClient]
+    read_at: dict[bytes, int]
+    reply_indexes: dict[bytes, int]
+
+    @property
+    def options(self) -> BoardOptions: ...
+
+    def now(self) -> Instant: ...
+
+    def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None: ...
+
+    def on_applied(self, entry: Entry) -> None: ...
+
+    def on_turn(self, server: "SimulatedServer") -> None: ...
 
 
 class RecordingStore(SimulatedStore):
@@ -54,9 +76,7 @@ class RecordingStore(SimulatedStore):
 class InstrumentedServer(Core):
     """The production server, instrumented to report applied entries and the log index of each read."""
 
-    def __init__(
-        self, cluster: "BoardCluster", store: RecordingStore, *arguments: Any, **options: Any
-    ) -> None:
+    def __init__(self, cluster: RoleCluster, store: RecordingStore, *arguments: Any, **options: Any) -> None:
         self._cluster = cluster
         self._read_at: dict[bytes, int] = {}
         """The last log index that each request's page reflects."""
@@ -79,7 +99,7 @@ class InstrumentedServer(Core):
             self._refused_at[request.id] = self.applied
 
     def _apply_commands(self, entry: Entry) -> int:
-        self._cluster.safety.check_applied(entry)
+        self._cluster.on_applied(entry)
         return super()._apply_commands(entry)
 
     def _installed(self, opened: Opened) -> None:
@@ -97,9 +117,9 @@ class InstrumentedServer(Core):
 class SimulatedServer(ServerMachine):
     """A simulated machine that runs a server."""
 
-    _cluster: "BoardCluster"
+    _cluster: RoleCluster
 
-    def __init__(self, cluster: "BoardCluster", number: int, rng: Random) -> None:
+    def __init__(self, cluster: RoleCluster, number: int, rng: Random) -> None:
         super().__init__(cluster, number, rng)
         self.name = f"s{number}"
         self.endpoint = f"tcp://127.0.0.1:{number + 1}"
@@ -164,7 +184,7 @@ class SimulatedServer(ServerMachine):
     def _turn(self, turn: Callable[[], None]) -> None:
         turn()
         if self.runs:
-            self._cluster.safety.check_turn(self)
+            self._cluster.on_turn(self)
 
     def _ended(self) -> None:
         self._notify_peers(self._cluster.servers, is_up=False)
@@ -238,7 +258,7 @@ class SimulatedServer(ServerMachine):
 class SimulatedBroker(Machine):
     """A simulated machine that runs a broker."""
 
-    _cluster: "BoardCluster"
+    _cluster: RoleCluster
 
     def _begin(self) -> None:
         self.core = Dispatcher(self._rng.randbytes(8), self._cluster.now(), self._to_server, self._to_client)
@@ -284,7 +304,7 @@ class SimulatedBroker(Machine):
 class SimulatedReference(Machine):
     """A simulated machine that runs the reference."""
 
-    _cluster: "BoardCluster"
+    _cluster: RoleCluster
     _record = Record((), None, None)
 
     def _begin(self) -> None:

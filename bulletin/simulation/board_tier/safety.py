@@ -5,7 +5,6 @@ Replies to clients are checked against a replay of the committed log (:mod:`bull
 
 import math
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
 
 import attrs
 
@@ -19,16 +18,14 @@ from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import Query
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.simulation.board_tier.clients import Call
+from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer
-
-if TYPE_CHECKING:
-    from bulletin.simulation.board_tier.cluster import BoardCluster
 
 
 class BoardSafety:
     """Checks that servers agree with each other, and that clients get correct replies."""
 
-    def __init__(self, cluster: "BoardCluster") -> None:
+    def __init__(self, cluster: BoardCluster) -> None:
         self._cluster = cluster
         self._entries: dict[int, Entry] = {}
         self._digests: dict[int, bytes] = {}

@@ -1,31 +1,27 @@
-"""The cluster of the log tier: its servers, clients and operator, and the phases of a run."""
+"""The cluster of the log tier: its servers, clients and operator."""
 
+from abc import abstractmethod
 from collections.abc import Callable
 from functools import partial
 from random import Random
 from typing import Any
-from unittest.mock import patch
 
 from bulletin.core.log.interface import Entry, EntryKind, encode_batch
 from bulletin.core.log.membership import FOUNDING_INDEX, Roster
-from bulletin.core.raft import leader as leaders
-from bulletin.simulation.log_tier.faults import LogFaults
-from bulletin.simulation.log_tier.liveness import check_quorum, check_recovery
 from bulletin.simulation.log_tier.options import LogOptions
-from bulletin.simulation.log_tier.safety import LogSafety
 from bulletin.simulation.log_tier.server import RaftServer, Sent
 from bulletin.simulation.network import Network
 from bulletin.simulation.run import Run
 
 
 class LogCluster(Run):
-    """One run of the log tier: Raft nodes, clients and a simulated operator.
+    """Raft nodes, clients and a simulated operator. A subclass adds the faults and the checks.
 
     :param seed: determines every random choice.
     :param options: overrides the options derived from the seed.
     """
 
-    faults: LogFaults
+    rng: Random
 
     def __init__(self, seed: int, options: LogOptions | None = None, *, trace: bool = False) -> None:
         super().__init__(trace=trace)
@@ -47,15 +43,10 @@ class LogCluster(Run):
         self._proposed: dict[tuple[int, Any], bytes] = {}
         """The operations that clients are waiting for, by server and ticket."""
         self._proposal_count = 0
-        self.safety = LogSafety(self)
         self.acknowledged: dict[bytes, int] = {}
         initial_members = [RaftServer(self, number, Random(0)).seat for number in range(self.options.servers)]
         self.initial_members = Roster(tuple(initial_members))
         self.memberships.append((FOUNDING_INDEX, self.initial_members))
-        for _ in initial_members:
-            self.add()
-        self.rng = Random(self._seeds.random())
-        self.faults = LogFaults(self, Random(self._seeds.random()))
 
     def add(self) -> RaftServer:
         """Add and start a server that has only the bootstrap membership."""
@@ -80,26 +71,6 @@ class LogCluster(Run):
             if not server.is_retired:
                 server.repair()
 
-    def _run(self) -> None:
-        with patch.object(leaders, "MESSAGE_BYTES", self.options.message_bytes):
-            for _ in range(self.options.clients):
-                self.schedule_request()
-            self._replace_lost_servers()
-            self.time.run_until(self.options.seconds)
-            self.faults.stop()
-            self.wait_until(lambda: not self.is_restoring, 1.0, "a restore from backup did not finish")
-        has_quorum = check_quorum(self)
-        for server in self.servers:
-            if server.files.is_corrupt:  # a restart reads the whole log, and finds the corruption
-                server.crash(power=False)
-        self.repair_all()
-        if has_quorum:
-            check_recovery(self)
-        else:
-            self.count_event("quorum_lost")
-            # The cluster may be unavailable, but must lose nothing.
-            self.time.run_until(self.time.now + 4.0 / self.options.pace)
-
     def change(self, change: Callable[[Roster], Roster], leader: RaftServer | None = None) -> bool:
         """Propose a membership change. Return False if there is no leader, or if it refuses."""
         leader = leader or self.leader()
@@ -112,9 +83,9 @@ class LogCluster(Run):
         self.memberships.append((node.journal.last, node.roster))
         return True
 
-    def _replace_lost_servers(self) -> None:
+    def replace_lost_servers(self) -> None:
         """Take the next step in replacing a lost server, as an operator would, and reschedule."""
-        self.time.after(0.1, self._replace_lost_servers)
+        self.time.after(0.1, self.replace_lost_servers)
         leader = self.leader()
         lost = self.lost_members()
         if leader is None or not lost or not self.is_replacing:
@@ -176,15 +147,24 @@ class LogCluster(Run):
         if self._proposed.pop(slot, None) is not None:
             self.schedule_request()
 
+    @abstractmethod
     def read(self, server: RaftServer) -> None:
-        server.turn(partial(server.node.barrier, partial(self.safety.check_read, self.safety.committed[0])))
+        """Start a linearizable read on a server."""
+
+    @abstractmethod
+    def on_started(self, server: RaftServer) -> None: ...
+
+    @abstractmethod
+    def on_turn(self, server: RaftServer) -> None: ...
+
+    @abstractmethod
+    def on_snapshot_started(self, sender: RaftServer) -> None: ...
 
     def on_restored(self, server: RaftServer) -> None:
-        """Forget the votes and acknowledgements of a server that was restored from a stale backup."""
+        """Forget the acknowledgements of a server that was restored from a stale backup."""
         self.count_event("restored")
         self.is_restoring = server.was_restored = server.may_need_snapshot = True
         server.acknowledged = (0, 0)
-        self.safety.forget_votes(server)
 
     def on_ended(self, server: RaftServer) -> None:
         """Abandon the proposals that were pending on a server whose process has ended."""
@@ -192,8 +172,7 @@ class LogCluster(Run):
             self._give_up(slot)
 
     def on_applied(self, server: RaftServer, entry: Entry) -> None:
-        """Check an applied entry, track the membership, and acknowledge the client that proposed it."""
-        self.safety.check_applied(server, entry)
+        """Track the applied membership, and acknowledge the client that proposed the entry."""
         if entry.kind is EntryKind.ROSTER and entry.index > self.memberships[0][0]:
             later = [each for each in self.memberships if each[0] > entry.index]
             self.memberships = [(entry.index, server.state.membership), *later]
@@ -203,9 +182,7 @@ class LogCluster(Run):
             self.schedule_request()
 
     def send(self, sender: RaftServer, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
-        """Check a server's message and send it."""
         self.counts[kind] += 1
-        self.safety.check_message(sender, receiver, kind, term, *fields)
         self.network.dispatch(Sent(sender.number, self.by_member[receiver].number, (kind, term, *fields)))
 
     def deliver(self, sent: Sent) -> None:

@@ -3,17 +3,14 @@
 from collections.abc import Callable
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from bulletin.core.log.membership import Roster
 from bulletin.simulation.disk import SimulatedFiles
+from bulletin.simulation.log_tier.cluster import LogCluster
 from bulletin.simulation.log_tier.server import AppliedDigest, RaftServer
 from bulletin.simulation.machine_faults import MachineFaults
 from bulletin.simulation.network_faults import both_ways
-
-if TYPE_CHECKING:
-    from bulletin.simulation.log_tier.cluster import LogCluster
-
 
 EXTRA_SERVERS_MAX: Final = 4
 """The maximum number of servers that join while faults are injected."""
@@ -23,9 +20,9 @@ class LogFaults(MachineFaults):
     """Injects the faults and membership changes of the log tier."""
 
     slow_delays = (0.05, 0.3)
-    _cluster: "LogCluster"
+    _cluster: LogCluster
 
-    def __init__(self, cluster: "LogCluster", rng: Random) -> None:
+    def __init__(self, cluster: LogCluster, rng: Random) -> None:
         super().__init__(cluster, rng, lambda _number: rng)
         self.suspended_until = self._senders_die_until = 0.0
         self._short_reigns_left = self._rivals_left = 0
@@ -80,9 +77,8 @@ class LogFaults(MachineFaults):
         cluster, rng = self._cluster, self._rng
         cluster.network.cut.difference_update(self._partition)
         self._rivals_left -= 1
-        self._partition_until = (
-            cluster.time.now + 0.3 + 2.0 / cluster.options.pace
-        )  # time for an election and a commit
+        # Allow time for an election and a commit.
+        self._partition_until = cluster.time.now + 0.3 + 2.0 / cluster.options.pace
         others = [cluster.by_member[voter] for voter in leader.node.voters if voter != leader.seat.member]
         rng.shuffle(others)
         allies = rng.randint(0, max(len(others) - 1, 0) // 2)

@@ -2,26 +2,24 @@
 
 from collections.abc import Collection
 from functools import partial
-from typing import TYPE_CHECKING
 
 import attrs
 
 from bulletin.core.limits import RETAIN_SECONDS
 from bulletin.core.log.interface import decode_batch
+from bulletin.simulation.log_tier.cluster import LogCluster
+from bulletin.simulation.log_tier.safety import LogSafety
 from bulletin.simulation.log_tier.server import RaftServer
 from bulletin.simulation.machine import SYNC_SECONDS
 from bulletin.simulation.quorum import minimal_quorum
 
-if TYPE_CHECKING:
-    from bulletin.simulation.log_tier.cluster import LogCluster
 
-
-def _wait_for_progress(cluster: "LogCluster", what: str) -> None:
+def _wait_for_progress(cluster: LogCluster, what: str) -> None:
     before = len(cluster.acknowledged)
     cluster.wait_until(lambda: len(cluster.acknowledged) > before, 6.0, what)
 
 
-def check_quorum(cluster: "LogCluster") -> bool:
+def check_quorum(cluster: LogCluster) -> bool:
     """Check that a minimal quorum of intact servers makes progress while the rest stay down.
 
     Return False if there is no such quorum.
@@ -49,7 +47,7 @@ def check_quorum(cluster: "LogCluster") -> bool:
     return True
 
 
-def _check_reads(cluster: "LogCluster", members: Collection[bytes]) -> None:
+def _check_reads(cluster: LogCluster, members: Collection[bytes]) -> None:
     """Check that each of these servers can complete a linearizable read, if it is a member."""
     cluster.wait_until(cluster.leader, 6.0, "L1: no leader was elected")
     leader = cluster.leader()
@@ -72,12 +70,12 @@ def _check_reads(cluster: "LogCluster", members: Collection[bytes]) -> None:
     )
 
 
-def _is_repaired(cluster: "LogCluster") -> bool:
+def _is_repaired(cluster: LogCluster) -> bool:
     leader = cluster.leader()
     return leader is not None and leader.node.settled and not cluster.lost_members()
 
 
-def check_recovery(cluster: "LogCluster") -> None:
+def check_recovery(cluster: LogCluster, safety: LogSafety) -> None:
     """Check that the repaired cluster replaces lost servers, accepts a new voter and converges."""
     cluster.time.run_until(cluster.network.latest_arrival)  # otherwise, a dead server still seems to reply
     cluster.wait_until(cluster.leader, 6.0, "L1: no leader was elected")
@@ -88,7 +86,7 @@ def check_recovery(cluster: "LogCluster") -> None:
     cluster.time.run_until(cluster.time.now + 0.1)  # a client's last request may be due
     cluster.wait_until(partial(_has_converged, cluster), 6.0, "L3: the servers did not converge")
     for key, index in cluster.acknowledged.items():
-        assert key in decode_batch(cluster.safety.committed_entries[index][2]), (
+        assert key in decode_batch(safety.committed_entries[index][2]), (
             "S6: an acknowledged operation was lost"
         )
     cluster.counts["acknowledged"] += len(cluster.acknowledged)
@@ -100,7 +98,7 @@ def check_recovery(cluster: "LogCluster") -> None:
         _check_trimming(cluster, members)
 
 
-def _check_trimming(cluster: "LogCluster", members: list[RaftServer]) -> None:
+def _check_trimming(cluster: LogCluster, members: list[RaftServer]) -> None:
     # Wait until the holds for removed servers expire, and the next heartbeat tells the followers.
     cluster.time.run_until(cluster.time.now + (cluster.options.retain_seconds + 1.0) / cluster.options.pace)
     for server in members:
@@ -112,7 +110,7 @@ def _check_trimming(cluster: "LogCluster", members: list[RaftServer]) -> None:
         assert needless <= 2 * server.files.file_bytes, "S13: the log keeps entries that no server needs"
 
 
-def _check_promotion(cluster: "LogCluster") -> None:
+def _check_promotion(cluster: LogCluster) -> None:
     """Check that only a running learner is promoted to voter.
 
     As many voters as possible are crashed first, so that one more dead voter would cost the quorum.
@@ -140,7 +138,7 @@ def _check_promotion(cluster: "LogCluster") -> None:
     cluster.wait_until(promote, 6.0, "L4: a new server was not promoted to voter")
 
 
-def _has_converged(cluster: "LogCluster") -> bool:
+def _has_converged(cluster: LogCluster) -> bool:
     leader = cluster.leader()
     if leader is None or leader.state.index < leader.node.journal.last:
         return False

@@ -3,17 +3,15 @@
 They inspect the messages that servers send, and what each disk would hold after a power loss.
 """
 
-from typing import TYPE_CHECKING, Any, Final
+from typing import Any, Final
 
 from bulletin.core.log.interface import Entry, EntryKind
 from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, Roster
 from bulletin.core.raft import journal as journals
 from bulletin.core.raft.leader import Leader
+from bulletin.simulation.log_tier.cluster import LogCluster
+from bulletin.simulation.log_tier.faults import LogFaults
 from bulletin.simulation.log_tier.server import RaftServer
-
-if TYPE_CHECKING:
-    from bulletin.simulation.log_tier.cluster import LogCluster
-
 
 SAMPLED_SHARE: Final = 0.05
 """The share of opportunities at which the expensive checks run, such as those that read a disk."""
@@ -22,7 +20,10 @@ SAMPLED_SHARE: Final = 0.05
 class LogSafety:
     """Checks Raft's safety invariants as a run proceeds."""
 
-    def __init__(self, cluster: "LogCluster") -> None:
+    faults: LogFaults
+    """Told about elections, restarts and step-downs, which trigger some faults."""
+
+    def __init__(self, cluster: LogCluster) -> None:
         self._cluster = cluster
         self._leaders: dict[int, tuple[Leader, int]] = {}
         """The leader of each term, and its last log index."""
@@ -50,7 +51,7 @@ class LogSafety:
         assert is_intact, f"S6: server {server.number} restarted without entries that it had acknowledged"
         assert journal.has_lost or not server.is_quarantined, "S6: a stale server rejoined after a restart"
         if server.last_received:
-            self._cluster.faults.replay_old_messages(server)
+            self.faults.replay_old_messages(server)
 
     def check_turn(self, server: RaftServer) -> None:
         """Check election safety and commit safety after a server's turn."""
@@ -63,11 +64,11 @@ class LogSafety:
             assert last <= journal.last, "S2: a leader removed entries from its log"
             if not last:
                 self._check_new_leader(server)
-                self._cluster.faults.on_elected(server)
+                self.faults.on_elected(server)
             self._leaders[node.term] = leader, journal.last
         elif server in self._was_leader:
             self._was_leader.remove(server)
-            self._cluster.faults.replay_old_messages(server)
+            self.faults.replay_old_messages(server)
         if node.commit > self.committed[0]:
             term_before = self.committed[1]
             self.committed = index, term = node.commit, journal.term_of(node.commit)
@@ -83,7 +84,7 @@ class LogSafety:
             if term > term_before:
                 for superseded in (each for each in self._cluster.leading() if each.node.term < term):
                     superseded.later(0, self._cluster.read, superseded)
-                    self._cluster.faults.replay_old_messages(superseded)
+                    self.faults.replay_old_messages(superseded)
         if not self._skips_sample() and not self._cluster.is_restoring:
             assert node.roster == server.membership_at(journal.last), (
                 "S12: a server uses a membership that is not the latest in its log"

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from functools import partial
 from hashlib import blake2b
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 import attrs
 
@@ -14,12 +14,11 @@ from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, Roster, 
 from bulletin.core.raft.journal import Journal, JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.simulation.disk import SimulatedFiles
+from bulletin.simulation.fault_scheduler import FaultTarget
+from bulletin.simulation.log_tier.options import LogOptions
 from bulletin.simulation.machine import ServerMachine
 from bulletin.simulation.network import Packet
 from bulletin.storage.tables import goes_on
-
-if TYPE_CHECKING:
-    from bulletin.simulation.log_tier.cluster import LogCluster
 
 
 @attrs.frozen
@@ -39,12 +38,35 @@ class AppliedDigest:
     digest: bytes = b""
 
 
+class ServerCluster(FaultTarget, Protocol):
+    """The log-tier cluster, as a server sees it."""
+
+    initial_members: Roster
+    servers: "list[RaftServer]"
+    by_member: "dict[bytes, RaftServer]"
+
+    @property
+    def options(self) -> LogOptions: ...
+
+    def send(self, sender: "RaftServer", receiver: bytes, kind: str, term: int, *fields: Any) -> None: ...
+
+    def on_started(self, server: "RaftServer") -> None: ...
+
+    def on_ended(self, server: "RaftServer") -> None: ...
+
+    def on_turn(self, server: "RaftServer") -> None: ...
+
+    def on_applied(self, server: "RaftServer", entry: Entry) -> None: ...
+
+    def on_snapshot_started(self, sender: "RaftServer") -> None: ...
+
+
 class RaftServer(ServerMachine):
     """A simulated machine that runs a Raft node."""
 
-    _cluster: "LogCluster"
+    _cluster: ServerCluster
 
-    def __init__(self, cluster: "LogCluster", number: int, rng: Random) -> None:
+    def __init__(self, cluster: ServerCluster, number: int, rng: Random) -> None:
         super().__init__(cluster, number, rng)
         self.sync_seconds = cluster.options.sync_seconds
         self.seat = Seat(bytes([number + 1]) * 16, f"s{number}", f"tcp://127.0.0.1:{number + 1}", number + 1)
@@ -96,7 +118,7 @@ class RaftServer(ServerMachine):
             send_message,
             retain,
         )
-        cluster.safety.check_started(self)
+        cluster.on_started(self)
         self._notify_peers(cluster.servers, is_up=True)
         self._tick_seconds = TICK_SECONDS / cluster.options.pace
         self.later(self._tick_seconds * self._rng.random(), self._tick)
@@ -149,13 +171,13 @@ class RaftServer(ServerMachine):
         node.turn_ended()
         for entry in node.take():
             self._apply(entry)
-        self._cluster.safety.check_turn(self)
+        self._cluster.on_turn(self)
         if self._rng.random() < 0.05:
             self.trim()
         if node.source is not None and not self._awaits_snapshot:
             self._awaits_snapshot = True
             self.later(0.2 * self._rng.random(), self._install_snapshot, node.source)
-            self._cluster.faults.on_snapshot_started(self._cluster.by_member[node.source])
+            self._cluster.on_snapshot_started(self._cluster.by_member[node.source])
 
     def trim(self) -> None:
         """Sync the applied state and trim the log."""

@@ -1,0 +1,61 @@
+"""A run of the board tier: its phases, and the wiring of the cluster to the faults and the checks."""
+
+from random import Random
+from unittest.mock import patch
+
+from bulletin.core.client.streams import Stream
+from bulletin.core.log.interface import Entry
+from bulletin.core.log.membership import Roster
+from bulletin.core.server import server as servers
+from bulletin.core.wire.publications import Published
+from bulletin.simulation.board_tier.cluster import BoardCluster
+from bulletin.simulation.board_tier.faults import BoardFaults
+from bulletin.simulation.board_tier.liveness import check_quorum, check_recovery
+from bulletin.simulation.board_tier.options import BoardOptions
+from bulletin.simulation.board_tier.roles import SimulatedServer
+from bulletin.simulation.board_tier.safety import BoardSafety
+
+
+class BoardRun(BoardCluster):
+    """One run of the board tier, which injects faults and then checks recovery and all replies."""
+
+    faults: BoardFaults
+
+    def __init__(self, seed: int, options: BoardOptions | None = None, *, trace: bool = False) -> None:
+        super().__init__(seed, options, trace=trace)
+        self.safety = BoardSafety(self)
+        self.faults = BoardFaults(self, Random(self._seeds.random()))
+        self.rng = Random(self._seeds.random())
+
+    def _run(self) -> None:
+        for machine in self.machines:
+            machine.start()
+        self.wait_until(self.is_ready, 30.0, "L1: the cluster did not bootstrap")
+        document = self.servers[0].core.document
+        self.faults.begin()
+        # Trim short logs often, so that a server that was down needs a snapshot.
+        is_short = self.options.retained < 65_536
+        with patch.object(servers, "TRIM_SECONDS", 0.5 if is_short else servers.TRIM_SECONDS):
+            self.time.run_until(self.time.now + self.options.seconds)
+        self.faults.stop()
+        self.network.heal()
+        has_quorum = check_quorum(self, Roster.of(document))
+        for server in self.servers:
+            if server.log_files.is_corrupt:  # a restart reads the whole log, and finds the corruption
+                server.crash(power=False)
+        self.repair(self.machines)
+        if has_quorum:
+            check_recovery(self)
+        else:
+            self.count_event("quorum_lost")
+            self.time.run_until(self.time.now + 6.0)  # the cluster may be unavailable, but must lose nothing
+        self.safety.check_history(document)
+
+    def on_applied(self, entry: Entry) -> None:
+        self.safety.check_applied(entry)
+
+    def on_turn(self, server: SimulatedServer) -> None:
+        self.safety.check_turn(server)
+
+    def on_delivered(self, stream: Stream, post: Published) -> None:
+        self.safety.check_delivered(stream, post)
