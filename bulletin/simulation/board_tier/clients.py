@@ -1,0 +1,550 @@
+"""The board tier's clients, which drive the production caller and reader with a random workload."""
+
+import math
+from base64 import b64encode
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from random import Random
+from typing import Any, Final, Protocol
+
+import attrs
+
+from bulletin.core.board.commands import Proof, token_id
+from bulletin.core.board.history import PageQuery
+from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.settings import (
+    ACCOUNTS,
+    ADMINISTRATOR,
+    ARCHIVED,
+    INVITED,
+    KEEP_POSTS,
+    LEGACY_WEBHOOK_DEVICE,
+    MEMBER,
+    MODERATOR,
+    MUTED,
+    OPEN_SPACE,
+    OWNER,
+    POLICY,
+    PRIVATE,
+    READ,
+    REMOVED,
+    ROLE,
+    TITLE,
+    TOKEN,
+    TOPIC,
+)
+from bulletin.core.board.state import pieces_in
+from bulletin.core.client.caller import TICK_SECONDS, Caller, Finished, Outcome
+from bulletin.core.client.reader import Delivered, Event, Reader, WasReset
+from bulletin.core.client.streams import Stream
+from bulletin.core.clocks import Instant
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.limits import PIECE_BYTES
+from bulletin.core.wire import replies, requests
+from bulletin.core.wire.publications import Published
+from bulletin.core.wire.replies import LoggedIn, PieceStored, Posted
+from bulletin.core.wire.requests import (
+    Amend,
+    Attached,
+    CancelUpload,
+    CreateChannel,
+    CreateWebhook,
+    Download,
+    Enter,
+    History,
+    ListChannels,
+    ListUsers,
+    ListWebhooks,
+    Login,
+    Publish,
+    PublishByWebhook,
+    Query,
+    React,
+    ReadLevel,
+    RevokeWebhook,
+    Search,
+    Send,
+    Set,
+    ShowSettings,
+    Upload,
+    Write,
+)
+from bulletin.simulation.fault_scheduler import FaultTarget
+from bulletin.simulation.machine import Machine
+
+USERS: Final = ("ana", "bia", "caio", "duda")
+PASSWORD_USERS: Final = ("eva", "rui")
+"""Users with passwords, which all clients know. The first one becomes an administrator."""
+
+CHANNELS: Final = ("geral", "geral2", "noite")
+OWNED_CHANNEL: Final = "sala"
+"""A channel owned by a user with a password."""
+
+EPHEMERAL_CHANNEL: Final = "breve"
+"""A channel with short retention that is also deleted occasionally."""
+
+ALL_USERS: Final = (*USERS, *PASSWORD_USERS)
+CONTESTED_NAME: Final = "tanto"
+"""A name that some clients use for a user, and some for a channel."""
+
+WEBHOOK_NAME: Final = "robo"
+"""The name under which webhooks post. Some clients try to register it as a user."""
+
+SHARED_SESSION: Final = "5a4ed"
+SHARED_IDS: Final = 12
+"""The number of operation ids that all clients share."""
+
+SECRETS: Final = ("", "do navegador", "outro")
+"""Secrets that authorize editing a post without a password."""
+
+FILE_SIZES_BYTES: Final = (0, 10, 10, 10, PIECE_BYTES + 10, 2 * PIECE_BYTES + 10)
+
+
+def _webhook_key(channel: str) -> str:
+    """Return the key of a channel's webhook, which all clients know."""
+    return f"bib_{channel:_<32}"
+
+
+@attrs.define(eq=False)
+class Call:
+    """The record of one client call.
+
+    :param invoked: the simulated time at which the request was sent.
+    :param returned: the simulated time at which the call completed, or infinity while it is pending.
+    :param index: for a read, the last log index that the reply reflects, as reported by its server.
+    :param reader: the user whose ``token`` was sent.
+    :param proofs: how the user was authenticated.
+    """
+
+    id: str
+    request: Write | Query
+    invoked: float
+    token: str = ""
+    reader: str = ""
+    proofs: frozenset[Proof] = frozenset({Proof.OPEN})
+    returned: float = math.inf
+    outcome: Outcome | None = None
+    index: int | None = None
+
+
+@attrs.define
+class UploadProgress:
+    """The progress of one file upload.
+
+    :param stored: the number of pieces that the board has acknowledged.
+    """
+
+    id: str
+    user: str
+    size: int
+    stored: int = 0
+    posted: bool = False
+
+    def next(self) -> Upload:
+        """Return the request that uploads the next piece."""
+        begin = self.stored * PIECE_BYTES
+        data = f"{self.stored}{self.id:.31}".encode() * (PIECE_BYTES // 32)
+        piece = b64encode(data[: self.size - begin]).decode()
+        return Upload(self.user, self.id, self.size, self.stored + 1, piece)
+
+    def attached(self) -> Attached:
+        """Return the attachment that refers to this file in a post."""
+        return Attached(self.id, "foto.jpg", "image/jpeg")
+
+
+class ClientCluster(FaultTarget, Protocol):
+    """The board-tier cluster, as a client sees it."""
+
+    servers: Sequence[Any]
+    brokers: Sequence[Machine]
+    clients: "Sequence[SimulatedClient]"
+    is_load_running: bool
+    """Whether clients keep making new requests."""
+    calls: list[Call]
+    reply_indexes: Mapping[bytes, int]
+    """The last log index that each read reply reflects."""
+
+    @property
+    def options(self) -> Any: ...
+
+    def now(self) -> Instant: ...
+
+    def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None: ...
+
+    def on_delivered(self, stream: Stream, post: Published) -> None:
+        """Report a post that was delivered to a reader."""
+
+
+class SimulatedClient(Machine):
+    """A simulated client that makes random requests and follows streams.
+
+    :param loops: the maximum number of pending requests.
+    """
+
+    _cluster: ClientCluster
+
+    def __init__(self, cluster: ClientCluster, number: int, rng: Random, loops: int) -> None:
+        super().__init__(cluster, number, rng)
+        self.rng: Final = rng
+        self.loops = loops
+        self.caller: Caller
+        self.reader: Reader
+        self.pending: dict[str, Call] = {}
+        """The pending calls, by id."""
+        self.completed: list[Call] = []
+        self.cursors: dict[Stream, int] = {}
+        self._shared_requests: dict[str, Write | Query] = {}
+        """The requests that this client made under shared ids, by id."""
+        self._tokens: dict[str, str] = {}
+        """The login tokens, by user."""
+        self._files: dict[str, UploadProgress] = {}
+        self._file: UploadProgress | None = None
+        """The upload in progress. Its steps follow in quick succession, so that a file is read right after it is posted."""
+
+    def _begin(self) -> None:
+        cluster = self._cluster
+        session = self.rng.randbytes(8).hex()
+        self.caller = Caller(session, len(cluster.brokers), 5.0, cluster.now, self._send)
+        self.reader = Reader(self.caller, cluster.now, self._on_stream_event)
+        retries, self.pending = self.pending, {}
+        for call in retries.values():  # a client retries its pending writes after a crash
+            if isinstance(call.request, Write):
+                self.ask(call.request, call.id, reader=call.reader, token=call.token)
+        if not self.cursors and self.loops:
+            every = [Stream(StreamKind.CHANNEL, name) for name in CHANNELS]
+            every += [Stream(StreamKind.INBOX, name) for name in USERS]
+            self.cursors = dict.fromkeys(self.rng.sample(every, self.rng.randint(0, 2)), 0)
+        for stream, cursor in self.cursors.items():
+            self.reader.follow(stream, since=cursor)
+        for _ in range(self.loops):
+            self._schedule_request()
+        self._tick()
+
+    def _ended(self) -> None:
+        pass
+
+    def _lose_power(self) -> None:
+        pass
+
+    def _tick(self) -> None:
+        self.caller.tick()
+        self.reader.tick()
+        self.later(TICK_SECONDS, self._tick)
+
+    def _send(self, broker: int, body: bytes) -> None:
+        self._cluster.send(self, self._cluster.brokers[broker], body)
+
+    def received(self, sender: Machine, *parts: bytes) -> None:
+        if len(parts) == 2:
+            self.reader.publication(*parts)
+            return
+        (body,) = parts
+        index = self._cluster.reply_indexes.get(body)
+        call = None if index is None else self.pending.get(replies.read(body).heading.id or "")
+        if call is not None and call.index is None:
+            call.index = index  # only the first reply counts
+        self.caller.receive(self._cluster.brokers.index(sender), [body])
+
+    # Calls
+
+    def ask(
+        self,
+        request: Write | Query,
+        id_: str | None = None,
+        on_done: Callable[[], object] = lambda: None,
+        reader: str = "",
+        token: str = "",
+    ) -> Call:
+        """Send a request and record the call.
+
+        :param on_done: called when the call completes.
+        :param reader: the user whose token is sent.
+        """
+        id_ = self.caller.next_id() if id_ is None else id_
+        proofs = frozenset({Proof.TOKEN if token else Proof.OPEN})
+        call = Call(id_, request, self._cluster.time.now, token, reader, proofs)
+        self._cluster.calls.append(call)
+        self.pending[id_] = call
+        self.caller.call(request, partial(self._on_finished, call, on_done), id=id_, token=token)
+        return call
+
+    def administer(self, server: Any, request: Write) -> Call:
+        """Send a request to a server as its local administrator. If the server crashes, no reply comes."""
+        id_ = self.caller.next_id()
+        call = Call(id_, request, self._cluster.time.now, proofs=frozenset({Proof.ADMINISTRATOR}))
+        self._cluster.calls.append(call)
+
+        def on_reply(body: bytes) -> None:
+            call.returned, call.outcome = self._cluster.time.now, replies.read(body).result
+
+        body = requests.write(request, clock=0, timestamp=self._cluster.now().wall, id=id_)
+        if server.runs:
+            server.later(0, lambda: server.core.ask(body, on_reply))
+        return call
+
+    def _on_finished(self, call: Call, on_done: Callable[[], object], finished: Finished) -> None:
+        call.returned, call.outcome = self._cluster.time.now, finished.outcome
+        request, outcome = call.request, call.outcome
+        assert not isinstance(outcome, Refusal) or outcome.code is not Code.MALFORMED, (
+            f"S9: {request} was refused as malformed"
+        )
+        match outcome:
+            case LoggedIn(token=token) if token and isinstance(request, Enter):
+                if request.user == PASSWORD_USERS[0] and not self._tokens:
+                    administrator = Set("", ADMINISTRATOR, "", request.user, value=True)
+                    self.administer(self.rng.choice(self._cluster.servers), administrator)
+                self._tokens[request.user] = token
+            case Refusal(code=Code.NOT_AUTHORIZED) if call.token:
+                self._tokens.pop(call.reader, None)
+            case PieceStored(pieces) if isinstance(request, Upload):
+                self._files[request.file].stored = pieces
+            case Posted() if isinstance(request, Publish | Send):
+                for file in request.files:
+                    self._files[file.id].posted = True
+        del self.pending[call.id]
+        self.completed.append(call)
+        self._cluster.count_event("calls")
+        on_done()
+
+    def _on_stream_event(self, event: Event) -> None:
+        """Handle a stream event, and check that no post was skipped."""
+        match event:
+            case Delivered(stream, post):
+                cursor = self.cursors[stream]
+                assert post.seq == cursor + 1, (
+                    f"S14: a reader got post {post.seq} of {stream.name} after post {cursor}"
+                )
+                self.cursors[stream] = post.seq
+                self._cluster.on_delivered(stream, post)
+            case WasReset(stream, cursor, head):
+                raise AssertionError(f"S14: {stream.name} went back from {cursor} to {head}")
+
+    # Workload
+
+    def _schedule_request(self) -> None:
+        pause = self.rng.choice(self._cluster.options.pauses) * self.rng.random()
+        self.later(pause, self._send_random_request)
+
+    def _send_random_request(self) -> None:
+        if not self._cluster.is_load_running:
+            return
+        if self.rng.random() < 0.03:
+            self.administer(self.rng.choice(self._cluster.servers), self._admin_setting())
+        if self._file is not None and self.rng.random() < 0.6:
+            request, id_ = self._next_file_request(self._file), None
+        else:
+            request, id_ = self._random_request()
+        if id_ in self.pending or (
+            id_ is not None and self._shared_requests.setdefault(id_, request) != request
+        ):
+            id_ = None  # a late reply to the other request would be mistaken for this one's
+        reader = request.user if isinstance(request, Write) else self.rng.choice(("", *PASSWORD_USERS))
+        if isinstance(request, ShowSettings | Search | Download | ListWebhooks):
+            reader = request.user
+        token = self._tokens.get(reader, "") if self.rng.random() < 0.95 else ""
+        if isinstance(request, Enter) or not token:
+            reader = token = ""
+        if isinstance(request, PublishByWebhook) and request.user == WEBHOOK_NAME:
+            token = _webhook_key(request.channel if self.rng.random() < 0.9 else OWNED_CHANNEL)
+        self.ask(request, id_, self._schedule_request, reader, token)
+
+    def _random_request(self) -> tuple[Write | Query, str | None]:
+        """Return a random request and its id, or None for a fresh id."""
+        rng = self.rng
+        roll = rng.random()
+        if roll < 0.08 and self.completed:
+            call = rng.choice(self.completed[-30:])
+            if isinstance(call.request, Write):
+                return call.request, call.id
+        if roll < 0.16:
+            return self._shared_write()
+        if roll < 0.22:
+            return Login(rng.choice((*USERS, CONTESTED_NAME, WEBHOOK_NAME))), None
+        if roll < 0.28:
+            return CreateChannel(
+                rng.choice((*USERS, "")), rng.choice((*CHANNELS, EPHEMERAL_CHANNEL, CONTESTED_NAME))
+            ), None
+        if roll < 0.33:
+            return rng.choice((ListUsers, ListChannels))(
+                self._level(), rng.choice((None, None, "geral", "ana"))
+            ), None
+        if roll < 0.48:
+            return History(self._level(), self._query()), None
+        if roll < 0.60:
+            return self._account_request(), None
+        if roll < 0.72:
+            return rng.choice((self._file_request, self._reaction_or_edit, self._webhook_request))(), None
+        return self._post(rng.choice(ALL_USERS)), None
+
+    def _webhook_request(self) -> Write | Query:
+        rng = self.rng
+        user, channel = rng.choice(ALL_USERS), rng.choice((OWNED_CHANNEL, EPHEMERAL_CHANNEL, CHANNELS[0]))
+        key = _webhook_key(channel)
+        match rng.randrange(10):
+            case 0 | 1 | 2:
+                return CreateWebhook(
+                    user, channel, rng.choice((WEBHOOK_NAME, WEBHOOK_NAME, WEBHOOK_NAME, *self._tokens)), key
+                )
+            case 3:
+                return RevokeWebhook(user, channel, token_id(key))
+            case 4:
+                return ListWebhooks(self._level(), user, channel)
+            case 5 if user in self._tokens:
+                return Enter(user, f"senha de {user}", device=LEGACY_WEBHOOK_DEVICE)
+            case _:
+                return PublishByWebhook(rng.choice((WEBHOOK_NAME, WEBHOOK_NAME, user)), channel, self._text())
+
+    def _post(self, user: str, *files: Attached) -> Publish | Send:
+        rng = self.rng
+        extras = rng.choice((0, 0, 3)), files, rng.choice(SECRETS)
+        if rng.random() < 0.35:
+            return Send(user, rng.choice(ALL_USERS), self._text(), False, *extras)
+        return Publish(
+            user, rng.choice((*CHANNELS, OWNED_CHANNEL, EPHEMERAL_CHANNEL)), self._text(), False, *extras
+        )
+
+    def _file_request(self) -> Write | Query:
+        """Return the next request for a recent or a new upload."""
+        rng = self.rng
+        if not self._files or rng.random() < 0.5:
+            id_ = f"{rng.getrandbits(128):032x}"
+            self._files[id_] = UploadProgress(id_, rng.choice(ALL_USERS), rng.choice(FILE_SIZES_BYTES))
+        self._file = rng.choice(list(self._files.values())[-5:])
+        return self._next_file_request(self._file)
+
+    def _next_file_request(self, file: UploadProgress) -> Write | Query:
+        """Return an upload's next request: a piece, a cancellation, the post, or a download.
+
+        Occasionally a request is deliberately sent too early.
+        """
+        rng = self.rng
+        if rng.random() < 0.05:
+            self._file = None
+            return CancelUpload(rng.choice((file.user, *ALL_USERS)), file.id)
+        if file.stored < pieces_in(file.size) and rng.random() < 0.9:
+            return file.next()
+        if file.posted is (rng.random() < 0.1):
+            return self._post(file.user, file.attached())
+        self._file = None
+        level = rng.choice((ReadLevel.LOCAL, ReadLevel.LINEARIZABLE))
+        return Download(level, rng.choice(ALL_USERS), file.id, rng.choice((None, None, 1)))
+
+    def _reaction_or_edit(self) -> Write:
+        """Return a reaction, or an edit or deletion authorized by the post's secret."""
+        rng = self.rng
+        posts = [call for call in self.completed[-50:] if isinstance(call.outcome, Posted)]
+        if not posts or rng.random() < 0.3:
+            inbox = rng.random() < 0.3
+            stream = rng.choice(USERS if inbox else (*CHANNELS, EPHEMERAL_CHANNEL))
+            removes = rng.random() < 0.3
+            return React(
+                rng.choice(ALL_USERS), inbox, stream, rng.randrange(1, 10), rng.choice("👍🎉"), removes
+            )
+        call = rng.choice(posts)
+        request, outcome = call.request, call.outcome
+        assert isinstance(request, Publish | Send | PublishByWebhook)
+        assert isinstance(outcome, Posted)
+        inbox = isinstance(request, Send)
+        stream = request.receiver if isinstance(request, Send) else request.channel
+        text = rng.choice(("", self._text()))
+        own = "" if isinstance(request, PublishByWebhook) else request.secret
+        secret = rng.choice((own, own, *SECRETS))
+        return Amend(request.user, inbox, stream, outcome.seq, text, secret)
+
+    def _text(self) -> str:
+        rng = self.rng
+        return f"client{self.number} {rng.getrandbits(32):08x} {'x' * rng.choice((0, 0, 10, 300, 5000))}"
+
+    def _account_request(self) -> Write | Query:
+        """Return a request about passwords, permissions, settings or edits. About half are refused."""
+        rng = self.rng
+        user, other = rng.choice(PASSWORD_USERS), rng.choice(ALL_USERS)
+        if user not in self._tokens:
+            return Enter(user, f"senha de {user}")
+        channel = rng.choice((OWNED_CHANNEL, OWNED_CHANNEL, *CHANNELS))
+        text = self._text()
+        match rng.randrange(14):
+            case 0:
+                return Enter(user, f"senha de {user}", rng.choice((None, f"senha de {user}")))
+            case 1:
+                return CreateChannel(user, OWNED_CHANNEL)
+            case 2 | 3 | 4 | 5:
+                seq = rng.randrange(1, rng.choice((3, 30)))
+                return Amend(user, False, channel, seq, rng.choice(("", text)))
+            case 6:
+                return Amend(user, True, other, rng.randrange(1, 10), rng.choice(("", text)))
+            case 7:
+                # Search one channel only: a global search may see permissions that are newer than its posts,
+                # whereas the model has a single state for both.
+                return Search(
+                    self._level(),
+                    user,
+                    f"client{rng.choice(self._cluster.clients).number}",
+                    channel,
+                    None,
+                    50,
+                )
+            case 8 | 9:
+                return ShowSettings(self._level(), user, rng.choice(("", channel)))
+            case _:
+                return self._setting(user, other, channel)
+
+    def _setting(self, user: str, other: str, channel: str) -> Set:
+        rng = self.rng
+        none = None, None
+        return rng.choice(
+            (
+                Set(user, TOPIC, channel, "", rng.choice((self._text(), None))),
+                Set(user, ROLE, channel, other, rng.choice((OWNER, MODERATOR, MEMBER, None))),
+                Set(user, PRIVATE, channel, "", rng.choice((True, *none))),
+                Set(user, MUTED, rng.choice((channel, "")), other, rng.choice((0.5, None))),
+                Set(user, READ, "", channel, rng.randrange(100)),
+                Set(user, TOKEN, "", token_id(self._tokens[user]), None),
+                self._admin_setting(user),
+            )
+        )
+
+    def _admin_setting(self, user: str = "") -> Set:
+        """Return a setting change that needs an administrator unless the channel has an owner."""
+        rng = self.rng
+        if rng.random() < 0.6:
+            what, value = rng.choice(
+                (
+                    (KEEP_POSTS, rng.choice((2, 10, None))),
+                    (REMOVED, True),
+                    (ARCHIVED, rng.choice((True, None, None))),
+                    (TITLE, rng.choice(("Título", CONTESTED_NAME, None))),
+                )
+            )
+            return Set(
+                user,
+                what,
+                rng.choice((EPHEMERAL_CHANNEL, OWNED_CHANNEL)) if what == TITLE else EPHEMERAL_CHANNEL,
+                "",
+                value,
+            )
+        if rng.random() < 0.3:
+            return Set(user, OPEN_SPACE, "", "", rng.choice((3 * PIECE_BYTES, None)))
+        return Set(user, POLICY, "", "", rng.choice((None, None, ACCOUNTS, INVITED)))
+
+    def _shared_write(self) -> tuple[Write, str]:
+        """Return a write whose id other clients use too. Occasionally the id is reused for a different request."""
+        rng = self.rng
+        number, user = rng.randrange(SHARED_IDS), rng.choice(USERS)
+        text = f"shared {number}" if rng.random() < 0.9 else f"other {number}"
+        return Publish(user, CHANNELS[number % len(CHANNELS)], text), f"{SHARED_SESSION}:{number}"
+
+    def _level(self) -> ReadLevel:
+        return ReadLevel.LOCAL if self.rng.random() < 0.2 else ReadLevel.LINEARIZABLE
+
+    def _query(self) -> PageQuery:
+        rng = self.rng
+        since = rng.choice((None, None, 0, rng.randrange(100)))
+        before = rng.choice((None, None, None, rng.randrange(1, 100)))
+        limit = rng.choice((1, 10, 50, 500))
+        if rng.random() < 0.6:
+            return PageQuery(
+                StreamKind.CHANNEL, rng.choice((*CHANNELS, EPHEMERAL_CHANNEL)), None, since, before, limit
+            )
+        partner = rng.choice((None, None, *USERS))
+        return PageQuery(StreamKind.INBOX, rng.choice(USERS), partner, since, before, limit)
