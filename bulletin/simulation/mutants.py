@@ -14,15 +14,17 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board import state_machine as boards
+from bulletin.core.board import state_machine
 from bulletin.core.board.dedup import Remembered
 from bulletin.core.board.state import Settings
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.holds import Holds
 from bulletin.core.raft import journal as journals
+from bulletin.core.raft.election import Elector
 from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
+from bulletin.core.raft.state import RaftState
 from bulletin.core.server.reads import Reads
 from bulletin.core.server.requests import Read, Request
 from bulletin.simulation.campaign import process_pool, run_seed
@@ -216,11 +218,17 @@ def _raise_watermark_early(sync: Callable[..., None], journal: Journal) -> None:
 
 
 LOG_BUGS: Final = (
-    Bug("1", "a vote is sent before its fsync", Node, "vouch", partial(_send_before_sync, "vote to others")),
+    Bug(
+        "1",
+        "a vote is sent before its fsync",
+        RaftState,
+        "vouch",
+        partial(_send_before_sync, "vote to others"),
+    ),
     Bug("2", "a server forgets its vote on restart", Node, "__init__", _forget_vote),
-    Bug("3", "a server votes twice in a term", Node, "_on_candidate", _vote_again),
-    Bug("4", "logs are compared by index before term", Node, "_lacks_nothing", _compare_by_index),
-    Bug("5", "a granted pre-vote counts as a vote", Node, "_on_support", _count_pre_vote_as_vote),
+    Bug("3", "a server votes twice in a term", Elector, "_on_candidate", _vote_again),
+    Bug("4", "logs are compared by index before term", Elector, "_lacks_nothing", _compare_by_index),
+    Bug("5", "a granted pre-vote counts as a vote", Elector, "_on_support", _count_pre_vote_as_vote),
     Bug(
         "6",
         "an entry of an earlier term is committed by counting replicas",
@@ -231,14 +239,14 @@ LOG_BUGS: Final = (
     Bug(
         "7",
         "a leader counts its own entry before its fsync",
-        Node,
+        RaftState,
         "vouch",
         partial(_send_before_sync, "appended to itself"),
     ),
     Bug(
         "8",
         "a follower acknowledges before its fsync",
-        Node,
+        RaftState,
         "vouch",
         partial(_send_before_sync, "appended to others"),
     ),
@@ -246,19 +254,25 @@ LOG_BUGS: Final = (
     Bug(
         "10",
         "a follower commits entries without matching them to the leader's log",
-        Node,
+        RaftState,
         "learn",
         _commit_unverified,
     ),
     Bug(
         "12",
         "the stored index of an earlier term carries over to the next",
-        Node,
+        Elector,
         "_enter_term",
         _keep_stored,
     ),
     Bug("13", "a torn record is accepted as intact", journals, "check", _without_checksum),
-    Bug("15", "a server forgets the latest membership on restart", Node, "_note_roster", _forget_membership),
+    Bug(
+        "15",
+        "a server forgets the latest membership on restart",
+        RaftState,
+        "_note_roster",
+        _forget_membership,
+    ),
     Bug(
         "17",
         "a leader changes the membership before committing in its term",
@@ -269,7 +283,7 @@ LOG_BUGS: Final = (
     Bug(
         "18",
         "a membership stays in effect after its entry is truncated",
-        Node,
+        RaftState,
         "add",
         _keep_truncated_membership,
     ),
@@ -289,7 +303,7 @@ LOG_BUGS: Final = (
         "asked",
         _confirm_by_read_request,
     ),
-    Bug("23", "votes from before a restart elect a server", Node, "_on_vote", _count_old_votes),
+    Bug("23", "votes from before a restart elect a server", Elector, "_on_vote", _count_old_votes),
     Bug(
         "24", "a server restored from a stale backup rejoins", Node, "_on_append", _ignore_acknowledged_index
     ),
@@ -301,11 +315,11 @@ LOG_BUGS: Final = (
         "_raise_watermark",
         lambda *_: None,
     ),
-    Bug("27", "a late vote elects a leader that has stepped down", Node, "_on_vote", _keep_votes),
+    Bug("27", "a late vote elects a leader that has stepped down", Elector, "_on_vote", _keep_votes),
     Bug(
         "28",
         "a server that waits for a snapshot does not vote",
-        Node,
+        Elector,
         "_on_candidate",
         _no_vote_during_snapshot,
     ),
@@ -356,7 +370,7 @@ BOARD_BUGS: Final = (
     Bug(
         "B13",
         "any user may edit or delete other users' posts",
-        boards,
+        state_machine,
         "may_amend",
         lambda *_, **__: True,
         "board",

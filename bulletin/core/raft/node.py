@@ -74,16 +74,6 @@ class Node(Elector):
             self._note_roster(index, journal.data(index))
         self._reset_election_timeout(by_rank=True)
 
-    vouch = Elector.vouch  # MOVED
-    add = Elector.add  # MOVED
-    _note_roster = Elector._note_roster  # noqa: SLF001 - MOVED
-    learn = Elector.learn  # MOVED
-    _lacks_nothing = Elector._lacks_nothing  # noqa: SLF001 - MOVED
-    _on_support = Elector._on_support  # noqa: SLF001 - MOVED
-    _on_candidate = Elector._on_candidate  # noqa: SLF001 - MOVED
-    _on_vote = Elector._on_vote  # noqa: SLF001 - MOVED
-    _enter_term = Elector._enter_term  # noqa: SLF001 - MOVED
-
     # The interface for the server
 
     @property

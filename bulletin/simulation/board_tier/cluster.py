@@ -88,7 +88,7 @@ class BoardCluster(Run):
     def leader(self) -> SimulatedServer | None:
         """Return the leader with the highest term, if any."""
         return max(
-            (one for one in self.servers if one.leads), key=lambda one: one.core.log.term, default=None
+            (one for one in self.servers if one.leads), key=lambda one: one.replica.log.term, default=None
         )
 
     def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None:

@@ -89,11 +89,13 @@ def check_recovery(cluster: BoardCluster) -> None:
 
 
 def _has_converged(cluster: BoardCluster) -> bool:
-    return len({(server.core.applied, server.core.written) for server in cluster.servers}) == 1
+    if any(server.core.replica is None for server in cluster.servers):
+        return False
+    return len({(server.replica.applied, server.replica.written) for server in cluster.servers}) == 1
 
 
 def _heads(cluster: BoardCluster) -> dict[str, int]:
-    board = cluster.servers[0].core.board
+    board = cluster.servers[0].replica.board
     return {
         head.name: head.seq for kind in (StreamKind.CHANNEL, StreamKind.INBOX) for head in board.heads(kind)
     }

@@ -15,6 +15,7 @@ from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
+from bulletin.core.server.replica import Replica
 from bulletin.core.server.requests import Request
 from bulletin.core.server.server import Server as Core, ServerSettings
 from bulletin.core.store.interface import Opened, StoreError
@@ -87,31 +88,45 @@ class InstrumentedServer(Core):
         """
         self._recording_store = store
         super().__init__(arguments[0], store, *arguments[1:], **options)
+        self._send_answer = self.router._answer
+        self.router._answer = self._answer  # type: ignore[method-assign]
 
-    def _input(self, function: Callable[..., object], *arguments: Any) -> None:
-        if self.is_empty or function != self.reads.page_read:
-            super()._input(function, *arguments)
+    @property
+    def applied(self) -> int:
+        """The index of the last applied entry, or 0 while the server has no replica."""
+        return 0 if self.replica is None else self.replica.applied
+
+    def _dispatch(self, function: Callable[..., object], *arguments: Any) -> None:
+        if self.replica is None or function != self.replica.reads.page_read:
+            super()._dispatch(function, *arguments)
             return
         request = arguments[0].request
         self._read_at[request.id] = self._recording_store.read_at
-        super()._input(function, *arguments)
+        super()._dispatch(function, *arguments)
         if any(one is request and isinstance(result, Refusal) for one, result in self._finished):
             self._refused_at[request.id] = self.applied
 
-    def _apply_commands(self, entry: Entry) -> int:
-        self._cluster.on_applied(entry)
-        return super()._apply_commands(entry)
+    def _open_replica(self, opened: Opened) -> Replica:
+        replica = super()._open_replica(opened)
+        apply_commands = replica._apply_commands
 
-    def _installed(self, opened: Opened) -> None:
+        def check_and_apply(entry: Entry, now: Instant) -> int:
+            self._cluster.on_applied(entry)
+            return apply_commands(entry, now)
+
+        replica._apply_commands = check_and_apply  # type: ignore[method-assign]
+        return replica
+
+    def _on_snapshot_installed(self, opened: Opened) -> None:
         self._cluster.count_event("copied")
-        super()._installed(opened)
+        super()._on_snapshot_installed(opened)
 
-    def _answer(self, request: Request, result: Result | Refusal) -> None:
+    def _answer(self, request: Request, result: Result | Refusal, now: Instant) -> None:
         if isinstance(request.asked, Query):
             page_at = self._read_at.pop(request.id, self.applied)
             refused_at = self._refused_at.pop(request.id, self.applied)
             self._cluster.read_at[request.id] = refused_at if isinstance(result, Refusal) else page_at
-        super()._answer(request, result)
+        self._send_answer(request, result, now)
 
 
 class SimulatedServer(ServerMachine):
@@ -193,9 +208,14 @@ class SimulatedServer(ServerMachine):
         self.disk.lose_power(self._rng)
 
     @property
+    def replica(self) -> Replica:
+        assert self.core.replica is not None
+        return self.core.replica
+
+    @property
     def leads(self) -> bool:
         """Whether this server considers itself the leader."""
-        return self.runs and not self.core.is_empty and self.core.log.leads
+        return self.runs and self.core.replica is not None and self.replica.log.leads
 
     def received(self, sender: Machine, *parts: bytes) -> None:
         match sender:

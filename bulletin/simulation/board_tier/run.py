@@ -6,7 +6,7 @@ from unittest.mock import patch
 from bulletin.core.client.streams import Stream
 from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import Roster
-from bulletin.core.server import server as servers
+from bulletin.core.server import replica
 from bulletin.core.wire.publications import Published
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.faults import BoardFaults
@@ -31,11 +31,12 @@ class BoardRun(BoardCluster):
         for machine in self.machines:
             machine.start()
         self.wait_until(self.is_ready, 30.0, "L1: the cluster did not bootstrap")
-        document = self.servers[0].core.document
+        document = self.servers[0].core.formation.document
+        assert document is not None
         self.faults.begin()
         # Trim short logs often, so that a server that was down needs a snapshot.
         is_short = self.options.retained < 65_536
-        with patch.object(servers, "TRIM_SECONDS", 0.5 if is_short else servers.TRIM_SECONDS):
+        with patch.object(replica, "TRIM_SECONDS", 0.5 if is_short else replica.TRIM_SECONDS):
             self.time.run_until(self.time.now + self.options.seconds)
         self.faults.stop()
         self.network.heal()

@@ -39,8 +39,8 @@ class BoardSafety:
 
     def check_turn(self, server: SimulatedServer) -> None:
         core = server.core
-        if not core.is_empty:
-            digest = core.board.marks().digest
+        if core.replica is not None:
+            digest = core.replica.board.marks().digest
             assert self._digests.setdefault(core.applied, digest) == digest, (
                 f"S5: servers have different states at index {core.applied}"
             )
