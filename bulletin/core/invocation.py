@@ -1,7 +1,7 @@
-"""Commands in sentences, written as they work where they are read.
+"""Builds the command lines that messages suggest, so that they work when pasted into a terminal.
 
-Most people install the board into a virtual environment, which another terminal need not have entered.  In a container, or with
-``sudo``, further words go before the command.
+The board is usually installed in a virtual environment that another terminal has not activated. In a container
+or under ``sudo``, the command also needs a prefix.
 """
 
 import os
@@ -17,27 +17,22 @@ CLIENT: Final = "bulletin-client"
 
 TWISTD: Final = "twistd"
 SHORT: Final = "bulletin"
-
-PREFIX: Final = "BULLETIN_PREFIX"
-"""The environment variable with the words before each command, such as ``docker compose exec servidor``."""
-
-RENAMED: Final = {"users": "user"}
-"""Commands of ``bulletin-admin`` that have another name below ``bulletin``, whose client has the first one."""
-
 PROGRAMS: Final = (TWISTD, SHORT)
 
+PREFIX: Final = "BULLETIN_PREFIX"
+"""The environment variable that holds a prefix for every command, such as ``docker compose exec servidor``."""
 
-server: Path | None = None
-"""The directory of this process's server, if it is one: advice in its log is about that."""
+RENAMED: Final = {"users": "user"}
+"""The ``bulletin-admin`` commands that ``bulletin`` renames, because a client command has the same name."""
 
 
 def program(name: str, argument: str, environment: Mapping[str, str], virtual: str | None) -> str:
-    """How to type ``twistd`` or ``bulletin``, which are installed side by side, in any directory.
+    """Return the name or path that runs ``twistd`` or ``bulletin`` from any directory.
 
-    :param name: which of them.
-    :param argument: how this process was started, ``sys.argv[0]``.
-    :param environment: where ``PATH`` is looked up.
-    :param virtual: the directory of this Python's virtual environment, or None.
+    :param name: the program. Both are installed in the same directory.
+    :param argument: this process's ``sys.argv[0]``.
+    :param environment: provides ``PATH``.
+    :param virtual: the directory of the virtual environment, or None.
     """
     path = Path(argument)
     if path.name not in PROGRAMS:  # such as ``python -m twisted``
@@ -48,9 +43,9 @@ def program(name: str, argument: str, environment: Mapping[str, str], virtual: s
 
 
 def here(name: str | None = None) -> str:
-    """The same for this process, without the words before it.
+    """Return the name or path of a program in this installation.
 
-    :param name: None: the one that this process was started with.
+    :param name: the program; by default the one that started this process.
     """
     started = Path(sys.argv[0]).name
     virtual = None if sys.prefix == sys.base_prefix else sys.prefix
@@ -59,39 +54,34 @@ def here(name: str | None = None) -> str:
 
 
 def words(name: str | None = None) -> list[str]:
-    """The same, behind the words that it needs in this terminal."""
-    before = os.environ.get(PREFIX) or ("sudo" if "SUDO_USER" in os.environ else "")
-    return [*shlex.split(before), here(name)]
+    """Return the arguments that start a program, including a ``sudo`` or container prefix."""
+    prefix = os.environ.get(PREFIX) or ("sudo" if "SUDO_USER" in os.environ else "")
+    return [*shlex.split(prefix), here(name)]
 
 
 def command(name: str, *arguments: str, data: Path | None = None, own: str = "") -> str:
-    """A whole command, for a sentence.
+    """Return a complete command line for a message.
 
-    :param name: the program's, as twistd knows it.
-    :param arguments: what follows, quoted for a shell.
-    :param data: the directory that it is about; None: that of this process's server, if it is one.
-    :param own: twistd's own options.
+    :param name: the twistd plugin.
+    :param arguments: its arguments, already quoted for a shell.
+    :param data: the value of ``--data``, if any.
+    :param own: options for twistd itself.
     """
-    typed = words()
-    if name == ADMIN and data is None:
-        data = server
+    launcher = words()
     parts = [name, *([] if data is None else ["--data", shlex.quote(str(data))]), *arguments]
-    if Path(typed[-1]).name == SHORT:
+    if Path(launcher[-1]).name == SHORT:
         parts = [*(["start"] if name == BOARD else []), *(RENAMED.get(part, part) for part in parts[1:])]
     elif name == BOARD and not own:
         own = "-n"
-    return " ".join(filter(None, (shlex.join(typed), own, *parts)))
+    return " ".join(filter(None, (shlex.join(launcher), own, *parts)))
 
 
 def plain(name: str) -> str:
-    """How a program is called, for a usage line.
-
-    :param name: as twistd knows it.
-    """
+    """Return the command for a twistd plugin as a usage line shows it, without a path or prefix."""
     return f"{SHORT} start" if name == BOARD and Path(sys.argv[0]).name == SHORT else f"{TWISTD} {name}"
 
 
-def is_last(sentence: str) -> bool:
-    """Whether a sentence ends in a command, behind a colon."""
-    end = sentence.rpartition(": ")[2]
+def is_last(message: str) -> bool:
+    """Return whether a message ends with a colon and a command line."""
+    end = message.rpartition(": ")[2]
     return any(end.startswith(shlex.join(words(name))) for name in PROGRAMS)

@@ -158,7 +158,7 @@ class ServerDirectory:
         self.finish_quarantine()
         return (
             f"The data in {self.path} was damaged ({reason}). It is in {target} now. The server begins anew, and copies everything from"
-            f" the others. Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor')}"
+            f" the others. Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor', data=self.path)}"
         )
 
     def finish_quarantine(self) -> None:

@@ -172,7 +172,7 @@ class Store:
                 if len(roster.voters) == 1:
                     raise StoreError(
                         f"The data in {self._directory.path} is damaged ({reason}), and no other server has a vote. If others have a copy,"
-                        f" go on from it: {invocation.command(invocation.ADMIN, 'rescue', '--help')}. Otherwise, restore a backup."
+                        f" go on from it: {invocation.command(invocation.ADMIN, 'rescue', '--help', data=self._directory.path)}. Otherwise, restore a backup."
                     )
 
     def _open(self) -> Opened:
@@ -294,7 +294,7 @@ class Store:
         if isinstance(error, database.DAMAGE):
             return StoreDamaged(
                 f"The data in {path} is damaged ({error}). Start the server again: it copies everything from the others."
-                f" Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor')}"
+                f" Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor', data=path)}"
             )
         if is_disk_full(error, getattr(self, "_connection", None)):
             return self._directory.disk_full_error()

@@ -73,10 +73,12 @@ class CommandTests(SynchronousTestCase):
             command(ADMIN, "servers"), "docker compose exec servidor '/a b/bin/twistd' bulletin-admin servers"
         )
 
-    def test_command_suggested_by_a_server_names_its_data_directory(self):
+    def test_admin_command_names_the_data_directory_before_the_subcommand(self):
         self.patch(sys, "argv", ["/usr/bin/twistd"])
-        self.patch(invocation, "server", Path("/data/one"))
-        self.assertEqual(command(ADMIN, "add", "two"), "twistd bulletin-admin --data /data/one add two")
+        self.assertEqual(
+            command(ADMIN, "add", "two", data=Path("/data/one")),
+            "twistd bulletin-admin --data /data/one add two",
+        )
 
 
 class MessageTests(SynchronousTestCase):

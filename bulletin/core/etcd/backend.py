@@ -47,16 +47,22 @@ class Etcd:
     :param members: the addresses of etcd's members, for error messages.
     :param rng: chooses the etcd member to try first, and the id of a new cluster.
     :param send: sends a request without blocking.
+    :param admin_command: how the operator types the admin command, for use in messages.
     """
 
     def __init__(
-        self, prefix: str, members: Sequence[str], rng: "Random", send: Callable[[Ask], None]
+        self,
+        prefix: str,
+        members: Sequence[str],
+        rng: "Random",
+        send: Callable[[Ask], None],
+        admin_command: str = "bulletin",
     ) -> None:
         self._members, self._send = members, send
         self._scheduler = RequestScheduler(Keys(prefix), rng.randrange(MEMBER_NUMBERS))
         self._cluster_id = rng.randbytes(ID_BYTES)
         self._registry = ServerRegistry(self._scheduler)
-        self.node: Final = partial(EtcdNode, self._scheduler, self._registry)
+        self.node: Final = partial(EtcdNode, self._scheduler, self._registry, admin_command)
         """Creates the log once the server has data. It takes the remaining arguments of :class:`EtcdNode`."""
         self._has_started = {True: False, False: False}
         """Whether the tasks for an empty server (key True) and for one with data (key False) have been started."""

@@ -10,7 +10,6 @@ from contextlib import suppress
 from math import inf
 from typing import Final
 
-from bulletin.core import invocation
 from bulletin.core.etcd.keys import (
     TXN,
     WATCH,
@@ -71,26 +70,27 @@ OTHER_BOARD_MESSAGE: Final = (
 )
 
 
-def outdated_etcd_message() -> str:
+def outdated_etcd_message(admin_command: str) -> str:
     """Return the error message for an etcd whose state is older than this server's."""
     return (
         "etcd has lost entries that this server has, as after the restoration of a backup. Stop all servers. Make a new board from their"
-        f" data with '{invocation.command(invocation.ADMIN, 'rescue')}', and start it with another name in --log, such as"
+        f" data with '{admin_command} rescue', and start it with another name in --log, such as"
         " etcd://HOST:2379/NAME."
     )
 
 
-def missing_log_message() -> str:
+def missing_log_message(admin_command: str) -> str:
     """Return the error message for an etcd that does not have the log."""
     return (
         "The log of this board is not in etcd. Check --log. If somebody has deleted it, stop all servers, and make a new board from their"
-        f" data with '{invocation.command(invocation.ADMIN, 'rescue')}'."
+        f" data with '{admin_command} rescue'."
     )
 
 
 class EtcdNode:
     """The etcd implementation of :class:`~bulletin.core.log.interface.Log`, which documents its methods.
 
+    :param admin_command: how the operator types the admin command, for use in messages.
     :param member: this server's id.
     :param membership: the membership as of entry ``applied``.
     :param applied: the index of the last entry in the tables.
@@ -106,6 +106,7 @@ class EtcdNode:
         self,
         scheduler: RequestScheduler,
         registry: ServerRegistry,
+        admin_command: str,
         member: bytes,
         document: FoundingDocument,
         membership: Roster,
@@ -122,6 +123,7 @@ class EtcdNode:
         self.snapshot_index = 0
         self.holds: Final = Holds(retain_seconds)
         self._scheduler, self._registry, self._send = scheduler, registry, send_to_peer
+        self._admin_command = admin_command
         self._member, self._document = member, document
         self._raft_voters = membership.voters
         """The Raft voters of a cluster whose log has not moved to etcd yet."""
@@ -330,7 +332,9 @@ class EtcdNode:
         log_start, self._barrier_revision = log_start_of(response, 2), revision_of(response)
         if log_start is None:  # only a single-voter cluster may move its log to etcd
             if [voter.member for voter in self._raft_voters] != [self._member]:
-                raise LogLost(OTHER_VOTERS_MESSAGE if self._raft_voters else missing_log_message())
+                raise LogLost(
+                    OTHER_VOTERS_MESSAGE if self._raft_voters else missing_log_message(self._admin_command)
+                )
             await scheduler.request(
                 TXN, keys.bootstrap(LogStart(self._document.encode(), self._last_term, self.commit))
             )
@@ -352,7 +356,7 @@ class EtcdNode:
             if (last or self.commit > log_start.index) and [batch.revision for batch in batches[:1]] != [
                 last
             ]:
-                raise LogLost(outdated_etcd_message())
+                raise LogLost(outdated_etcd_message(self._admin_command))
             self._revision = last
             self._add(batches, base)
             has_more = response["responses"][1]["response_range"].get("more", False)

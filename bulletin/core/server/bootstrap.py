@@ -14,7 +14,6 @@ import shlex
 from collections.abc import Iterable
 from typing import Final
 
-from bulletin.core import invocation
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Refusal
 from bulletin.core.log.membership import FoundingDocument, Roster
@@ -64,6 +63,7 @@ class Formation:
     :param expect: the number of servers that bootstrap a new board.
     :param document: the stored bootstrap document, or None if the server is empty.
     :param notices: receives messages about what the server is waiting for.
+    :param admin_command: how the operator types the admin command, for use in messages.
     """
 
     def __init__(
@@ -74,6 +74,7 @@ class Formation:
         expect: int,
         document: FoundingDocument | None,
         notices: Notices,
+        admin_command: str = "bulletin",
     ) -> None:
         self._name = name
         self.endpoint = endpoint
@@ -81,6 +82,7 @@ class Formation:
         self._expect = expect
         self.document = document
         self._notices = notices
+        self._admin_command = admin_command
         self._document_to_store: FoundingDocument | None = None
         self._is_storing = False
         self._is_registered = False
@@ -232,7 +234,7 @@ class Formation:
             self._notices.add(
                 f"This server {self._name} is new, so it has no vote: another data directory has the vote of that name. If you still have"
                 " that directory undamaged, stop this server, and start it with the right --data. Otherwise, run:"
-                f" {invocation.command(invocation.ADMIN, 'replace', shlex.quote(self._name))}",
+                f" {self._admin_command} replace {shlex.quote(self._name)}",
                 urgent=True,
             )
 

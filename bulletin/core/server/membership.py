@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Annotated, Final
 
 import attrs
 
-from bulletin.core import invocation
 from bulletin.core.board.validation import Text
 from bulletin.core.clocks import SECONDS_MAX, Instant
 from bulletin.core.limits import CLOCK_MAX, ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX
@@ -283,7 +282,7 @@ class MembershipManager:
         return Outcome.WAIT
 
 
-def describe_changes(before: Roster, after: Roster) -> list[str]:
+def describe_changes(before: Roster, after: Roster, admin_command: str) -> list[str]:
     """Return a message for the operator about each difference between two memberships."""
     messages = []
     for member in after.members:
@@ -291,13 +290,12 @@ def describe_changes(before: Roster, after: Roster) -> list[str]:
             if before.find(member.member) is None:
                 messages.append(f"Server {member.name} is there.")
         elif before.find(member.member) is None and not after.votes(member.member):
-            had_vote = any(
-                voter.name == member.name for voter in after.voters
-            )  # The server has lost its disk.
+            # A voter of the same name means that this server has lost its disk.
+            had_vote = any(voter.name == member.name for voter in after.voters)
             verb = "replace" if had_vote else "add"
             messages.append(
                 f"Server {member.name} has joined the board, without a vote. To give it one, run:"
-                f" {invocation.command(invocation.ADMIN, verb, shlex.quote(member.name))}"
+                f" {admin_command} {verb} {shlex.quote(member.name)}"
             )
         elif after.votes(member.member) is not before.votes(member.member):
             messages.append(

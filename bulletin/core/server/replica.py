@@ -328,7 +328,9 @@ class Replica:
             is_voter = self.roster.votes(context.member)
             self._reported_roster = self.roster if is_voter else self.roster.without(context.member)
         elif self.roster is not self._reported_roster:
-            for message in describe_changes(self._reported_roster, self.roster):
+            for message in describe_changes(
+                self._reported_roster, self.roster, context.settings.admin_command
+            ):
                 context.notices.add(message)
             self._reported_roster = self.roster
         if log.leader is not None:

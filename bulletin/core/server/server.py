@@ -122,7 +122,13 @@ class Server:
         self.requests: Final = Requests(self.lamport, self.time, now, rng.randbytes, self.publisher)
         self.brokers: Final = Brokers(settings.name, settings.brokers)
         self.formation: Final = Formation(
-            settings.name, settings.endpoint, opened.member, settings.expect, opened.document, self.notices
+            settings.name,
+            settings.endpoint,
+            opened.member,
+            settings.expect,
+            opened.document,
+            self.notices,
+            settings.admin_command,
         )
         self.addresses: Final = Addresses(opened.member, self.notices)
         self.disk: Final = DiskSpace(settings.low_room, self.notices)

@@ -27,6 +27,7 @@ class ServerSettings:
     :param version: the program's version, which is reported to the reference.
     :param window: the size of the deduplication window, in operations. It must be the same on all servers; simulations use small ones.
     :param look_seconds: the interval between two scans for expired posts.
+    :param admin_command: how the operator types the admin command for this server, for use in messages.
     """
 
     name: str
@@ -42,3 +43,4 @@ class ServerSettings:
     version: str = ""
     window: int = OPERATIONS_REMEMBERED
     look_seconds: float = SCAN_INTERVAL_SECONDS
+    admin_command: str = "bulletin"

@@ -8,7 +8,6 @@ import gc
 import sys
 from typing import TYPE_CHECKING
 
-from bulletin.core import invocation
 from bulletin.roles.server.options import Options
 
 if TYPE_CHECKING:
@@ -28,7 +27,6 @@ def makeService(options: Options) -> "Process":
     sys.setswitchinterval(0.0005)
     # A busy server allocates many objects but hardly any cycles, so frequent collections only cost time.
     gc.set_threshold(20_000, 50, 100)
-    invocation.server = options["data"]
     server = ServerRole(options)
     process = make_process_service(server, options)
     ControlService(server, options["data"]).setServiceParent(process)

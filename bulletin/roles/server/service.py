@@ -12,6 +12,7 @@ from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 from twisted.python.failure import Failure
 
+from bulletin.core import invocation
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.etcd.backend import Etcd
 from bulletin.core.limits import MIB
@@ -160,12 +161,13 @@ class ServerRole(Role):
         mismatch = identity_refusal(opened, options["name"], etcd=address is not None)
         if mismatch is not None:
             raise StartError(mismatch)
+        admin_command = invocation.command(invocation.ADMIN, data=options["data"])
         etcd = None
         if address is not None:
             from bulletin.roles.server.etcd_client import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
 
             self._etcd_client = EtcdClient(self.reactor, address, options.etcd_tls)
-            etcd = Etcd(address.name, address.members, self._rng, self._etcd_client.send)
+            etcd = Etcd(address.name, address.members, self._rng, self._etcd_client.send, admin_command)
         settings = ServerSettings(
             name=options["name"],
             endpoint=options["advertise"],
@@ -178,6 +180,7 @@ class ServerRole(Role):
             retain_seconds=options["retain-seconds"],
             low_room=FREE_SPACE_BALLAST_FACTOR * options["ballast"] * MIB,
             version=version(),
+            admin_command=admin_command,
         )
         self.core = server = core.Server(
             settings,

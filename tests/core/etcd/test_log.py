@@ -434,7 +434,7 @@ class WrongEtcdTests(LogCase):
         cluster = self.cluster()
         cluster.etcd.keys.clear()
         cluster.run(3.0)
-        self.assertEqual(self.fatal(cluster), {node.missing_log_message()})
+        self.assertEqual(self.fatal(cluster), {node.missing_log_message("bulletin")})
 
     def test_servers_stop_if_etcd_is_restored_from_an_older_backup(self) -> None:
         """This holds whether they are running during the restore or start afterwards."""
@@ -457,7 +457,7 @@ class WrongEtcdTests(LogCase):
             if not runs:
                 cluster.start()
             cluster.run(10.0)
-            self.assertEqual(self.fatal(cluster), {node.outdated_etcd_message()})
+            self.assertEqual(self.fatal(cluster), {node.outdated_etcd_message("bulletin")})
 
     def test_full_etcd_is_reported_and_writes_resume_once_it_has_space(self) -> None:
         cluster = self.cluster()
