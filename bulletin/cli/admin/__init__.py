@@ -1,15 +1,14 @@
-"""``bulletin-admin``: commands for operators, on the machine of a server.
+"""``bulletin-admin``: the commands that operators run on a server's machine.
 
-An administrator is a user who can read the server's directory, so there is no password.
+There is no password: anyone who can read the server's directory is an administrator.
 """
 
-from bulletin.cli.admin import (
-    backup,  # noqa: F401 - they fill the table
-    doctor,  # noqa: F401 - they fill the table
-    servers,  # noqa: F401 - they fill the table
-    settings,  # noqa: F401 - they fill the table
-    users,  # noqa: F401 - they fill the table
-)
+# Importing a module registers its commands, so this order is the order of the help.
+# isort: off
+from bulletin.cli.admin import backup, keys, doctor, servers, settings, webhooks  # noqa: F401
+from bulletin.cli.admin import users, policy, audit_log  # noqa: F401
+
+# isort: on
 from bulletin.cli.admin.program import Options, makeService
 
 __all__ = ["Options", "makeService"]

@@ -1,20 +1,19 @@
-"""``doctor``: finds what is wrong with a board, the worst first, and says what to do."""
+"""The ``doctor`` command, which lists a board's problems by severity and suggests a fix for each."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, Final
 
 import attrs
 
-from bulletin.cli.admin.control_client import (
+from bulletin.cli.admin.cluster_view import (
     NO_REFERENCE,
     WRONG_KEYS,
-    Board,
-    Page,
+    ClusterView,
     ServerRow,
-    look,
-    open_pages,
+    inspect_cluster,
     translate_problem,
 )
+from bulletin.cli.admin.health_check import HealthReport, check_roles
 from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import DONE, REFUSED
 from bulletin.client.connection import NO_BOARD
@@ -26,17 +25,17 @@ from bulletin.runtime.escape import harmless
 from bulletin.runtime.options import HostPort, Kind, Option
 from bulletin.transport.endpoints import parse_host_port
 
-BEHIND: Final = 10_000
-"""Entries that a server may be behind; the alert ``BulletinServerFallsBehind`` has the same number."""
+LAG_ENTRIES_MAX: Final = 10_000
+"""The tolerated replication lag. The alert ``BulletinServerFallsBehind`` uses the same threshold."""
 
-VOTES: Final = 3
-"""With fewer votes, a board does not survive the loss of a server."""
+FAULT_TOLERANT_VOTERS: Final = 3
+"""The smallest number of voters with which a board survives the loss of a server."""
 
-CLOCK_SECONDS: Final = 0.5
-"""Error of a clock that is tolerated; the alert ``BulletinClockUncertain`` has the same number."""
+CLOCK_ERROR_SECONDS_MAX: Final = 0.5
+"""The tolerated clock error. The alert ``BulletinClockUncertain`` uses the same threshold."""
 
-_URGENT: Final = ("wrong_key", "no_leader", "server_silent", "server_not_ready", "no_vote")
-"""Codes, the worst first."""
+_CODES_BY_SEVERITY: Final = ("wrong_key", "no_leader", "server_silent", "server_not_ready", "no_vote")
+"""The codes of the findings that are listed first, most severe first."""
 
 _NO_CONNECTION: Final = {
     "broker": N_(
@@ -48,7 +47,7 @@ _NO_CONNECTION: Final = {
     ),
 }
 
-_PAGES: Final = Kind(
+_HTTP_ADDRESSES: Final = Kind(
     lambda text: tuple(HostPort(*parse_host_port(part.strip(), listen=False)) for part in text.split(","))
 )
 
@@ -62,14 +61,16 @@ _PAGES: Final = Kind(
     ),
     options=(
         Option(
-            "http", _PAGES, N_("ask these roles, too, such as the page for browsers: their --http addresses")
+            "http",
+            _HTTP_ADDRESSES,
+            N_("ask these roles, too, such as the page for browsers: their --http addresses"),
         ),
     ),
 )
 async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
     show = admin.show
-    board = await look(admin)
-    findings = find(board, await open_pages(admin, http or ()))
+    cluster = await inspect_cluster(admin)
+    findings = diagnose(cluster, await check_roles(admin, http or ()))
     for finding in findings:
         about = finding.about
         values = {
@@ -80,144 +81,147 @@ async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
         }
         if problem := values.get("problem"):
             values["problem"] = translate_problem(problem, show.language)
-        sentence = harmless(show.language.say(finding.sentence, **values))
-        show.record(code=finding.code, about=about, description=sentence)
-        show.line(f"- {sentence}")
+        description = harmless(show.language.say(finding.template, **values))
+        show.record(code=finding.code, about=about, description=description)
+        show.line(f"- {description}")
     if findings:
         return REFUSED
-    servers = sum(server.answers is not False for server in board.servers)
-    sentence = N_("All is well. {leader} leads {servers} servers.")
+    servers = sum(server.answers is not False for server in cluster.servers)
+    template = N_("All is well. {leader} leads {servers} servers.")
     if servers == 1:
-        sentence = N_("All is well, but {leader} is the only server. To be able to lose one, start more.")
-    show.say(sentence, leader=harmless(board.leader or ""), servers=servers)
+        template = N_("All is well, but {leader} is the only server. To be able to lose one, start more.")
+    show.say(template, leader=harmless(cluster.leader or ""), servers=servers)
     return DONE
 
 
 @attrs.frozen
 class Finding:
-    """Something that is wrong.
+    """A problem that the doctor has found.
 
-    :param code: for programs.
-    :param about: the server or role.
-    :param sentence: what happened and what to do, marked for translation.
-    :param values: for the sentence; ``server`` and ``role`` are what it is about.
-    :param command: a command of this program that helps, for the sentence.
+    :param code: a stable identifier for the JSON output.
+    :param about: the name of the affected server or role.
+    :param template: the problem and its fix, marked for translation.
+    :param values: the template's values. ``server`` and ``role`` default to ``about``.
+    :param command: the arguments of the admin command that the template suggests.
     """
 
     code: str
     about: str
-    sentence: str
+    template: str
     values: dict[str, Any] = attrs.Factory(dict)
     command: tuple[str, ...] = ()
 
 
-def find(board: Board, pages: Sequence[Page]) -> list[Finding]:
-    """All that is wrong, the worst first."""
-    found = [
-        *_without_leader(board),
-        *_roles(board, pages),
-        *_servers_here(board),
-        *(finding for server in board.servers for finding in _server(board, server)),
-        *_clocks(board),
-        *_versions([*pages, *board.servers]),
+def diagnose(cluster: ClusterView, reports: Sequence[HealthReport]) -> list[Finding]:
+    """Return all findings, most severe first."""
+    findings = [
+        *_check_leader(cluster),
+        *_check_roles(cluster, reports),
+        *_check_local_servers(cluster),
+        *(finding for server in cluster.servers for finding in _check_server(cluster, server)),
+        *_check_clocks(cluster),
+        *_check_versions([*reports, *cluster.servers]),
     ]
-    # If the broker is missing, other roles only repeat that.
-    repeated = {NO_BROKER, NO_BOARD} if any(finding.about == "broker" for finding in found) else set()
-    once: dict[tuple[str, str], Finding] = {}
-    for finding in sorted(found, key=_rank):
-        if finding.values.get("problem") not in repeated:
-            once.setdefault((finding.code, finding.about), finding)
-    return [*once.values()]
+    # If the broker is down, the other roles' reports of that are redundant.
+    redundant = {NO_BROKER, NO_BOARD} if any(finding.about == "broker" for finding in findings) else set()
+    unique: dict[tuple[str, str], Finding] = {}
+    for finding in sorted(findings, key=_severity):
+        if finding.values.get("problem") not in redundant:
+            unique.setdefault((finding.code, finding.about), finding)
+    return [*unique.values()]
 
 
-def _rank(finding: Finding) -> int:
-    code = (
-        "no_leader" if finding.about == "broker" else finding.code
-    )  # without a broker, too, no post is accepted
-    return _URGENT.index(code) if code in _URGENT else len(_URGENT)
+def _severity(finding: Finding) -> int:
+    # A missing broker blocks posts just as a missing leader does.
+    code = "no_leader" if finding.about == "broker" else finding.code
+    return _CODES_BY_SEVERITY.index(code) if code in _CODES_BY_SEVERITY else len(_CODES_BY_SEVERITY)
 
 
-def _without_leader(board: Board) -> Iterator[Finding]:
-    voters = [server for server in board.servers if server.votes]
+def _check_leader(cluster: ClusterView) -> Iterator[Finding]:
+    voters = [server for server in cluster.servers if server.votes]
     # Without voters the log is in etcd, and each server reports that.
-    if board.leader is not None or not voters:
+    if cluster.leader is not None or not voters:
         return
-    needed = len(voters) // 2 + 1
-    sentence = N_(
+    quorum = len(voters) // 2 + 1
+    template = N_(
         "The board has no leader, so nobody can post. It needs {needed} of its {voters} servers. Start those that are missing, and "
         "check the network between them. If they are lost for good, see: {command}"
     )
-    values = {"needed": needed, "voters": len(voters)}
-    yield Finding("no_leader", "board", sentence, values, ("rescue", "--help"))
+    values = {"needed": quorum, "voters": len(voters)}
+    yield Finding("no_leader", "board", template, values, ("rescue", "--help"))
 
 
-def _server(board: Board, server: ServerRow) -> Iterator[Finding]:
+def _check_server(cluster: ClusterView, server: ServerRow) -> Iterator[Finding]:
     name = server.name
     if server.problem is not None:
         yield Finding("server_not_ready", name, N_("{server}: {problem}"), {"problem": server.problem})
     elif server.answers is False:
-        yield from _silent(board, server)
+        yield from _check_silent_server(cluster, server)
     if server.answers is False:
         return
-    # A restored or rescued board begins with one vote.  A board with its log in etcd has none.
-    if server.answers and not server.votes and 0 < sum(each.votes for each in board.servers) < VOTES:
-        sentence = N_("{server} has no vote, so it does not help when another server is lost. Run: {command}")
-        yield Finding("no_vote", name, sentence, command=("add", name))
+    # A restored or rescued board starts with one voter. A board with its log in etcd has none.
+    if (
+        server.answers
+        and not server.votes
+        and 0 < sum(each.votes for each in cluster.servers) < FAULT_TOLERANT_VOTERS
+    ):
+        template = N_("{server} has no vote, so it does not help when another server is lost. Run: {command}")
+        yield Finding("no_vote", name, template, command=("add", name))
     if server.free is not None and server.used is not None and server.free < server.used:
-        sentence = N_(
+        template = N_(
             "The disk of {server} has {free} MiB free, and the server's data takes {used} MiB. A repair may need as much again. Make room."
         )
-        yield Finding("disk_space", name, sentence, {"free": server.free // MIB, "used": server.used // MIB})
+        yield Finding("disk_space", name, template, {"free": server.free // MIB, "used": server.used // MIB})
     elif server.free is not None and server.free < FILES_ROOM and server.problem is None:
-        sentence = N_(
+        template = N_(
             "The disk of {server} has {free} MiB free. While this server leads, the board takes no files. Free space until it has "
             "{needed} MiB."
         )
-        yield Finding("disk_space", name, sentence, {"free": server.free // MIB, "needed": FILES_ROOM // MIB})
-    if server.behind is not None and server.behind > BEHIND:
-        sentence = N_(
+        yield Finding("disk_space", name, template, {"free": server.free // MIB, "needed": FILES_ROOM // MIB})
+    if server.behind is not None and server.behind > LAG_ENTRIES_MAX:
+        template = N_(
             "{server} is {entries} entries behind the leader. Check its disk, its CPU and its network."
         )
-        yield Finding("behind", name, sentence, {"entries": server.behind})
+        yield Finding("behind", name, template, {"entries": server.behind})
 
 
-def _silent(board: Board, server: ServerRow) -> Iterator[Finding]:
-    others = [each for each in board.servers if each.name == server.name and each is not server]
+def _check_silent_server(cluster: ClusterView, server: ServerRow) -> Iterator[Finding]:
+    namesakes = [each for each in cluster.servers if each.name == server.name and each is not server]
     if not server.votes:
-        if others:  # it was replaced
+        if namesakes:  # it was replaced
             return
-        sentence = N_("{server} does not answer. It has no vote. Start it, unless you have removed it.")
-    elif any(each.answers for each in others):
-        sentence = N_(
+        template = N_("{server} does not answer. It has no vote. Start it, unless you have removed it.")
+    elif any(each.answers for each in namesakes):
+        template = N_(
             "A new server {server} runs, but the lost one of that name still has a vote. Run: {command}"
         )
     else:
-        sentence = N_(
+        template = N_(
             "{server} does not answer. Read its log, and start it if it has stopped. If it is lost for good, start a new server, "
             "then run: {command}"
         )
-    yield Finding("server_silent", server.name, sentence, command=("replace", server.name))
+    yield Finding("server_silent", server.name, template, command=("replace", server.name))
 
 
-def _roles(board: Board, pages: Iterable[Page]) -> Iterator[Finding]:
-    if board.clocks is None:
-        yield Finding("role_silent", "reference", NO_REFERENCE, {"address": board.reference})
-    servers = {server.name for server in board.servers} | {state["name"] for state in board.here}
-    for page in pages:
-        if page.name in servers:
+def _check_roles(cluster: ClusterView, reports: Iterable[HealthReport]) -> Iterator[Finding]:
+    if cluster.clocks is None:
+        yield Finding("role_silent", "reference", NO_REFERENCE, {"address": cluster.reference})
+    servers = {server.name for server in cluster.servers} | {state["name"] for state in cluster.local_servers}
+    for report in reports:
+        if report.name in servers:
             continue
-        if not page.answers:
-            sentence = N_("The role {role} does not answer ({address}). Start it, or read its log.")
-            if page.name == str(page.address):
-                sentence = N_("No role answers at {address}. Start it, or correct --http.")
-            yield Finding("role_silent", page.name, sentence, {"address": page.address})
-        elif page.problem is not None:
-            yield Finding("role_not_ready", page.name, N_("{role}: {problem}"), {"problem": page.problem})
+        if not report.answers:
+            template = N_("The role {role} does not answer ({address}). Start it, or read its log.")
+            if report.name == str(report.address):
+                template = N_("No role answers at {address}. Start it, or correct --http.")
+            yield Finding("role_silent", report.name, template, {"address": report.address})
+        elif report.problem is not None:
+            yield Finding("role_not_ready", report.name, N_("{role}: {problem}"), {"problem": report.problem})
 
 
-def _servers_here(board: Board) -> Iterator[Finding]:
-    known = {server.name for server in board.servers}
-    for state in board.here:
+def _check_local_servers(cluster: ClusterView) -> Iterator[Finding]:
+    known = {server.name for server in cluster.servers}
+    for state in cluster.local_servers:
         name = state["name"]
         if name not in known and not state["ready"]:
             yield Finding("server_not_ready", name, N_("{server}: {problem}"), {"problem": state["reason"]})
@@ -229,27 +233,27 @@ def _servers_here(board: Board) -> Iterator[Finding]:
                 yield Finding("role_silent", role["role"], _NO_CONNECTION[role["role"]], values)
 
 
-def _clocks(board: Board) -> Iterator[Finding]:
-    alive = {server.name for server in board.servers if server.answers}
-    for clock in () if board.clocks is None else board.clocks.clocks:
+def _check_clocks(cluster: ClusterView) -> Iterator[Finding]:
+    alive = {server.name for server in cluster.servers if server.answers}
+    for clock in () if cluster.clocks is None else cluster.clocks.clocks:
         if clock.name not in alive:
             continue
         # A server that has just started reports its first correction only in the next round.
         is_new = clock.state is State.NEVER and clock.standing not in {Standing.SLOW, Standing.SILENT}
-        if abs(clock.left) > CLOCK_SECONDS:
-            sentence = N_(
+        if abs(clock.left) > CLOCK_ERROR_SECONDS_MAX:
+            template = N_(
                 "The clock of {server} is {seconds:.1f} s wrong, and is corrected slowly. To correct it at once, restart the server. Then "
                 "find out why the clock of its machine was wrong."
             )
-            yield Finding("clock", clock.name, sentence, {"seconds": abs(clock.left)})
+            yield Finding("clock", clock.name, template, {"seconds": abs(clock.left)})
         elif clock.state is not State.IN_STEP and not is_new:
-            sentence = N_(
+            template = N_(
                 "The clock of {server} is not checked. Check the network between its machine and the reference, and read the reference's log."
             )
-            yield Finding("clock", clock.name, sentence)
+            yield Finding("clock", clock.name, template)
 
 
-def _versions(roles: Iterable[Page | ServerRow]) -> Iterator[Finding]:
+def _check_versions(roles: Iterable[HealthReport | ServerRow]) -> Iterator[Finding]:
     running: dict[str, set[str]] = {}
     for role in roles:
         if role.version is not None:
@@ -258,7 +262,7 @@ def _versions(roles: Iterable[Page | ServerRow]) -> Iterator[Finding]:
         versions = "; ".join(
             f"{version}: {', '.join(sorted(names))}" for version, names in sorted(running.items())
         )
-        sentence = N_(
+        template = N_(
             "Not all roles run the same version ({versions}). Finish the upgrade, and restart those that are old."
         )
-        yield Finding("versions", "board", sentence, {"versions": versions})
+        yield Finding("versions", "board", template, {"versions": versions})

@@ -1,4 +1,4 @@
-"""The program around the commands: its options, how a command runs, and how it ends."""
+"""The global options of ``bulletin-admin``, and the job that runs a command and sets the exit status."""
 
 import shlex
 import time
@@ -11,10 +11,11 @@ import wcwidth
 from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
-from bulletin.cli import parser as table
-from bulletin.cli.foreground import Foreground, Job, standard_console
+from bulletin.cli import parser
+from bulletin.cli.foreground_job import Foreground, Job, standard_console
 from bulletin.cli.output import Show
-from bulletin.cli.parser import JSON, LANG, NO_ANSWER, REFUSED, Command, Program
+from bulletin.cli.parser import JSON, NO_ANSWER, REFUSED, Command, Program
+from bulletin.client.options import LANG
 from bulletin.core import invocation
 from bulletin.core.store.errors import StoreError
 from bulletin.language import N_, Complaint
@@ -22,19 +23,19 @@ from bulletin.runtime.escape import harmless
 from bulletin.runtime.options import DIRECTORY, Option, real
 from bulletin.storage.backup import Progress
 
-SHOW_SECONDS: Final = 0.1
-"""Between two signs of progress."""
+PROGRESS_INTERVAL_SECONDS: Final = 0.1
+"""The minimum time between two updates of the progress display."""
 
-_CLEAR: Final = "\r\x1b[K"
+_CLEAR_LINE: Final = "\r\x1b[K"
 
 COMMANDS: Final[list[Command]] = []
-"""The table, in the order of the help.
+"""The registered commands, in the order of the help.
 
-A row's coroutine gets the `Admin` that runs it, and is cancelled by an interruption.  It may raise ``Complaint`` or ``StoreError``
-(status 1), and `NoAnswer` (status 3).
+A command's coroutine receives the `Admin` that runs it, and is cancelled on an interrupt. It may raise
+`Complaint` or `StoreError` (exit status 1), or `NoAnswer` (exit status 3).
 """
 
-command = partial(table.command, COMMANDS)
+command = partial(parser.command, COMMANDS)
 
 T = TypeVar("T")
 
@@ -57,13 +58,13 @@ class Options(Program):
 
 
 class NoAnswer(Complaint):
-    """No answer came in time. The sentence says from which role, and what to do."""
+    """No answer arrived in time. The message names the role and says what to do."""
 
 
 class Admin(Job):
-    """Runs one command.
+    """Runs one admin command.
 
-    :param options: the command line.
+    :param options: the parsed command line.
     """
 
     label = "command"
@@ -76,61 +77,61 @@ class Admin(Job):
     async def run(self) -> int:
         try:
             return await self.options.run(self)
-        except NoAnswer as complaint:
-            self.show.notice(complaint.sentence, **complaint.values)
+        except NoAnswer as error:
+            self.show.notice(error.sentence, **error.values)
             return NO_ANSWER
         except StoreError as error:
             self.show.console.complain(str(error))
             return REFUSED
 
-    # What commands use
+    # Helpers for commands
 
     def command(self, *words: str) -> str:
-        """Another command for the same data, as it is typed here."""
+        """Return the command line that runs another admin command on the same data directory."""
         return invocation.command(invocation.ADMIN, *map(shlex.quote, words), data=self.options["data"])
 
-    def item(self, sentence: str, **values: object) -> None:
-        """Show an item of a list."""
-        self.show.line("- " + harmless(self.show.language.say(sentence, **values)))
+    def print_item(self, template: str, **values: object) -> None:
+        """Translate a message, and print it as a list item."""
+        self.show.line("- " + harmless(self.show.language.say(template, **values)))
 
-    def table(self, headings: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
-        """Show a table.
+    def print_table(self, headings: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
+        """Print a table with aligned columns.
 
-        :param headings: marked for translation.
+        :param headings: the column headings, marked for translation.
         """
         table = [[*map(self.show.language.say, headings)], *rows]
         widths = [max(map(wcwidth.wcswidth, column)) for column in zip(*table, strict=True)]
         for row in table:
             self.show.line(harmless("  ".join(map(wcwidth.ljust, row, widths)).rstrip()))
 
-    async def in_thread(self, work: Callable[[Progress], T]) -> T:
-        """Do long work in a thread, and show its progress on a terminal.
+    async def run_in_thread(self, work: Callable[[Progress], T]) -> T:
+        """Run a long operation in a thread, and show its progress on a terminal.
 
-        :param work: gets a function that it calls with its progress.  After Ctrl-C that function raises ``InterruptedError``, and
-            the work must clean up.
+        :param work: receives a progress callback. After Ctrl-C the callback raises ``InterruptedError``, and
+            the operation must clean up.
         """
         console, shown_at, stopped = self.show.console, 0.0, Event()
 
-        def progress(what: str, done: int, whole: int) -> None:
+        def progress(label: str, done: int, total: int) -> None:
             nonlocal shown_at
             if stopped.is_set():
                 raise InterruptedError
-            if console.err.isatty() and time.monotonic() - shown_at >= SHOW_SECONDS:
+            if console.err.isatty() and time.monotonic() - shown_at >= PROGRESS_INTERVAL_SECONDS:
                 shown_at = time.monotonic()
-                share = min(done / whole, 1.0) if whole else 0.0
-                console.complain(f"{_CLEAR}{self.show.language.say(what)} {share:.0%}", end="")
+                fraction = min(done / total, 1.0) if total else 0.0
+                console.complain(f"{_CLEAR_LINE}{self.show.language.say(label)} {fraction:.0%}", end="")
 
         try:
             return await deferToThread(work, progress)
         except CancelledError:
-            stopped.set()  # the process ends when the thread has cleaned up
+            stopped.set()  # the process exits once the thread has cleaned up
             raise
         finally:
             if shown_at:
-                console.complain(_CLEAR, end="")
+                console.complain(_CLEAR_LINE, end="")
 
 
 def makeService(options: Options) -> Foreground:
-    """The service of one command, in the foreground like ``bulletin-client``."""
+    """Create the service that runs one command in the foreground, like ``bulletin-client``."""
     admin = Admin(options, Show(standard_console(), options.language, options["json"]))
     return Foreground(admin, admin.done)

@@ -1,7 +1,7 @@
-"""``servers``, ``add``, ``remove`` and ``replace``: the board's servers, and which of them vote.
+"""The ``servers``, ``add``, ``remove`` and ``replace`` commands, which show and change the membership.
 
-A new server joins the board by itself, without a vote.  The leader changes one vote at a time, and refuses a change that would leave no
-majority.  The request is repeated until the change is done.
+A new server joins by itself as a learner. The leader promotes or demotes one member at a time, and refuses a
+change that would lose the quorum. The commands repeat their request until the change is complete.
 """
 
 from typing import Final
@@ -9,14 +9,14 @@ from typing import Final
 import attrs
 from twisted.internet.task import deferLater
 
-from bulletin.cli.admin.control_client import (
+from bulletin.cli.admin.cluster_view import (
     NO_REFERENCE,
-    Board,
+    ClusterView,
     ServerRow,
-    look,
-    set_vote,
+    inspect_cluster,
     translate_problem,
 )
+from bulletin.cli.admin.control_client import set_vote
 from bulletin.cli.admin.program import Admin, NoAnswer, command
 from bulletin.cli.parser import Argument
 from bulletin.core.server.membership import Outcome
@@ -33,15 +33,22 @@ from bulletin.transport.endpoints import TCP
     ),
 )
 async def servers(admin: Admin) -> None:
-    board = await look(admin)
+    cluster = await inspect_cluster(admin)
     say, rows = admin.show.language.say, []
-    for server in board.servers:
+    for server in cluster.servers:
         admin.show.record(**attrs.asdict(server))
         votes = say(N_("yes") if server.votes else N_("no"))
-        heard = "-" if server.silent is None else f"{server.silent:.0f} s"
+        last_answer = "-" if server.silent is None else f"{server.silent:.0f} s"
         behind = "-" if server.behind is None else str(server.behind)
         rows.append(
-            (server.name, server.address.removeprefix(TCP), votes, heard, behind, say(_state(server)))
+            (
+                server.name,
+                server.address.removeprefix(TCP),
+                votes,
+                last_answer,
+                behind,
+                say(_state_label(server)),
+            )
         )
     headings = (
         N_("server"),
@@ -51,16 +58,16 @@ async def servers(admin: Admin) -> None:
         N_("entries behind"),
         N_("state"),
     )
-    admin.table(headings, rows)
-    for server in board.servers:
+    admin.print_table(headings, rows)
+    for server in cluster.servers:
         if server.problem is not None:
             problem = translate_problem(server.problem, admin.show.language)
-            admin.item(N_("{server}: {problem}"), server=server.name, problem=problem)
-    if board.clocks is None:
-        admin.show.notice(NO_REFERENCE, address=board.reference)
+            admin.print_item(N_("{server}: {problem}"), server=server.name, problem=problem)
+    if cluster.clocks is None:
+        admin.show.notice(NO_REFERENCE, address=cluster.reference)
 
 
-def _state(server: ServerRow) -> str:
+def _state_label(server: ServerRow) -> str:
     if server.problem is not None:
         return N_("not ready")
     if server.answers is None:
@@ -70,9 +77,9 @@ def _state(server: ServerRow) -> str:
     return N_("leader") if server.leads else N_("ready")
 
 
-ASK_AGAIN_SECONDS: Final = 0.25
+POLL_INTERVAL_SECONDS: Final = 0.25
 
-_REFUSED: Final = {
+_REFUSAL_MESSAGES: Final = {
     Outcome.NO_VOTES: N_(
         "The log of this board is in etcd, so no server has a vote. Start and stop servers as you like: they join and leave by themselves."
     ),
@@ -96,8 +103,8 @@ _SERVER: Final = Argument(N_("SERVER"), "server")
     _SERVER,
 )
 async def add(admin: Admin, server: str) -> None:
-    await _change(admin, _named(await look(admin), server)[0], votes=True)
-    await _conclude(admin)
+    await _change_vote(admin, _servers_named(await inspect_cluster(admin), server)[0], votes=True)
+    await _print_voters(admin)
 
 
 @command(
@@ -109,13 +116,13 @@ async def add(admin: Admin, server: str) -> None:
     _SERVER,
 )
 async def remove(admin: Admin, server: str) -> None:
-    board = await look(admin)
-    leaving = _named(board, server)[-1]
-    if [each for each in board.servers if each.votes] == [leaving]:
-        sentence = N_("{server} is the only server with a vote. Give another one a vote first.")
-        raise Complaint(sentence, server=leaving.name)
-    await _change(admin, leaving, votes=False)
-    await _conclude(admin)
+    cluster = await inspect_cluster(admin)
+    leaving = _servers_named(cluster, server)[-1]
+    if [each for each in cluster.servers if each.votes] == [leaving]:
+        template = N_("{server} is the only server with a vote. Give another one a vote first.")
+        raise Complaint(template, server=leaving.name)
+    await _change_vote(admin, leaving, votes=False)
+    await _print_voters(admin)
 
 
 @command(
@@ -129,82 +136,86 @@ async def remove(admin: Admin, server: str) -> None:
     Argument(N_("NEW"), "new", optional=True),
 )
 async def replace(admin: Admin, old: str, new: str | None) -> None:
-    board = await look(admin)
-    leaving = _named(board, old)[-1]
+    cluster = await inspect_cluster(admin)
+    leaving = _servers_named(cluster, old)[-1]
     if not leaving.votes:
         raise Complaint(N_("{server} has no vote to hand over."), server=leaving.name)
-    others = [server for server in board.servers if server is not leaving and server.answers]
+    others = [server for server in cluster.servers if server is not leaving and server.answers]
     if new is not None:
-        found = [server for server in _named(board, new)[:1] if server is not leaving]
+        candidates = [server for server in _servers_named(cluster, new)[:1] if server is not leaving]
     else:
-        found = [server for server in others if server.name == leaving.name]
-        found = found or [server for server in others if not server.votes]
-    if not found:
-        sentence = N_(
+        candidates = [server for server in others if server.name == leaving.name]
+        candidates = candidates or [server for server in others if not server.votes]
+    if not candidates:
+        template = N_(
             "There is no new server that could get the vote of {server}. Start one: it joins by itself."
         )
-        raise Complaint(sentence, server=leaving.name)
-    if len(found) > 1:
-        sentence = N_("Name the server that is to get the vote of {server}: {servers}")
-        raise Complaint(sentence, server=leaving.name, servers=", ".join(each.name for each in found))
-    if found[0].votes and sum(server.votes for server in board.servers) % 2:
-        # With an even number of votes, an earlier replacement may be half done: its last step is to take the old vote.
-        sentence = N_(
+        raise Complaint(template, server=leaving.name)
+    if len(candidates) > 1:
+        template = N_("Name the server that is to get the vote of {server}: {servers}")
+        raise Complaint(template, server=leaving.name, servers=", ".join(each.name for each in candidates))
+    if candidates[0].votes and sum(server.votes for server in cluster.servers) % 2:
+        # An even number of voters may mean an unfinished replacement, which only needs to demote the old
+        # server.
+        template = N_(
             "{new} has a vote already, so it can't take the place of {old}. Start a new server, and name that one. To take only the "
             "vote of {old}, run: {command}"
         )
         command_ = admin.command("remove", leaving.name)
-        raise Complaint(sentence, new=found[0].name, old=leaving.name, command=command_)
-    await _change(admin, found[0], votes=True)
-    await _change(admin, leaving, votes=False)
-    await _conclude(admin)
+        raise Complaint(template, new=candidates[0].name, old=leaving.name, command=command_)
+    await _change_vote(admin, candidates[0], votes=True)
+    await _change_vote(admin, leaving, votes=False)
+    await _print_voters(admin)
 
 
-def _named(board: Board, name: str) -> list[ServerRow]:
-    """The servers with a name; capitals don't matter.  There are two while one replaces the other: the new one is first."""
+def _servers_named(cluster: ClusterView, name: str) -> list[ServerRow]:
+    """Return the servers with this name, ignoring case.
+
+    During a replacement there are two, and the new one comes first.
+    """
     wanted = name.strip().casefold()
-    named = [server for server in board.servers if server.name.casefold() == wanted]
+    named = [server for server in cluster.servers if server.name.casefold() == wanted]
     exact = [server for server in named if server.name == name]
     if not named:
-        sentence = N_(
+        template = N_(
             "There is no server {name}. The board has {servers}. A new server joins a few seconds after its start."
         )
-        servers = ", ".join(sorted({server.name for server in board.servers}))
-        raise Complaint(sentence, name=name or "''", servers=servers)
+        servers = ", ".join(sorted({server.name for server in cluster.servers}))
+        raise Complaint(template, name=name or "''", servers=servers)
     return sorted(exact or named, key=lambda server: (server.votes, server.silent or 0.0))
 
 
-async def _change(admin: Admin, server: ServerRow, *, votes: bool) -> None:
-    """Give or take a vote, and wait until it is done.
+async def _change_vote(admin: Admin, server: ServerRow, *, votes: bool) -> None:
+    """Promote or demote a server, and wait until the change is complete.
 
-    :raises Complaint: the leader refuses.
+    :raises Complaint: the leader refuses the change.
     :raises NoAnswer: the board has no leader.
     """
-    led_at, told = admin.now().monotonic, False
+    leader_seen_at, reported_catch_up = admin.now().monotonic, False
     while (outcome := await set_vote(admin, server.member, votes=votes)) is not Outcome.DONE:
         now = admin.now().monotonic
-        if outcome in _REFUSED:
-            raise Complaint(_REFUSED[outcome], server=server.name)
+        if outcome in _REFUSAL_MESSAGES:
+            raise Complaint(_REFUSAL_MESSAGES[outcome], server=server.name)
         if outcome is not Outcome.NO_LEADER:
-            led_at = now
-        elif now - led_at >= admin.options["timeout"]:
+            leader_seen_at = now
+        elif now - leader_seen_at >= admin.options["timeout"]:
             raise NoAnswer(N_("The board has no leader, so no vote can change. Start the missing servers."))
-        if outcome is Outcome.BEHIND and not told:
-            told = True
-            sentence = N_("{server} copies the data first. You can wait, or run the command again later.")
-            admin.show.notice(sentence, server=server.name)
-        await deferLater(admin.reactor, ASK_AGAIN_SECONDS)
+        if outcome is Outcome.BEHIND and not reported_catch_up:
+            reported_catch_up = True
+            template = N_("{server} copies the data first. You can wait, or run the command again later.")
+            admin.show.notice(template, server=server.name)
+        await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
 
 
-async def _conclude(admin: Admin) -> None:
-    """Show which servers vote now, and how many of them the board needs."""
-    board = await look(admin)
-    voters = [server.name for server in board.servers if server.votes]
-    needed = len(voters) // 2 + 1
-    admin.show.record(voters=voters, spare=len(voters) - needed)
-    sentence = (
+async def _print_voters(admin: Admin) -> None:
+    """Print the voters, and how many of them form a quorum."""
+    cluster = await inspect_cluster(admin)
+    voters = [server.name for server in cluster.servers if server.votes]
+    quorum = len(voters) // 2 + 1
+    admin.show.record(voters=voters, spare=len(voters) - quorum)
+    template = (
         N_("These servers vote now: {servers}. The board goes on while {needed} of them run.")
-        if needed < len(voters)
+        if quorum < len(voters)
         else N_("These servers vote now: {servers}. If one of them stops, the board stops.")
     )
-    admin.show.say(sentence, servers=", ".join(voters), needed=needed)
+    admin.show.say(template, servers=", ".join(voters), needed=quorum)

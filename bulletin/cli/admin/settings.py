@@ -1,23 +1,21 @@
-"""``page``, ``limits`` and ``webhooks``: the address with which links begin, how much space files may take, and which programs can post."""
+"""The ``page`` and ``limits`` commands, which set the web page's public URL and the limits on attachments."""
 
 import re
 from typing import Final
 from urllib.parse import urlsplit
 
-from bulletin.cli.admin.control_client import ask, settings_of
+from bulletin.cli.admin.control_client import ask, fetch_settings
 from bulletin.cli.admin.program import Admin, command
-from bulletin.cli.output import moment
-from bulletin.cli.parser import TEXT, Argument
+from bulletin.cli.parser import Argument
 from bulletin.core.board.settings import FILE_MAX, OPEN_SPACE, OWN_SPACE, PAGE
 from bulletin.core.limits import MIB
-from bulletin.core.wire.replies import WebhookList
-from bulletin.core.wire.requests import ListWebhooks, ReadLevel, RevokeWebhook, Set
+from bulletin.core.wire.requests import Set
 from bulletin.language import N_
-from bulletin.runtime.options import Kind, Mistake, Option, choice
+from bulletin.runtime.options import Kind, Mistake, Option
 from bulletin.transport.endpoints import shown
 
 
-def _address(text: str) -> str:
+def _parse_url(text: str) -> str:
     parts = urlsplit(text)
     if parts.scheme not in {"http", "https"} or not parts.hostname or parts.query or parts.fragment:
         raise Mistake(N_("{given} is not an address such as https://board.example.org"), given=shown(text))
@@ -31,26 +29,27 @@ def _address(text: str) -> str:
         "Links to files and for webhooks begin with this address. bulletin-board sets its own one at each start, until you choose one with a "
         "name, such as https://board.example.org."
     ),
-    Argument(N_("ADDRESS"), "address", Kind(_address), optional=True),
+    Argument(N_("ADDRESS"), "address", Kind(_parse_url), optional=True),
 )
 async def page(admin: Admin, address: str | None) -> None:
     if address is not None:
         await ask(admin, Set("", PAGE, "", "", address))
-    now = (await settings_of(admin))[PAGE]
+    current = (await fetch_settings(admin))[PAGE]
     admin.show.say(
-        N_("The address of the page is {address}") if now else N_("The page has no address yet."), address=now
+        N_("The address of the page is {address}") if current else N_("The page has no address yet."),
+        address=current,
     )
-    admin.show.record(page=now or None)
+    admin.show.record(page=current or None)
 
 
 _UNITS: Final = "KMGT"
 
 
-def _size(text: str) -> int:
-    found = re.fullmatch(f"([1-9][0-9]{{0,8}})([{_UNITS}])(i?B)?", text.strip(), re.IGNORECASE)
-    if found is None:
+def _parse_size(text: str) -> int:
+    match = re.fullmatch(f"([1-9][0-9]{{0,8}})([{_UNITS}])(i?B)?", text.strip(), re.IGNORECASE)
+    if match is None:
         raise Mistake(N_("{given} is not a size. Write it like 500M or 2G"), given=shown(text))
-    return int(found[1]) << 10 * (_UNITS.find(found[2].upper()) + 1)
+    return int(match[1]) << 10 * (_UNITS.find(match[2].upper()) + 1)
 
 
 _LIMITS: Final = {
@@ -58,7 +57,7 @@ _LIMITS: Final = {
     "account-space": (OWN_SPACE, N_("all files of a name with a password")),
     "open-space": (OPEN_SPACE, N_("all files of all other names together")),
 }
-"""The options, with their settings and what they limit."""
+"""The setting and the description of each option of ``limits``."""
 
 
 @command(
@@ -67,63 +66,17 @@ _LIMITS: Final = {
     N_(
         "Shows the limits of files, or changes those that you give, such as --file-max 500M. Files that are there already stay."
     ),
-    options=tuple(Option(name, Kind(_size), phrase) for name, (_, phrase) in _LIMITS.items()),
+    options=tuple(Option(name, Kind(_parse_size), description) for name, (_, description) in _LIMITS.items()),
 )
-async def limits(admin: Admin, **given: int | None) -> None:
+async def limits(admin: Admin, **sizes: int | None) -> None:
     for name, (setting, _) in _LIMITS.items():
-        size = given[name.replace("-", "_")]
+        size = sizes[name.replace("-", "_")]
         if size is not None:
             await ask(admin, Set("", setting, "", "", size))
-    now = await settings_of(admin)
+    current = await fetch_settings(admin)
     say = admin.show.language.say
-    rows = [(say(phrase), f"{now[setting] / MIB:g} MiB") for setting, phrase in _LIMITS.values()]
-    admin.table((N_("limit of"), N_("size")), rows)
-    admin.show.record(**{name.replace("-", "_"): now[setting] for name, (setting, _) in _LIMITS.items()})
-
-
-@command(
-    "webhooks",
-    N_("list the webhooks of all channels, or revoke one"),
-    N_(
-        "Lists the addresses at which other programs can post. One without a channel is a legacy webhook of an earlier version: it posts "
-        "wherever its name may. webhooks revoke ID revokes one permanently."
-    ),
-    Argument(N_("ACTION"), "action", choice("revoke"), optional=True),
-    Argument("ID", "id_", optional=True),
-    options=(Option("channel", TEXT, N_("only the webhooks of this channel")),),
-)
-async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: str | None) -> None:
-    if action is not None and not id_:
-        raise Mistake(N_("revoke needs the ID of a webhook"))
-    listed = await ask(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
-    assert isinstance(listed, WebhookList)
-    if id_:
-        await _revoke(admin, listed, id_.strip().lower(), channel or "")
-        return
-    for webhook in listed.webhooks:
-        admin.show.record(
-            id=webhook.id,
-            channel=webhook.channel or None,
-            name=webhook.name,
-            creator=webhook.creator or None,
-            created=webhook.created,
-        )
-    if not listed.webhooks:
-        admin.show.say(N_("There are no webhooks."))
-        return
     rows = [
-        (webhook.id, webhook.channel or "-", webhook.name, webhook.creator or "-", moment(webhook.created))
-        for webhook in listed.webhooks
+        (say(description), f"{current[setting] / MIB:g} MiB") for setting, description in _LIMITS.values()
     ]
-    admin.table(("ID", N_("channel"), N_("name"), N_("created by"), N_("created")), rows)
-    if listed.more:
-        admin.show.say(N_("There are more webhooks. List those of one channel with --channel."))
-
-
-async def _revoke(admin: Admin, listed: WebhookList, id_: str, channel: str) -> None:
-    # One key can be in several channels.  A list that was cut off may lack the webhook; then the board decides.
-    channels = [webhook.channel for webhook in listed.webhooks if webhook.id == id_] or [channel]
-    for place in channels:
-        await ask(admin, RevokeWebhook("", place, id_))
-    admin.show.say(N_("The webhook is revoked. Its address no longer works."))
-    admin.show.record(revoked=id_)
+    admin.print_table((N_("limit of"), N_("size")), rows)
+    admin.show.record(**{name.replace("-", "_"): current[setting] for name, (setting, _) in _LIMITS.items()})

@@ -1,4 +1,4 @@
-"""``backup``, ``restore`` and ``rescue`` as commands: what they print, and their exit statuses."""
+"""Tests of the output and exit status of ``backup``, ``restore`` and ``rescue``."""
 
 import io
 import json
@@ -14,12 +14,12 @@ from bulletin.language import Language
 from tests.storage.stores import SqliteHarness
 
 
-class Terminal(io.BytesIO):
+class TtyBuffer(io.BytesIO):
     def isatty(self):
         return True
 
 
-class Commands(TestCase):
+class BackupCommandTests(TestCase):
     def setUp(self):
         self.data = Path(self.mktemp())
         disk = SqliteHarness.hasty(self, self.data / "server2")
@@ -29,23 +29,23 @@ class Commands(TestCase):
         self.file = self.data / "board.backup"
 
     def start(self, *words):
-        """Begin a command; what stops it, and its end."""
+        """Start a command, and return its job and a Deferred for the exit status."""
         options = Options({})
         options.parseOptions(["--json", *map(str, words)])
-        self.out, self.err = io.BytesIO(), Terminal()
+        self.out, self.err = io.BytesIO(), TtyBuffer()
         show = Show(Console(self.out, self.err), Language(), options["json"])
         admin = Admin(options, show)
         admin.startService()
         return admin, admin.done
 
     async def run_command(self, *words):
-        """Its status, and what it printed."""
+        """Run a command, and return its exit status and the JSON objects that it printed."""
         status = await self.start(*words)[1]
         return status, [json.loads(line) for line in self.out.getvalue().splitlines()]
 
-    async def test_from_one_board_to_another(self):
-        status, (made,) = await self.run_command("--data", self.data, "backup", self.file)
-        self.assertEqual((status, made["file"], made["posts"]), (0, str(self.file.absolute()), 1))
+    async def test_backup_restores_into_a_new_board_or_a_named_server(self):
+        status, (result,) = await self.run_command("--data", self.data, "backup", self.file)
+        self.assertEqual((status, result["file"], result["posts"]), (0, str(self.file.absolute()), 1))
         self.assertIn(b"100%", self.err.getvalue())
         new = self.data / "new"
         status, (restored,) = await self.run_command("--data", new, "restore", self.file)
@@ -55,24 +55,26 @@ class Commands(TestCase):
         self.assertEqual(status, 0)
         self.assertTrue((new / "two" / "board.sqlite").exists())
 
-    async def test_rescue(self):
+    async def test_rescue_needs_confirmation_and_works_in_place_or_into_a_new_directory(self):
         status, (disk,) = await self.run_command("--data", self.data, "rescue")
-        self.assertEqual((status, disk["best"], disk["posts"]), (1, True, 1), "nobody can be asked")
-        status, (*_, made) = await self.run_command("--data", self.data, "rescue", "--yes")
-        self.assertEqual((status, made["name"], len(made["aside"])), (0, "server-1", 1))
+        self.assertEqual(
+            (status, disk["best"], disk["posts"]), (1, True, 1), "there is no terminal to confirm on"
+        )
+        status, (*_, result) = await self.run_command("--data", self.data, "rescue", "--yes")
+        self.assertEqual((status, result["name"], len(result["aside"])), (0, "server-1", 1))
         new = self.data / "new"
-        status, (*_, made) = await self.run_command("--data", new, "rescue", "--yes", self.data / "server2")
-        self.assertEqual((status, made["directory"]), (0, str((new / "server1").absolute())))
+        status, (*_, result) = await self.run_command("--data", new, "rescue", "--yes", self.data / "server2")
+        self.assertEqual((status, result["directory"]), (0, str((new / "server1").absolute())))
 
-    async def test_rescue_passes_over_what_is_not_whole(self):
+    async def test_rescue_skips_a_corrupt_database(self):
         damaged = self.data / "server3" / "board.sqlite"
         damaged.parent.mkdir()
         damaged.write_bytes(b"gone")
-        status, (disk, made) = await self.run_command("--data", self.data, "rescue", "--yes")
-        self.assertEqual((status, disk["best"], len(made["aside"])), (0, True, 2))
+        status, (disk, result) = await self.run_command("--data", self.data, "rescue", "--yes")
+        self.assertEqual((status, disk["best"], len(result["aside"])), (0, True, 2))
 
-    async def test_rescue_of_data_that_was_put_aside(self):
-        """Most servers have begun anew, and what they had before is the best that there is."""
+    async def test_rescue_can_use_a_directory_that_was_set_aside_as_damaged(self):
+        """After most servers have restarted empty, their old data is the best that is left."""
         server = self.data / "server2"
         server.rename(self.data / "damaged")
         server.mkdir()
@@ -80,13 +82,13 @@ class Commands(TestCase):
         disk = SqliteHarness.hasty(self, server)
         disk.begin()
         disk.stop()
-        status, (*_, made) = await self.run_command(
+        status, (*_, result) = await self.run_command(
             "--data", self.data, "rescue", "--yes", server / "damaged"
         )
-        self.assertEqual((status, made["directory"]), (0, str(server.absolute())))
+        self.assertEqual((status, result["directory"]), (0, str(server.absolute())))
         self.assertTrue((server / "board.sqlite").exists())
 
-    async def test_nothing_to_rescue(self):
+    async def test_rescue_changes_nothing_if_there_are_no_posts(self):
         disk = SqliteHarness.hasty(self, self.data / "new" / "server1")
         disk.begin()
         disk.stop()
@@ -94,7 +96,7 @@ class Commands(TestCase):
         self.assertEqual((status, disk["posts"]), (1, 0))
         self.assertTrue((self.data / "new" / "server1").exists())
 
-    async def test_refused(self):
+    async def test_invalid_paths_fail_with_a_one_line_error(self):
         for words in (
             ("--data", self.data / "nothing", "backup", self.file),
             ("--data", self.data, "backup", self.data / "nothing" / "file"),
@@ -103,8 +105,7 @@ class Commands(TestCase):
             self.assertEqual(await self.run_command(*words), (1, []))
             self.assertEqual(len(self.err.getvalue().splitlines()), 1)
 
-    async def test_interrupted(self):
-        """The thread clears up before the process ends."""
+    async def test_interrupted_backup_leaves_no_file(self):
         admin, ended = self.start("--data", self.data, "backup", self.file)
         admin.stopService()
         self.assertEqual(await ended, 130)

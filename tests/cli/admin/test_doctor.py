@@ -1,4 +1,4 @@
-"""What the doctor finds, by its codes."""
+"""Tests of the problems that ``doctor`` reports, identified by their codes."""
 
 from types import SimpleNamespace
 
@@ -6,9 +6,10 @@ import attrs
 from twisted.internet.defer import Deferred, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.admin import control_client as board_module
-from bulletin.cli.admin.control_client import Board, Page, ServerRow
-from bulletin.cli.admin.doctor import BEHIND, find
+from bulletin.cli.admin import cluster_view
+from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
+from bulletin.cli.admin.doctor import LAG_ENTRIES_MAX, diagnose
+from bulletin.cli.admin.health_check import HealthReport
 from bulletin.client.connection import NO_BOARD
 from bulletin.core.clocks import Standing, State
 from bulletin.core.limits import MIB
@@ -27,12 +28,12 @@ SERVERS = tuple(
 CLOCKS = ClocksReply(1.7e9, 9, tuple(ClockRow(name, 1, state=State.IN_STEP) for name in "abc"))
 
 
-def changed(name, **changes):
+def servers_with(name, **changes):
     return [attrs.evolve(server, **changes) if server.name == name else server for server in SERVERS]
 
 
 def state(**roles):
-    """What the server of this machine says of its connections."""
+    """Return the state of a local server with these connections. None stands for a key mismatch."""
     rows = [
         {"role": role, "address": "tcp://b:1", "connected": connected, "wrong_key": connected is None}
         for role, connected in roles.items()
@@ -41,120 +42,126 @@ def state(**roles):
 
 
 class FindingTests(SynchronousTestCase):
-    def found(self, servers=SERVERS, clocks=CLOCKS, here=(), pages=()):
-        findings = find(Board(list(here), "tcp://r:5560", clocks, list(servers)), pages)
+    def findings(self, servers=SERVERS, clocks=CLOCKS, local=(), reports=()):
+        findings = diagnose(ClusterView(list(local), "tcp://r:5560", clocks, list(servers)), reports)
         for finding in findings:
-            # All places have a value.
-            finding.sentence.format(**{"server": "", "role": "", "command": "", **finding.values})
+            # Raises KeyError if a placeholder has no value.
+            finding.template.format(**{"server": "", "role": "", "command": "", **finding.values})
         return [(finding.code, finding.about) for finding in findings]
 
-    def test_all_is_well(self):
-        here = [state(broker=True, proxy=True, reference=True)]
-        pages = [Page("web", HostPort("h", 1), answers=True, version="0.2")]
-        self.assertEqual(self.found(here=here, pages=pages), [])
+    def test_healthy_board_has_no_findings(self):
+        local = [state(broker=True, proxy=True, reference=True)]
+        reports = [HealthReport("web", HostPort("h", 1), answers=True, version="0.2")]
+        self.assertEqual(self.findings(local=local, reports=reports), [])
 
-    def test_servers(self):
+    def test_each_server_problem_is_reported_with_its_code(self):
         for changes, code in (
             ({"answers": False}, "server_silent"),
             ({"problem": "It is ill."}, "server_not_ready"),
             ({"used": 901 * MIB}, "disk_space"),
             ({"free": 511 * MIB}, "disk_space"),
-            ({"behind": BEHIND + 1}, "behind"),
+            ({"behind": LAG_ENTRIES_MAX + 1}, "behind"),
         ):
-            self.assertEqual(self.found(changed("b", **changes)), [(code, "b")])
-        self.assertEqual(self.found(changed("b", version="0.1")), [("versions", "board")])
+            self.assertEqual(self.findings(servers_with("b", **changes)), [(code, "b")])
+        self.assertEqual(self.findings(servers_with("b", version="0.1")), [("versions", "board")])
 
-    def test_a_server_with_other_keys_than_its_board(self):
-        self.assertEqual(self.found(here=[state(broker=None)])[0], ("wrong_key", "a"))
+    def test_server_with_the_wrong_keys_is_reported_first(self):
+        self.assertEqual(self.findings(local=[state(broker=None)])[0], ("wrong_key", "a"))
 
-    def test_a_new_server_without_the_keys(self):
-        """It can't join, so there is no board to look at."""
+    def test_new_server_with_the_wrong_keys_fails_the_inspection(self):
+        """The server can't join, so there is no cluster to inspect."""
 
         async def states_here(_admin):
             return [state(broker=None) | {"servers": [], "reason": "no board yet"}]
 
-        self.patch(board_module, "states_here", states_here)
-        complaint = self.failureResultOf(Deferred.fromCoroutine(board_module.look(None)), Complaint).value
-        self.assertEqual(complaint.sentence, board_module.WRONG_KEYS)
+        self.patch(cluster_view, "states_here", states_here)
+        error = self.failureResultOf(
+            Deferred.fromCoroutine(cluster_view.inspect_cluster(None)), Complaint
+        ).value
+        self.assertEqual(error.sentence, cluster_view.WRONG_KEYS)
 
-    def test_a_board_of_few_votes(self):
-        """A restored board has one; the servers that have joined it since have none."""
+    def test_learners_are_reported_while_there_are_too_few_voters(self):
+        """A restored board has one voter, and servers that join it are learners."""
         servers = [attrs.evolve(server, votes=server.leads) for server in SERVERS]
-        self.assertEqual(self.found(servers), [("no_vote", "b"), ("no_vote", "c")])
-        self.assertEqual(self.found(SERVERS[:1]), [])
+        self.assertEqual(self.findings(servers), [("no_vote", "b"), ("no_vote", "c")])
+        self.assertEqual(self.findings(SERVERS[:1]), [])
 
-    def test_the_lost_server_of_a_name_still_votes(self):
+    def test_lost_server_is_reported_until_its_replacement_has_the_vote(self):
         new = attrs.evolve(SERVERS[1], member="new", votes=False)
-        self.assertEqual(self.found([*changed("b", answers=False), new]), [("server_silent", "b")])
-        replaced = [*changed("b", answers=False, votes=False), attrs.evolve(new, votes=True)]
-        self.assertEqual(self.found(replaced), [])
+        self.assertEqual(self.findings([*servers_with("b", answers=False), new]), [("server_silent", "b")])
+        replaced = [*servers_with("b", answers=False, votes=False), attrs.evolve(new, votes=True)]
+        self.assertEqual(self.findings(replaced), [])
 
-    def test_a_server_here_that_does_not_join(self):
-        here = [state() | {"name": "d", "ready": False, "reason": "It is alone.", "servers": []}]
-        page = Page("d", HostPort("h", 1), answers=True, problem="It is alone.")
-        self.assertEqual(self.found(here=here, pages=[page]), [("server_not_ready", "d")])
+    def test_local_server_that_cannot_join_is_reported_once(self):
+        local = [state() | {"name": "d", "ready": False, "reason": "It is alone.", "servers": []}]
+        page = HealthReport("d", HostPort("h", 1), answers=True, problem="It is alone.")
+        self.assertEqual(self.findings(local=local, reports=[page]), [("server_not_ready", "d")])
 
-    def look(self, seen, rows, *here):
-        """The board of two servers as `look` finds it, from the leader's list, the reference's rows, and servers on this machine."""
+    def inspect_cluster(self, silence_by_name, rows, *local):
+        """Run `inspect_cluster` on canned replies, and return its server rows."""
         listed = [
             {"member": name, "name": name, "address": "", "votes": True, "leads": name == "a", "behind": 0}
             | {"silent": silent}
-            for name, silent in seen.items()
+            for name, silent in silence_by_name.items()
         ]
         first = state(reference=True) | {"ready": True, "reason": "", "version": "1", "keys": None}
-        states = [first | {"servers": listed}, *(first | {"servers": []} | one for one in here)]
-        self.patch(board_module, "states_here", lambda _admin: succeed(states))
-        asked = succeed((CLOCKS, MembersReply(tuple(rows))))
-        self.patch(board_module, "Cluster", lambda *_, **__: SimpleNamespace(ask=lambda: asked))
-        return self.successResultOf(Deferred.fromCoroutine(board_module.look(SimpleNamespace()))).servers
+        states = [first | {"servers": listed}, *(first | {"servers": []} | overrides for overrides in local)]
+        self.patch(cluster_view, "states_here", lambda _admin: succeed(states))
+        replies = succeed((CLOCKS, MembersReply(tuple(rows))))
+        self.patch(cluster_view, "Cluster", lambda *_, **__: SimpleNamespace(ask=lambda: replies))
+        return self.successResultOf(
+            Deferred.fromCoroutine(cluster_view.inspect_cluster(SimpleNamespace()))
+        ).servers
 
-    def test_a_server_that_the_leader_does_not_hear_says_why(self):
-        """Its disk is full, or it runs with an old copy of its directory."""
-        ill, well = Condition("1", "It is ill."), Condition("1", None)
-        waits = {"name": "b", "ready": False, "reason": "It is ill."}
-        for rows, here in (([MemberRow("b", 2, alive=True, condition=ill)], ()), ((), (waits,))):
-            servers = self.look({"a": 0.0, "b": 9.0}, rows, *here)
-            self.assertEqual(self.found(servers), [("server_not_ready", "b")])
+    def test_unresponsive_server_is_reported_with_its_own_reason_if_it_has_one(self):
+        """Typical reasons are a full disk and a stale data directory."""
+        unhealthy, healthy = Condition("1", "It is ill."), Condition("1", None)
+        not_ready = {"name": "b", "ready": False, "reason": "It is ill."}
+        for rows, local in (([MemberRow("b", 2, alive=True, condition=unhealthy)], ()), ((), (not_ready,))):
+            servers = self.inspect_cluster({"a": 0.0, "b": 9.0}, rows, *local)
+            self.assertEqual(self.findings(servers), [("server_not_ready", "b")])
         for row in (
-            MemberRow("b", 2, alive=False, condition=ill),
-            MemberRow("b", 2, alive=True, condition=well),
+            MemberRow("b", 2, alive=False, condition=unhealthy),
+            MemberRow("b", 2, alive=True, condition=healthy),
         ):
-            self.assertEqual(self.found(self.look({"a": 0.0, "b": 9.0}, [row])), [("server_silent", "b")])
+            self.assertEqual(
+                self.findings(self.inspect_cluster({"a": 0.0, "b": 9.0}, [row])), [("server_silent", "b")]
+            )
 
-    def test_without_a_leader_that_comes_first(self):
+    def test_missing_leader_is_reported_first(self):
         servers = [attrs.evolve(server, leads=False, answers=server.name == "b") for server in SERVERS]
         self.assertEqual(
-            self.found(servers), [("no_leader", "board"), ("server_silent", "a"), ("server_silent", "c")]
+            self.findings(servers), [("no_leader", "board"), ("server_silent", "a"), ("server_silent", "c")]
         )
 
-    def test_the_first_round_of_a_clock(self):
-        for standing, found in ((None, []), (Standing.COUNTED, []), (Standing.SLOW, [("clock", "b")])):
+    def test_clock_in_its_first_round_is_reported_only_if_it_is_slow(self):
+        for standing, expected in ((None, []), (Standing.COUNTED, []), (Standing.SLOW, [("clock", "b")])):
             row = ClockRow("b", 1, standing=standing)
-            self.assertEqual(self.found(clocks=ClocksReply(1.7e9, 1, (row,))), found)
+            self.assertEqual(self.findings(clocks=ClocksReply(1.7e9, 1, (row,))), expected)
 
-    def test_clocks(self):
+    def test_unsynchronized_clock_is_reported_unless_the_server_is_down(self):
         for row in (ClockRow("b", 1, state=State.FREE), ClockRow("b", 1, left=-3.0, state=State.IN_STEP)):
-            self.assertEqual(self.found(clocks=ClocksReply(1.7e9, 9, (row,))), [("clock", "b")])
-            silent = changed("b", answers=False)  # that says it all
-            self.assertEqual(self.found(silent, ClocksReply(1.7e9, 9, (row,))), [("server_silent", "b")])
+            self.assertEqual(self.findings(clocks=ClocksReply(1.7e9, 9, (row,))), [("clock", "b")])
+            silent = servers_with("b", answers=False)  # the clock finding would be redundant
+            self.assertEqual(self.findings(silent, ClocksReply(1.7e9, 9, (row,))), [("server_silent", "b")])
 
-    def test_a_role_is_missed_once(self):
-        missed = [("role_silent", "broker"), ("role_silent", "reference")]
-        here = [state(broker=False, proxy=True, reference=False)]
-        self.assertEqual(self.found(here=here, clocks=None), missed)
-        pages = [Page("broker", HostPort("h", 1)), Page("reference", HostPort("h", 2))]
-        self.assertEqual(self.found(here=here, clocks=None, pages=pages), missed)
+    def test_unreachable_role_is_reported_once(self):
+        expected = [("role_silent", "broker"), ("role_silent", "reference")]
+        local = [state(broker=False, proxy=True, reference=False)]
+        self.assertEqual(self.findings(local=local, clocks=None), expected)
+        reports = [HealthReport("broker", HostPort("h", 1)), HealthReport("reference", HostPort("h", 2))]
+        self.assertEqual(self.findings(local=local, clocks=None, reports=reports), expected)
 
-    def test_what_roles_say_of_themselves_is_translated(self):
-        for sentence in (NO_BROKER, NO_BOARD, DISK_BEHIND, NAME_TAKEN):
-            self.assertNotEqual(Language("pt").say(sentence), sentence)
+    def test_problems_that_roles_report_have_translations(self):
+        for message in (NO_BROKER, NO_BOARD, DISK_BEHIND, NAME_TAKEN):
+            self.assertNotEqual(Language("pt").say(message), message)
 
-    def test_a_missing_broker_is_found_once(self):
-        servers = changed("b", problem=NO_BROKER)
-        self.assertEqual(self.found(servers), [("server_not_ready", "b")])
-        here = [state(broker=False)]
-        self.assertEqual(self.found(servers, here=here), [("role_silent", "broker")])
+    def test_missing_broker_hides_the_server_problems_that_it_causes(self):
+        servers = servers_with("b", problem=NO_BROKER)
+        self.assertEqual(self.findings(servers), [("server_not_ready", "b")])
+        local = [state(broker=False)]
+        self.assertEqual(self.findings(servers, local=local), [("role_silent", "broker")])
 
-    def test_a_role_that_does_not_do_its_work(self):
-        pages = [Page("web", HostPort("h", 1), answers=True, problem="The board does not answer.")]
-        self.assertEqual(self.found(pages=pages), [("role_not_ready", "web")])
+    def test_role_that_is_not_ready_is_reported(self):
+        reports = [HealthReport("web", HostPort("h", 1), answers=True, problem="The board does not answer.")]
+        self.assertEqual(self.findings(reports=reports), [("role_not_ready", "web")])

@@ -1,4 +1,4 @@
-"""How a command of ``bulletin-admin`` ends, whatever it raises."""
+"""Tests of how the outcome of an admin command becomes its output and exit status."""
 
 import io
 import json
@@ -15,54 +15,53 @@ from bulletin.language import Complaint, Language
 from tests.runtime.test_process import NO_SOCKETS
 
 
-class Ends(SynchronousTestCase):
-    def begin(self, command, *, json=False):
-        self.out, self.err, self.ended = io.BytesIO(), io.BytesIO(), []
+class ExitStatusTests(SynchronousTestCase):
+    def start(self, command, *, json=False):
+        self.out, self.err, self.statuses = io.BytesIO(), io.BytesIO(), []
         show = Show(Console(self.out, self.err), Language("pt"), json)
         admin = Admin(SimpleNamespace(run=command), show, sockets=NO_SOCKETS, reactor=Clock())
-        admin.done.addCallback(self.ended.append)
+        admin.done.addCallback(self.statuses.append)
         admin.startService()
         return admin
 
-    def test_statuses(self):
+    def test_each_error_type_has_its_exit_status(self):
         for error, status in ((Complaint("gone"), 1), (StoreError("gone"), 1), (NoAnswer("gone"), 3)):
 
             async def command(_admin, error=error):
                 raise error
 
-            self.begin(command)
-            self.assertEqual((self.ended, self.err.getvalue()), ([status], b"gone\n"))
+            self.start(command)
+            self.assertEqual((self.statuses, self.err.getvalue()), ([status], b"gone\n"))
 
-    def test_an_internal_error_is_told(self):
+    def test_internal_error_is_logged_and_reported_in_one_line(self):
         async def command(_admin):
             raise ZeroDivisionError
 
-        self.begin(command)
-        self.assertEqual(self.ended, [1])
+        self.start(command)
+        self.assertEqual(self.statuses, [1])
         self.assertEqual(len(self.err.getvalue().splitlines()), 1)
         self.assertEqual(len(self.flushLoggedErrors(ZeroDivisionError)), 1)
 
-    def test_interrupted(self):
-        """The command is told, so that it can clear up."""
-        cleared = []
+    def test_interrupt_cancels_the_command_and_exits_with_130(self):
+        cleaned_up = []
 
         async def command(_admin):
             try:
                 await Deferred()
             finally:
-                cleared.append(True)
+                cleaned_up.append(True)
 
-        self.begin(command).stopService()
-        self.assertEqual((self.ended, cleared), ([130], [True]))
+        self.start(command).stopService()
+        self.assertEqual((self.statuses, cleaned_up), ([130], [True]))
 
-    def test_results_for_a_person_or_for_a_program(self):
+    def test_results_are_printed_as_text_or_as_json(self):
         async def command(admin):
             admin.show.say("{n} servers", n=3)
             admin.show.record(servers=3)
             return 0
 
-        self.begin(command)
+        self.start(command)
         self.assertEqual(self.out.getvalue(), b"3 servers\n")
-        self.begin(command, json=True)
+        self.start(command, json=True)
         self.assertEqual(json.loads(self.out.getvalue()), {"servers": 3})
-        self.assertEqual(self.ended, [0])
+        self.assertEqual(self.statuses, [0])

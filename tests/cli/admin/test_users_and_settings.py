@@ -1,4 +1,4 @@
-"""``policy``, ``users``, ``log``, ``page``, ``limits`` and ``webhooks`` as commands, on a whole board in memory."""
+"""Tests of ``policy``, ``users``, ``log``, ``page``, ``limits`` and ``webhooks`` against an in-memory cluster."""
 
 import io
 import json
@@ -7,8 +7,8 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options, control_client
+from bulletin.cli.admin.audit_log import describe_entry
 from bulletin.cli.admin.program import Admin
-from bulletin.cli.admin.users import in_words
 from bulletin.cli.moderation import FOR_EVER
 from bulletin.cli.output import Console, Show, moment
 from bulletin.core.board.settings import ACT_FIELDS as FIELDS, MUTED, OWNER, ROLE
@@ -18,17 +18,17 @@ from tests.runtime.test_process import NO_SOCKETS
 from tests.support.memory_cluster import WALL, Cluster
 
 
-class PeopleTests(SynchronousTestCase):
+class AdminCommandTests(SynchronousTestCase):
     def setUp(self):
         self.cluster = Cluster(7)
         self.cluster.form()
-        self.done("login", user="ana")
-        self.done("login", user="bia")
-        self.done("channel", channel="geral")
-        self.patch(control_client, "_answers", self.answers)
+        self.assert_succeeds("login", user="ana")
+        self.assert_succeeds("login", user="bia")
+        self.assert_succeeds("channel", channel="geral")
+        self.patch(control_client, "_local_replies", self.local_replies)
 
-    async def answers(self, _admin, _request, body):
-        """What the server's control socket does."""
+    async def local_replies(self, _admin, _request, body):
+        """Stand in for the leader's control socket."""
         replies = []
         server = self.cluster.leader
         server.input(server.replica.ask, body, replies.append)
@@ -39,30 +39,30 @@ class PeopleTests(SynchronousTestCase):
     def ask(self, service, **data):
         return self.cluster.ask(service, **data)
 
-    def done(self, service, **data):
+    def assert_succeeds(self, service, **data):
         answer = self.ask(service, **data)
         self.assertIn(answer["status"], ("OK", "sucesso"), answer)
         return answer
 
-    def refused(self, code, service, **data):
+    def assert_refused(self, code, service, **data):
         self.assertEqual(self.ask(service, **data).get("erro"), code)
 
     def admin(self, *words):
-        """The exit status of a command, and the objects that it prints."""
+        """Run a command, and return its exit status and the JSON objects that it printed."""
         options = Options({})
         options.parseOptions(["--json", *words])
-        self.out, self.err, ended = io.BytesIO(), io.BytesIO(), []
+        self.out, self.err, statuses = io.BytesIO(), io.BytesIO(), []
         show = Show(Console(self.out, self.err), Language(), options["json"])
         admin = Admin(options, show, sockets=NO_SOCKETS, reactor=Clock())
-        admin.done.addCallback(ended.append)
+        admin.done.addCallback(statuses.append)
         admin.now = lambda: self.cluster.now
         admin.startService()
-        return ended[0], [json.loads(line) for line in self.out.getvalue().splitlines()]
+        return statuses[0], [json.loads(line) for line in self.out.getvalue().splitlines()]
 
     def test_webhooks_of_channels_and_legacy_ones_are_listed_revoked_and_logged(self):
         key = "bib_" + "k" * 32
-        self.done("create_webhook", user="ana", channel="geral", name="alertas", key=key)
-        legacy = self.done("login", user="antigo", password="segredo", device="webhook")["token"]
+        self.assert_succeeds("create_webhook", user="ana", channel="geral", name="alertas", key=key)
+        legacy = self.assert_succeeds("login", user="antigo", password="segredo", device="webhook")["token"]
         _, listed = self.admin("webhooks")
         found = [(webhook["name"], webhook["channel"]) for webhook in listed]
         self.assertEqual(found, [("alertas", "geral"), ("antigo", None)])
@@ -71,100 +71,99 @@ class PeopleTests(SynchronousTestCase):
         self.assertEqual(self.admin("webhooks", "revoke")[0], 2)
         for webhook, token in zip(listed, (key, legacy), strict=True):
             self.assertEqual(self.admin("webhooks", "revoke", webhook["id"])[0], 0)
-            self.refused(
+            self.assert_refused(
                 "nao_autorizado", "hook", user=webhook["name"], channel="geral", message="x", token=token
             )
         self.assertEqual(self.admin("webhooks"), (0, []))
         acts = [(act["act"], act["which"]) for act in self.admin("log")[1]]
         self.assertEqual(acts, [("gancho", "alertas"), ("gancho", "antigo")])
 
-    def test_the_name_of_a_webhook_is_muted_and_freed_like_that_of_a_user(self):
-        legacy = self.done("login", user="antigo", password="segredo", device="webhook")["token"]
+    def test_webhook_name_can_be_muted_and_freed_like_a_user_name(self):
+        legacy = self.assert_succeeds("login", user="antigo", password="segredo", device="webhook")["token"]
         tokens = {"alertas": "bib_" + "k" * 32, "bia": "bib_" + "b" * 32}
         for name, key in tokens.items():
-            self.done("create_webhook", channel="geral", name=name, key=key)
-        self.done("login", user="Alertas")  # a similar name is not taken for the intended one
+            self.assert_succeeds("create_webhook", channel="geral", name=name, key=key)
+        self.assert_succeeds("login", user="Alertas")  # a similar user name must not be affected
         for name, token in (tokens | {"antigo": legacy}).items():
             post = {"user": name, "channel": "geral", "message": "x", "token": token}
             self.assertEqual(self.admin("users", name, "mute", "1h")[0], 0)
-            self.refused("silenciado", "hook", **post)
+            self.assert_refused("silenciado", "hook", **post)
             self.assertEqual(self.admin("users", name, "mute", "no")[0], 0)
-            self.done("hook", **post)
+            self.assert_succeeds("hook", **post)
             freed = {"user": name, "password": False, "administrator": False, "muted_until": None}
             self.assertEqual(self.admin("users", name, "free", "--yes"), (0, [freed]))
-            self.refused("nao_autorizado", "hook", **post)
-            self.done("login", user=name)
+            self.assert_refused("nao_autorizado", "hook", **post)
+            self.assert_succeeds("login", user=name)
 
-    def test_policy(self):
+    def test_policy_controls_who_may_write_and_which_invitation_code_works(self):
         self.assertEqual(self.admin("policy"), (0, [{"policy": "open"}]))
         self.assertEqual(self.admin("policy", "accounts"), (0, [{"policy": "accounts"}]))
-        self.refused("nao_autorizado", "publish", user="ana", channel="geral", message="oi")
+        self.assert_refused("nao_autorizado", "publish", user="ana", channel="geral", message="oi")
         _, (first,) = self.admin("policy", "invite")
         _, (second,) = self.admin("policy", "invite")
-        self.refused("convite_errado", "login", user="ana", password="segredo", invite=first["code"])
-        self.done("login", user="ana", password="segredo", invite=second["code"])
+        self.assert_refused("convite_errado", "login", user="ana", password="segredo", invite=first["code"])
+        self.assert_succeeds("login", user="ana", password="segredo", invite=second["code"])
         self.assertEqual(self.admin("policy", "invite", "o clube")[1][0]["code"], "o clube")
-        self.done("login", user="bia", password="segredo", invite="o clube")
+        self.assert_succeeds("login", user="bia", password="segredo", invite="o clube")
         self.assertEqual(self.admin("policy"), (0, [{"policy": "invite"}]))
 
-    def test_passwords(self):
+    def test_password_reset_logs_out_the_user_and_prints_the_new_password(self):
         self.assertEqual(self.admin("users"), (0, []))
-        token = self.done("login", user="ana", password="esquecida")["token"]
+        token = self.assert_succeeds("login", user="ana", password="esquecida")["token"]
         self.cluster.settle()
         status, (shown,) = self.admin("users", "ana", "password")
         self.assertEqual((status, shown["user"]), (0, "ana"))
-        self.refused("nao_autorizado", "login", user="ana", token=token)
-        self.done("login", user="ana", password=shown["new_password"])
+        self.assert_refused("nao_autorizado", "login", user="ana", token=token)
+        self.assert_succeeds("login", user="ana", password=shown["new_password"])
         self.assertEqual([user["user"] for user in self.admin("users")[1]], ["ana"])
 
-    def test_a_name_is_freed_if_somebody_agrees(self):
-        self.done("login", user="ana", password="segredo")
+    def test_name_is_freed_only_after_confirmation(self):
+        self.assert_succeeds("login", user="ana", password="segredo")
         self.cluster.settle()
-        for agrees, status in ((False, 1), (True, 0)):
+        for confirms, status in ((False, 1), (True, 0)):
 
-            async def confirm(_admin, _question, agrees=agrees, **_values):
-                if not agrees:
+            async def confirm(_admin, _question, confirms=confirms, **_values):
+                if not confirms:
                     raise Complaint("no")
 
             self.patch(Admin, "confirm", confirm)
             self.assertEqual(self.admin("users", "ana", "free")[0], status)
-            self.assertEqual(self.admin("users", "ana")[1][0]["password"], not agrees)
-        self.done("login", user="ana")
+            self.assertEqual(self.admin("users", "ana")[1][0]["password"], not confirms)
+        self.assert_succeeds("login", user="ana")
 
-    def test_a_bot_needs_only_its_token(self):
-        """Its name may be new.  A second token is the end of the first."""
+    def test_bot_token_authenticates_a_new_name_and_revokes_the_previous_token(self):
         _, (first,) = self.admin("users", "bot", "token")
-        self.refused("nao_autorizado", "publish", user="bot", channel="geral", message="oi")
-        self.done("publish", user="bot", channel="geral", message="oi", token=first["token"])
+        self.assert_refused("nao_autorizado", "publish", user="bot", channel="geral", message="oi")
+        self.assert_succeeds("publish", user="bot", channel="geral", message="oi", token=first["token"])
         _, (second,) = self.admin("users", "bot", "token", "--yes")
-        self.refused("nao_autorizado", "login", user="bot", token=first["token"])
-        self.done("login", user="bot", token=second["token"])
+        self.assert_refused("nao_autorizado", "login", user="bot", token=first["token"])
+        self.assert_succeeds("login", user="bot", token=second["token"])
 
-    def test_administrators(self):
-        """Whoever takes a name that has no password would be one."""
+    def test_only_a_user_with_a_password_can_become_an_administrator(self):
+        """Otherwise anyone could take the name and its rights."""
         self.assertEqual(self.admin("users", "ana", "admin"), (1, []))
-        self.done("login", user="ana", password="segredo")
+        self.assert_succeeds("login", user="ana", password="segredo")
         self.cluster.settle()
-        for words, administers in ((("admin",), True), ((), True), (("admin", "no"), False)):
+        for words, is_administrator in ((("admin",), True), ((), True), (("admin", "no"), False)):
             status, (user,) = self.admin("users", "ana", *words)
-            self.assertEqual((status, user["administrator"]), (0, administers))
+            self.assertEqual((status, user["administrator"]), (0, is_administrator))
 
-    def test_muting(self):
+    def test_muted_user_cannot_post_until_unmuted(self):
         _, (user,) = self.admin("users", "bia", "mute", "2h")
         self.assertEqual(round((user["muted_until"] - self.cluster.now.wall) / 60), 120)
-        self.refused("silenciado", "publish", user="bia", channel="geral", message="oi")
+        self.assert_refused("silenciado", "publish", user="bia", channel="geral", message="oi")
         self.assertEqual(self.admin("users")[1], [user])
         self.assertIsNone(self.admin("users", "bia", "mute", "no")[1][0]["muted_until"])
-        self.done("publish", user="bia", channel="geral", message="oi")
+        self.assert_succeeds("publish", user="bia", channel="geral", message="oi")
         self.assertEqual(self.admin("users"), (0, []))
 
-    def test_nobody_of_that_name(self):
+    def test_unknown_user_is_refused_with_a_suggestion(self):
         for action in ((), ("password",), ("free", "--yes"), ("admin",), ("mute", "2h")):
             self.assertEqual(self.admin("users", "caio", *action), (1, []), action)
         self.admin("users", "anna")
         self.assertIn(b" ana?", self.err.getvalue())
 
-    def test_wrong_words(self):
+    def test_invalid_arguments_exit_with_a_usage_error(self):
         for words in (
             "policy closed",
             "policy open code",
@@ -186,34 +185,34 @@ class PeopleTests(SynchronousTestCase):
                 status = 2
             self.assertEqual(status, 2, words)
 
-    def test_the_address_of_the_page(self):
+    def test_page_address_is_stored_without_its_trailing_slash(self):
         self.assertEqual(self.admin("page"), (0, [{"page": None}]))
         address = "https://board.example.org"
         self.assertEqual(self.admin("page", f"{address}/"), (0, [{"page": address}]))
         self.assertEqual(self.admin("page"), (0, [{"page": address}]))
 
-    def test_limits_of_files(self):
+    def test_limits_changes_only_the_given_limits(self):
         _, (before,) = self.admin("limits")
         _, (after,) = self.admin("limits", "--file-max", "500M", "--open-space=2gib")
         self.assertEqual(after, before | {"file_max": 500 << 20, "open_space": 2 << 30})
 
-    def test_log(self):
+    def test_audit_log_lists_administrator_and_moderator_actions(self):
         self.assertEqual(self.admin("log"), (0, []))
-        token = self.done("login", user="ana", password="segredo")["token"]
+        token = self.assert_succeeds("login", user="ana", password="segredo")["token"]
         self.cluster.settle()
         self.admin("users", "ana", "admin")
-        self.done("publish", user="bia", channel="geral", message="oi")
-        self.done("delete", user="ana", channel="geral", seq=1, token=token)
+        self.assert_succeeds("publish", user="bia", channel="geral", message="oi")
+        self.assert_succeeds("delete", user="ana", channel="geral", seq=1, token=token)
         _, acts = self.admin("log")
         self.assertEqual(
             [(act["by"], act["act"], act["channel"], act["which"], act["value"]) for act in acts],
             [(None, "administrador", None, "ana", True), ("ana", "apagar", "geral", "bia", 1)],
         )
 
-    def test_a_ban_has_no_end(self):
-        """The board keeps one as a time that nobody lives to see."""
+    def test_audit_log_shows_no_end_time_for_a_ban(self):
+        """The board stores a ban as a mute that ends in the distant future."""
         ban, mute = (
-            in_words(
+            describe_entry(
                 dict(zip(FIELDS, (WALL, "ana", MUTED, "geral", "eva", WALL + time), strict=True)), Language()
             )
             for time in (FOR_EVER, 7200)
@@ -221,6 +220,6 @@ class PeopleTests(SynchronousTestCase):
         self.assertIn(moment(WALL + 7200), mute)
         self.assertNotIn(moment(WALL + FOR_EVER), ban)
 
-    def test_text_of_others_does_nothing_to_the_terminal(self):
+    def test_audit_log_escapes_control_characters(self):
         act = dict(zip(FIELDS, (0.0, "a\x1b[2J", ROLE, "c\x1b[2J", "b\x1b[2J", OWNER), strict=True))
-        self.assertNotIn("\x1b", in_words(act, Language()))
+        self.assertNotIn("\x1b", describe_entry(act, Language()))

@@ -1,0 +1,101 @@
+"""The ``log`` command, which prints the audit log of administrators' and moderators' actions."""
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+from bulletin.cli.admin.control_client import fetch_settings
+from bulletin.cli.admin.policy import POLICY_NAMES
+from bulletin.cli.admin.program import Admin, command
+from bulletin.cli.admin.users import DEVICE_NAME
+from bulletin.cli.moderation import FOR_EVER
+from bulletin.cli.output import moment
+from bulletin.core.board import settings
+from bulletin.language import N_, Language
+from bulletin.runtime.escape import harmless
+
+_MUTED_EVERYWHERE: Final = "silenciado-no-mural"
+_BANNED: Final = "silenciado-para-sempre"
+"""Two variants of `settings.MUTED` that have their own messages."""
+
+_LEGACY_WEBHOOK: Final = "gancho-sem-canal"
+
+_TEMPLATES: Final[dict[tuple[str, Any], str]] = {
+    (settings.POLICY, True): N_("{by} changed who may use the board: {value}"),
+    (settings.INVITE, True): N_("{by} changed the invitation code"),
+    (settings.INVITE, False): N_("{by} removed the invitation code"),
+    (settings.ADMINISTRATOR, True): N_("{by} made {whom} an administrator"),
+    (settings.ADMINISTRATOR, False): N_("{by} took the rights of an administrator from {whom}"),
+    (settings.PASSWORD, True): N_("{by} gave {whom} a new password"),
+    (settings.PASSWORD, False): N_("{by} freed the name {whom}"),
+    (settings.PAGE, True): N_("{by} changed the address of the page: {value}"),
+    (settings.TITLE, True): N_("{by} changed the title of {channel}"),
+    (settings.TITLE, False): N_("{by} removed the title of {channel}"),
+    (settings.ARCHIVED, True): N_("{by} archived {channel}"),
+    (settings.ARCHIVED, False): N_("{by} opened {channel} again"),
+    (settings.REMOVED, True): N_("{by} deleted {channel}"),
+    (settings.TOPIC, True): N_("{by} changed the topic of {channel}"),
+    (settings.TOPIC, False): N_("{by} removed the topic of {channel}"),
+    (settings.PRIVATE, True): N_("{by} made {channel} private"),
+    (settings.PRIVATE, False): N_("{by} opened {channel} to everybody"),
+    (settings.KEEP_DAYS, True): N_("{by} changed for how many days {channel} keeps messages: {value}"),
+    (settings.KEEP_DAYS, False): N_("{by} let {channel} keep messages of any age"),
+    (settings.KEEP_POSTS, True): N_("{by} changed how many messages {channel} keeps: {value}"),
+    (settings.KEEP_POSTS, False): N_("{by} let {channel} keep any number of messages"),
+    (settings.ROLE, settings.OWNER): N_("{by} made {whom} an owner of {channel}"),
+    (settings.ROLE, settings.MODERATOR): N_("{by} made {whom} a moderator of {channel}"),
+    (settings.ROLE, settings.MEMBER): N_("{by} made {whom} a member of {channel}"),
+    (settings.ROLE, False): N_("{by} removed {whom} from {channel}"),
+    (settings.MUTED, True): N_("{by} muted {whom} in {channel} until {time}"),
+    (settings.MUTED, False): N_("{by} let {whom} write in {channel} again"),
+    (_BANNED, True): N_("{by} banned {whom} in {channel}"),
+    (_MUTED_EVERYWHERE, True): N_("{by} muted {whom} until {time}"),
+    (_MUTED_EVERYWHERE, False): N_("{by} let {whom} write again"),
+    (settings.WEBHOOK, True): N_("{by} created the webhook {whom} in {channel}"),
+    (settings.WEBHOOK, False): N_("{by} revoked the webhook {whom} in {channel}"),
+    (_LEGACY_WEBHOOK, False): N_("{by} revoked a legacy webhook of {whom}"),
+    (settings.EDITED, True): N_("{by} edited message {value} in {channel}, which {whom} wrote"),
+    (settings.DELETED, True): N_("{by} deleted message {value} in {channel}, which {whom} wrote"),
+}
+"""The message templates, keyed by action and value, or by action and whether there is a value."""
+
+
+@command(
+    "log",
+    N_("list what administrators and moderators did"),
+    N_(
+        "Lists the last 1,000 changes of settings, passwords and roles, and the messages that somebody else than the author edited or "
+        "deleted. The latest is at the end. Changes by this program have the name bulletin-admin."
+    ),
+)
+async def log(admin: Admin) -> None:
+    entries = (await fetch_settings(admin, acts=True))[settings.ACTS]
+    for entry in entries:
+        time, by, action, channel, which, value = (entry[field] for field in settings.ACT_FIELDS)
+        line = f"{moment(time)}  {describe_entry(entry, admin.show.language)}"
+        fields = {"time": time, "by": by or None, "act": action, "channel": channel or None}
+        admin.show.result([line], **fields, which=which or None, value=value)
+    if not entries:
+        admin.show.say(N_("No administrator or moderator has changed anything yet."))
+
+
+def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
+    """Return a one-line description of an audit log entry, with control characters escaped."""
+    time, by, action, channel, whom, value = (entry[field] for field in settings.ACT_FIELDS)
+    kind = action
+    if action == settings.MUTED and not channel:
+        kind = _MUTED_EVERYWHERE
+    elif action == settings.MUTED and value and value > time + FOR_EVER / 2:
+        kind = _BANNED
+    elif action == settings.WEBHOOK and not channel:
+        kind = _LEGACY_WEBHOOK
+    template = _TEMPLATES.get((kind, value)) or _TEMPLATES.get((kind, bool(value)))
+    description = language.say(
+        template or N_("{by} changed the setting {what}"),
+        by=by or DEVICE_NAME,
+        what=action,
+        whom=whom,
+        channel=channel,
+        value=POLICY_NAMES.get(value, value),
+        time=moment(value) if action == settings.MUTED and value else "",
+    )
+    return harmless(description)

@@ -1,0 +1,135 @@
+"""Merges what the local servers and the reference know into one view of the cluster."""
+
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any, Final
+
+import attrs
+
+from bulletin.cli.admin.control_client import ServerState, states_here
+from bulletin.cli.admin.program import Admin
+from bulletin.client.cluster_status import Cluster, leader_of
+from bulletin.core.clocks import LamportClock
+from bulletin.core.wire.reference import SILENCE, ClocksReply, MemberRow
+from bulletin.language import N_, Complaint, Language
+from bulletin.runtime import key_options
+
+WRONG_KEYS: Final = N_(
+    "{server} and the {role} at {address} do not have the same keys. Start all roles of the board with the same --keys."
+)
+
+NO_REFERENCE: Final = N_(
+    "The reference at {address} does not answer. Until you start it, the clocks are not compared, and servers that move are not found."
+)
+
+
+@attrs.frozen
+class ServerRow:
+    """The status of one server. Unknown values are None. The field names are the keys of the JSON output.
+
+    :param member: the member id, in hex.
+    :param address: the endpoint that its peers connect to.
+    :param answers: whether it responds to the leader.
+    :param silent: the seconds since its last response.
+    :param behind: the number of log entries by which it lags behind the leader.
+    :param problem: the reason that it gives for not being ready. Even a server that doesn't respond to the
+        leader may report one, such as a full disk or a stale data directory.
+    :param free: the free space on its disk, in bytes.
+    :param used: the size of its data, in bytes.
+    """
+
+    member: str
+    name: str
+    address: str
+    votes: bool
+    leads: bool
+    answers: bool | None
+    silent: float | None = None
+    behind: int | None = None
+    problem: str | None = None
+    version: str | None = None
+    free: int | None = None
+    used: int | None = None
+
+
+@attrs.frozen
+class ClusterView:
+    """The cluster as the local servers and the reference see it.
+
+    :param local_servers: the states of the servers on this machine, best informed first.
+    :param reference: the reference's endpoint.
+    :param clocks: the reference's clock report, or None if it does not answer.
+    """
+
+    local_servers: list[ServerState]
+    reference: str
+    clocks: ClocksReply | None
+    servers: list[ServerRow]
+
+    @property
+    def leader(self) -> str | None:
+        """The leader's name, or None if there is no leader."""
+        return next((server.name for server in self.servers if server.leads), None)
+
+
+async def inspect_cluster(admin: Admin) -> ClusterView:
+    """Query the local servers and the reference, and merge their answers.
+
+    :raises Complaint: no server runs on this machine, or none has joined a board.
+    :raises NoAnswer: no local server answers in time.
+    """
+    local_servers = await states_here(admin)
+    state = local_servers[0]
+    name, reason = state["name"], state["reason"]
+    if not state["servers"]:
+        for role in state["roles"]:
+            if role["wrong_key"]:
+                raise Complaint(WRONG_KEYS, server=name, **role)
+        raise Complaint(N_("{server} is not ready: {reason}"), server=name, reason=reason)
+    reference = next(role["address"] for role in state["roles"] if role["role"] == "reference")
+    if state["keys"] is not None:
+        admin.transport.keys = key_options.read(Path(state["keys"]))
+    clocks, members = await Cluster(admin, reference, LamportClock(), waits=True).ask()
+    rows = () if members is None else members.members
+    servers = [_server_row(entry, local_servers, rows) for entry in state["servers"]]
+    return ClusterView(
+        local_servers, reference, clocks, sorted(servers, key=lambda each: (each.name, not each.votes))
+    )
+
+
+def _server_row(
+    entry: Mapping[str, Any], local_servers: list[ServerState], rows: Iterable[MemberRow]
+) -> ServerRow:
+    """Build a server's row from what the local servers know, and fill the gaps from the reference."""
+    name, silent = entry["name"], entry["silent"]
+    fields = dict(entry, answers=None if silent is None else silent < SILENCE, problem=None)
+    if not any(server["leads"] for server in local_servers[0]["servers"]):
+        fields["leads"] = name == leader_of(rows)[1]
+    # During a replacement two servers may share a name, and only one of them is alive.
+    is_unique = sum(server["name"] == name for server in local_servers[0]["servers"]) == 1
+    matches = [
+        row for row in rows if row.name == name and (is_unique or fields["answers"] in {None, row.alive})
+    ]
+    if matches:
+        row = max(matches, key=lambda row: row.alive)
+        if silent is None:
+            fields |= {"answers": row.alive, "silent": row.age}
+        if row.log is not None and (silent is None or not fields["votes"]):
+            # The leader's figure is more accurate, but with the log in etcd it doesn't track followers.
+            committed = max(row.log.commit for row in rows if row.log is not None)
+            fields["behind"] = max(fields["behind"] or 0, committed - row.log.last)
+        if row.condition is not None:
+            fields |= attrs.asdict(row.condition)
+        if not row.alive:
+            fields["problem"] = None  # a stopped server's last report is stale
+    for state in local_servers:
+        if state["name"] == name and (is_unique or fields["answers"] is not False):
+            fields |= {"problem": None if state["ready"] else state["reason"], "version": state["version"]}
+            fields["answers"] = fields["answers"] is not False
+    return ServerRow(**fields)
+
+
+def translate_problem(problem: str, language: Language) -> str:
+    """Translate the reason why a role is not ready, and keep any figures that follow in parentheses."""
+    message, separator, figures = problem.partition(". (")
+    return f"{language.say(f'{message}.')} ({figures}" if separator else language.say(problem)

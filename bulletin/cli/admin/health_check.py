@@ -1,0 +1,63 @@
+"""Reads the readiness and version of other roles from their health and metrics pages."""
+
+import json
+import re
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+import attrs
+from twisted.internet.defer import TimeoutError as DeferTimeoutError
+from twisted.internet.error import ConnectError, ConnectionClosed
+
+from bulletin.cli.admin.program import Admin
+from bulletin.core.limits import MIB
+from bulletin.monitoring import http_client
+from bulletin.roles.supervisor.layout import HOST, PAGES
+from bulletin.runtime.options import HostPort
+
+_VERSION: Final = re.compile(r'^bulletin_build_info\{version="([^"]*)"\}', re.MULTILINE)
+
+
+@attrs.frozen
+class HealthReport:
+    """The result of reading a role's health and metrics pages.
+
+    :param name: the role's name, or its address if the name is unknown.
+    :param problem: the reason that it gives for not being ready, or None.
+    """
+
+    name: str
+    address: HostPort
+    answers: bool = False
+    problem: str | None = None
+    version: str | None = None
+
+
+async def check_roles(admin: Admin, extra_addresses: Iterable[HostPort]) -> list[HealthReport]:
+    """Check the health of the roles of ``bulletin-board``, and of those at ``extra_addresses``.
+
+    ``bulletin-board`` records the ports of its roles in ``--data`` or in the parent directory.
+    """
+    data: Path = admin.options["data"]
+    addresses = {str(address): address for address in extra_addresses}
+    for directory in (data.parent, data):
+        with suppress(OSError, ValueError, AttributeError):
+            ports = json.loads((directory / PAGES).read_bytes())
+            addresses |= {name: HostPort(HOST, port) for name, port in ports.items()}
+    return [await _check_role(admin, name, address) for name, address in addresses.items()]
+
+
+async def _check_role(admin: Admin, name: str, address: HostPort) -> HealthReport:
+    endpoint, seconds = (address.host, address.port), admin.options["timeout"]
+    try:
+        ready = await http_client.ask(admin.reactor, endpoint, "GET /readyz", seconds)
+        metrics = await http_client.ask(admin.reactor, endpoint, "GET /metrics", seconds, bytes_max=MIB)
+    except (ConnectError, ConnectionClosed, DeferTimeoutError):
+        return HealthReport(name, address)
+    version = _VERSION.search(metrics.body)
+    problem = None if ready.status == 200 else ready.body.strip()
+    return HealthReport(
+        name, address, answers=True, problem=problem, version=None if version is None else version[1]
+    )

@@ -1,0 +1,36 @@
+"""The ``keys`` command, which creates a board's encryption keys and prints the public one."""
+
+from bulletin.cli.admin.backup import parse_path
+from bulletin.cli.admin.program import Admin, command
+from bulletin.cli.parser import Argument
+from bulletin.language import N_, Complaint
+from bulletin.roles.supervisor.layout import KEYS
+from bulletin.runtime import key_options as board_keys
+
+
+@command(
+    "keys",
+    N_("create the keys for encryption, or show the one for clients"),
+    N_(
+        "Creates a file with the keys of a board, and shows the public key, which clients need. If the file exists, it only shows the key. "
+        "Without FILE, it is the file that bulletin-board uses, in --data."
+    ),
+    Argument(N_("FILE"), "file", optional=True),
+)
+async def keys(admin: Admin, file: str | None) -> None:
+    show, data = admin.show, admin.options["data"]
+    path = data / KEYS if file is None else parse_path(file)
+    try:
+        if file is None:
+            data.mkdir(mode=0o700, parents=True, exist_ok=True)
+        key_pair = board_keys.read(path) if path.exists() else board_keys.create(path)
+    except OSError as error:
+        raise Complaint(N_("Cannot write {file}: {why}"), file=path, why=error.strerror) from None
+    template = N_("The keys are in {file}. Keep this file secret. bulletin-board uses it at its next start.")
+    if file is not None:
+        template = N_(
+            "The keys are in {file}. Keep this file secret. Copy it to every machine of the board, and start all roles with --keys {file}"
+        )
+    show.say(template, file=path)
+    show.say(N_("Clients need the public key: --board-key {key}"), key=key_pair.public.decode())
+    show.record(file=str(path), public_key=key_pair.public.decode())

@@ -1,0 +1,49 @@
+"""The ``policy`` command, which controls who may read and write on the board."""
+
+from typing import Final
+
+from bulletin.cli.admin.control_client import ask, fetch_settings
+from bulletin.cli.admin.program import Admin, command
+from bulletin.cli.admin.users import new_secret
+from bulletin.cli.parser import Argument
+from bulletin.core.board import settings
+from bulletin.core.wire.requests import Set
+from bulletin.language import N_
+from bulletin.runtime.options import Mistake, choice
+
+POLICY_NAMES: Final = {settings.OPEN: "open", settings.ACCOUNTS: "accounts", settings.INVITED: "invite"}
+"""The command-line name of each policy, by its name on the wire."""
+
+_DESCRIPTIONS: Final = {
+    settings.OPEN: N_("open: everybody can read and write."),
+    settings.ACCOUNTS: N_("accounts: everybody can read. To write, people choose a password first."),
+    settings.INVITED: N_(
+        "invite: only people with a password can read and write. To choose one, they need the invitation code."
+    ),
+}
+
+
+@command(
+    "policy",
+    N_("show or change who may use the board: open, accounts or invite"),
+    N_(
+        "Shows who may use the board, or changes it. open: everybody can read and write. accounts: people need a password to write. invite: "
+        "they need one to read, too, and to choose one they need the invitation code. CODE is the new code; without it, one is made up."
+    ),
+    Argument(N_("POLICY"), "new_policy", choice(*POLICY_NAMES.values()), optional=True),
+    Argument(N_("CODE"), "code", optional=True),
+)
+async def policy(admin: Admin, new_policy: str | None, code: str | None) -> None:
+    if code and new_policy != POLICY_NAMES[settings.INVITED]:
+        raise Mistake(N_("only invite takes a code, not {policy}"), policy=new_policy)
+    if new_policy == POLICY_NAMES[settings.INVITED]:
+        code = code or new_secret()
+        await ask(admin, Set("", settings.INVITE, "", "", code))
+    if new_policy is not None:
+        chosen = next(each for each, name in POLICY_NAMES.items() if name == new_policy)
+        await ask(admin, Set("", settings.POLICY, "", "", chosen))
+    current = (await fetch_settings(admin))[settings.POLICY]
+    admin.show.say(_DESCRIPTIONS[current])
+    if code is not None:
+        admin.show.say(N_("The invitation code is {code}"), code=code)
+    admin.show.record(policy=POLICY_NAMES[current], **({} if code is None else {"code": code}))

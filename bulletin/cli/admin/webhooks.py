@@ -1,0 +1,60 @@
+"""The ``webhooks`` command, which lists and revokes the webhooks of all channels."""
+
+from bulletin.cli.admin.control_client import ask
+from bulletin.cli.admin.program import Admin, command
+from bulletin.cli.output import moment
+from bulletin.cli.parser import Argument
+from bulletin.client.options import TEXT
+from bulletin.core.wire.replies import WebhookList
+from bulletin.core.wire.requests import ListWebhooks, ReadLevel, RevokeWebhook
+from bulletin.language import N_
+from bulletin.runtime.options import Mistake, Option, choice
+
+
+@command(
+    "webhooks",
+    N_("list the webhooks of all channels, or revoke one"),
+    N_(
+        "Lists the addresses at which other programs can post. One without a channel is a legacy webhook of an earlier version: it posts "
+        "wherever its name may. webhooks revoke ID revokes one permanently."
+    ),
+    Argument(N_("ACTION"), "action", choice("revoke"), optional=True),
+    Argument("ID", "id_", optional=True),
+    options=(Option("channel", TEXT, N_("only the webhooks of this channel")),),
+)
+async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: str | None) -> None:
+    if action is not None and not id_:
+        raise Mistake(N_("revoke needs the ID of a webhook"))
+    reply = await ask(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
+    assert isinstance(reply, WebhookList)
+    if id_:
+        await _revoke(admin, reply, id_.strip().lower(), channel or "")
+        return
+    for webhook in reply.webhooks:
+        admin.show.record(
+            id=webhook.id,
+            channel=webhook.channel or None,
+            name=webhook.name,
+            creator=webhook.creator or None,
+            created=webhook.created,
+        )
+    if not reply.webhooks:
+        admin.show.say(N_("There are no webhooks."))
+        return
+    rows = [
+        (webhook.id, webhook.channel or "-", webhook.name, webhook.creator or "-", moment(webhook.created))
+        for webhook in reply.webhooks
+    ]
+    admin.print_table(("ID", N_("channel"), N_("name"), N_("created by"), N_("created")), rows)
+    if reply.more:
+        admin.show.say(N_("There are more webhooks. List those of one channel with --channel."))
+
+
+async def _revoke(admin: Admin, reply: WebhookList, id_: str, channel: str) -> None:
+    # One key can be registered in several channels. If the list is truncated and lacks the id, the board
+    # decides.
+    channels = [webhook.channel for webhook in reply.webhooks if webhook.id == id_] or [channel]
+    for webhook_channel in channels:
+        await ask(admin, RevokeWebhook("", webhook_channel, id_))
+    admin.show.say(N_("The webhook is revoked. Its address no longer works."))
+    admin.show.record(revoked=id_)
