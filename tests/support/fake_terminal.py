@@ -10,7 +10,7 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat import service, terminal
-from bulletin.cli.chat.renderer import Style, Voice, plain
+from bulletin.cli.chat.renderer import Renderer, Style, plain
 from bulletin.cli.commands import Options
 from bulletin.cli.foreground import Client
 from bulletin.cli.output import CONTINUED, Show
@@ -34,52 +34,52 @@ class Seen:
         self.names = list(names)
         self.lines = []
         self.errors = []
-        self.given_back = []
+        self.unsent_texts = []
         self.bells = 0
         self.questions = []
-        self.asked = None
-        self.offered = []
+        self.pending_secret = None
+        self.prefilled = []
         self.session = None
-        self.talking = succeed(None)
+        self.prompt_closed = succeed(None)
 
-    def ask(self, question, wrong):
+    def ask(self, question, validate):
         return succeed(self.names.pop(0) if self.names else None)
 
-    def talk(self, session, history):
+    def read_lines(self, session, history):
         self.session = session
-        self.talking = Deferred()
-        return self.talking
+        self.prompt_closed = Deferred()
+        return self.prompt_closed
 
     def stop(self):
-        if not self.talking.called:
-            self.talking.callback(None)
+        if not self.prompt_closed.called:
+            self.prompt_closed.callback(None)
         return succeed(None)
 
-    def show(self, rows, *, calls=False):
-        self.bells += calls
+    def show(self, rows, *, bell=False):
+        self.bells += bell
         for row in rows:
             line = plain(row)
             if row[0][0] != Style.ERROR:
                 self.lines.append(line)
             elif line.startswith(CONTINUED):
-                self.given_back.append(line.removeprefix(CONTINUED))
+                self.unsent_texts.append(line.removeprefix(CONTINUED))
             else:
                 self.errors.append(line)
 
-    def changed(self):
-        if self.session is not None and self.session.over:
+    def redraw(self):
+        if self.session is not None and self.session.has_quit:
             self.stop()
 
-    def secret(self, question):
+    def ask_secret(self, question):
         self.questions.append(question)
-        self.asked = Deferred()
-        return self.asked
+        self.pending_secret = Deferred()
+        return self.pending_secret
 
-    def reveal(self):
-        self.asked = None
+    def end_secret(self):
+        self.pending_secret = None
 
-    def offer(self, line):
-        self.offered.append(line)
+    def prefill(self, line):
+        self.prefilled.append(line)
 
 
 class SessionTestCase(SynchronousTestCase):
@@ -98,15 +98,15 @@ class SessionTestCase(SynchronousTestCase):
         self.notified_subscribers = []
         """The subscriber sockets whose initial connection state has been reported."""
         self.notices = []
-        notice = Voice.notice
+        notice = Renderer.notice
 
-        def record_notice(voice, sentence, **values):
-            self.notices.append(voice.words(sentence, **values))
-            notice(voice, sentence, **values)
+        def record_notice(renderer, sentence, **values):
+            self.notices.append(renderer.words(sentence, **values))
+            notice(renderer, sentence, **values)
 
-        self.patch(Voice, "notice", record_notice)
+        self.patch(Renderer, "notice", record_notice)
         self.patch(service, "from_asyncio", lambda awaited: awaited)
-        self.addCleanup(self.leave)
+        self.addCleanup(self.stop_session)
 
     def random_bytes(self, size):
         """Return different bytes for each connection, so that session ids are unique."""
@@ -115,7 +115,7 @@ class SessionTestCase(SynchronousTestCase):
 
     def start(self, user, language="en", connected=True):
         """Start a client, replacing the previous one."""
-        self.leave()
+        self.stop_session()
         self.sockets.dealers.clear()
         self.sockets.subscribers.clear()
         self.notices.clear()
@@ -138,29 +138,31 @@ class SessionTestCase(SynchronousTestCase):
         self.sockets.away = set() if connected else {BROKER}
         self.client.startService()
         if connected:
-            self.link(True)
+            self.set_connected(True)
 
     def begin(self, user="ana", *names, language="en", connected=True):
         """Start a session at a terminal. ``names`` are the answers to its prompts for a user name."""
         self.screen = Seen(*names)
         self.patch(service, "at_terminal", lambda: True)
-        self.patch(terminal, "make_screen", lambda *_: self.screen)
+        self.patch(terminal, "open_terminal", lambda *_: self.screen)
         self.start(user, language, connected)
         self.pass_time(0.1)
         return self.screen.session
 
-    def script(self, *lines, user="ana", language="en", seconds=1.0, each=lambda text: text, more=False):
+    def run_script(
+        self, *lines, user="ana", language="en", seconds=1.0, on_line=lambda text: text, keep_open=False
+    ):
         """Run a script, and return the exit status, or None if it is still running.
 
-        :param more: whether standard input stays open after the last line.
+        :param keep_open: whether standard input stays open after the last line.
         """
-        self.left = list(lines)
-        end = Deferred() if more else succeed(None)
+        self.unread_input = list(lines)
+        end = Deferred() if keep_open else succeed(None)
         self.patch(service, "at_terminal", lambda: False)
         self.patch(
             service,
             "standard_input",
-            lambda _: lambda: succeed(each(self.left.pop(0))) if self.left else end,
+            lambda _: lambda: succeed(on_line(self.unread_input.pop(0))) if self.unread_input else end,
         )
         self.start(user, language)
         self.pass_time(seconds)
@@ -175,17 +177,17 @@ class SessionTestCase(SynchronousTestCase):
     def session(self):
         return self.screen.session
 
-    def leave(self):
+    def stop_session(self):
         """End the session, as SIGTERM would."""
         if self.client is not None:
             self.successResultOf(self.client.stopService())
 
     def crash(self):
         """End the session without saving its state, as ``kill -9`` would."""
-        self.session.remember = lambda: None
-        self.leave()
+        self.session.save_state = lambda: None
+        self.stop_session()
 
-    def link(self, up):
+    def set_connected(self, up):
         """Connect or disconnect the broker and the proxy."""
         self.up = up
         self.sockets.away = set() if up else {BROKER}
@@ -204,14 +206,14 @@ class SessionTestCase(SynchronousTestCase):
     def type(self, *lines, seconds=0.1):
         """Type lines, and let the board answer."""
         for line in lines:
-            self.session.typed(line)
+            self.session.submit(line)
         self.sockets.turn()
         self.pass_time(seconds)
 
     def answer(self, *secrets):
         """Answer password prompts, one for each secret."""
         for secret in secrets:
-            self.screen.asked.callback(secret)
+            self.screen.pending_secret.callback(secret)
             self.pass_time(0.1)
 
     @property
@@ -223,12 +225,12 @@ class SessionTestCase(SynchronousTestCase):
         return self.screen.errors
 
     @property
-    def given_back(self):
-        return self.screen.given_back
+    def unsent_texts(self):
+        return self.screen.unsent_texts
 
-    def waiting(self):
+    def pending(self):
         """Return the pending lines that are shown above the prompt, without their markers."""
-        return [plain(row).partition(" ")[2] for row in self.session.waiting()]
+        return [plain(row).partition(" ")[2] for row in self.session.pending_rows()]
 
     def texts(self):
         """Return the texts of the posts that have been shown."""

@@ -1,20 +1,24 @@
-"""The command ``interactive``: a session to type in, for a person at a terminal or a script at a pipe.
+"""The ``interactive`` command: a chat session for a user at a terminal, or for a script on standard input.
 
 ::
 
-    service.py  runs a session, and asks for a name
-    session.py  from login to leaving: carries out the lines that are typed
-    lines.py    what a line means, and what Tab offers
-    orders.py   the commands that only sessions have; others, such as search, are those of shells
-    outbox.py   what the user writes, until the board has confirmed it
-    reading.py  posts of others, how far the user has read, and who is there
-    board.py    the board, with the names that are known, and patience while it can't be reached
-    voice.py    how posts and messages look
-    screen.py   the terminal, by prompt_toolkit, which no other module knows
-    state.py    the user's files
+    service.py          runs a session, prompts for a user name, and returns the exit status
+    session.py          logs in, and executes input lines
+    line_parser.py      parses and completes input lines
+    slash_commands.py   the commands that exist only in sessions
+    outbox.py           queues writes until the board acknowledges them
+    subscriptions.py    follows channels and the inbox, and tracks read positions
+    presence.py         tracks who is online
+    retrying_client.py  a client that caches names and retries while the board is unreachable
+    renderer.py         formats posts, notices and errors
+    terminal.py         the prompt; the only module that uses prompt_toolkit
+    local_state.py      the files that persist between sessions
 
-- **One loop.**  prompt_toolkit needs asyncio, so Twisted runs on asyncio's loop at a terminal (`service.choose_reactor`).
-- **A typed line doesn't stay on the screen.**  It waits above the prompt until the board has it, and then stands among the posts, once.
-- **Lines are carried out in order.**  If a channel can't be entered, what was typed for it is given back, not posted elsewhere.
-- **Writing needs no connection**, and neither does creating a channel.  Only commands that ask the board something wait for it.
+- **There is one event loop.** prompt_toolkit needs asyncio, so at a terminal Twisted runs on asyncio's loop
+  (`bulletin.client.reactor.install_asyncio_reactor`).
+- **A typed line is erased from the screen.** It is shown above the prompt until the board acknowledges it,
+  and then appears once among the posts.
+- **Lines are executed in order.** If joining a channel fails, the text typed for it is shown as unsent
+  instead of being posted elsewhere.
+- **Posting and creating a channel work offline.** Only commands that query the board wait for a connection.
 """

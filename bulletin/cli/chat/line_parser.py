@@ -1,4 +1,4 @@
-"""What a typed line means, and how Tab completes it."""
+"""Parses the input lines of a chat session, and provides their tab completions."""
 
 import re
 import unicodedata
@@ -7,9 +7,10 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
-from bulletin.cli import parser as table
-from bulletin.cli.commands import CHANNEL, COMMANDS as SHELL, POST_TEXT, USER
-from bulletin.cli.parser import TEXT as ANY, Argument, Command, Run
+from bulletin.cli import parser
+from bulletin.cli.commands import CHANNEL, COMMANDS as SHELL_COMMANDS, POST_TEXT, USER
+from bulletin.cli.parser import Argument, Command, Run
+from bulletin.client.options import TEXT as ANY_TEXT
 from bulletin.client.suggestions import Directory, near
 from bulletin.core.board.validation import UNSEEN
 from bulletin.core.errors import PORTUGUESE
@@ -23,132 +24,138 @@ TEXT: Final = POST_TEXT
 OPTIONAL_TEXT: Final = attrs.evolve(TEXT, optional=True)
 POST: Final = Argument(N_("#NUMBER"), "seq", Kind(int), optional=True)
 COUNT: Final = Argument(N_("NUMBER"), "number", Kind(int), optional=True)
-"""At the end of the line, whatever stands before it."""
+"""An optional count, which is parsed from the end of the line before any other argument."""
 
-OFFERED_MAX: Final = 50
-"""Names that Tab offers at once."""
+COMPLETIONS_MAX: Final = 50
+"""The maximum number of names that tab completion offers at once."""
 
-COMMANDS: Final[list[Command]] = [each for each in SHELL if each.portuguese]
-"""Those that sessions share with shells; :mod:`bulletin.cli.chat.slash_commands` adds the others."""
+COMMANDS: Final[list[Command]] = [each for each in SHELL_COMMANDS if each.portuguese]
+"""The commands shared with the command line. :mod:`bulletin.cli.chat.slash_commands` adds the others."""
 
 
 def command(
-    portuguese: str, name: str, phrase: str, *arguments: Argument, **more: Any
+    portuguese: str, name: str, summary: str, *arguments: Argument, **options: Any
 ) -> Callable[[Run], Run]:
-    """Make a coroutine function a command of sessions; see `Command` for the parameters."""
-    more = {"portuguese": portuguese, "listed": True, **more}
-    return table.command(COMMANDS, name, phrase, "", *arguments, **more)
+    """Return a decorator that registers a slash command. See `Command` for the parameters."""
+    options = {"portuguese": portuguese, "listed": True, **options}
+    return parser.command(COMMANDS, name, summary, "", *arguments, **options)
 
 
-def names_of(command: Command) -> tuple[str, ...]:
-    """All names of a command, each once."""
+def all_names(command: Command) -> tuple[str, ...]:
+    """Return the Portuguese name, the English name and the aliases of a command, without duplicates."""
     return tuple(dict.fromkeys((command.portuguese, command.name, *command.further)))
 
 
-def by_name() -> dict[str, Command]:
-    """The commands by each of their names."""
-    return {name: command for command in COMMANDS for name in names_of(command)}
+def commands_by_name() -> dict[str, Command]:
+    """Return a mapping from every name and alias to its command."""
+    return {name: command for command in COMMANDS for name in all_names(command)}
 
 
-def find(word: str, language: Language) -> Command:
-    """The command with a name, in any case and with or without accents.
+def find_command(word: str, language: Language) -> Command:
+    """Return the command with this name, ignoring case and accents.
 
-    :raises Complaint: no command has this name. The message suggests the most similar one.
+    :raises Complaint: there is no such command. The message suggests the closest match.
     """
-    plain, commands = _plain(word), by_name()
-    if plain in commands:
-        return commands[plain]
-    similar = near(plain, commands)
+    folded, commands = _fold(word), commands_by_name()
+    if folded in commands:
+        return commands[folded]
+    similar = near(folded, commands)
     if similar is not None:
-        sentence = N_("There is no command {word}. Do you mean {near}?")
-        raise Complaint(sentence, word=f"/{word}", near=f"/{similar}")
-    help_ = word_of(commands["help"], language)
+        template = N_("There is no command {word}. Do you mean {near}?")
+        raise Complaint(template, word=f"/{word}", near=f"/{similar}")
+    help_ = slash_name(commands["help"], language)
     raise Complaint(N_("There is no command {word}. {help} lists the commands."), word=f"/{word}", help=help_)
 
 
-def word_of(command: Command, language: Language) -> str:
-    """How a command is typed, without its arguments."""
+def slash_name(command: Command, language: Language) -> str:
+    """Return the name of a command in the user's language, with its leading slash."""
     return "/" + (command.portuguese if language.code == PORTUGUESE else command.name)
 
 
 def usage(command: Command, language: Language) -> str:
-    """How a command is typed."""
-    return f"{word_of(command, language)} {command.usage(language)}".rstrip()
+    """Return the usage line of a command, with its arguments."""
+    return f"{slash_name(command, language)} {command.usage(language)}".rstrip()
 
 
-def quoted(name: str) -> str:
-    """A name as it can be typed where more follows: in quotes if it has a blank or a quote."""
+def quote_name(name: str) -> str:
+    """Quote a name if it contains whitespace or quotes, so that it parses as one argument."""
     if name and not re.search(r"""^'|[\s"]""", name):
         return name
     return '"' + name.replace("\\", "\\\\").replace('"', '\\"') + '"'
 
 
 @attrs.frozen
-class Order:
-    """A command, and what its coroutine gets."""
+class ParsedCommand:
+    """A slash command and the keyword arguments for its function."""
 
     command: Command
     values: dict[str, Any]
 
 
-def understand(line: str, language: Language) -> Order | str | None:
-    """What a line means: a command, a text to post, or nothing.
+def understand(line: str, language: Language) -> ParsedCommand | str | None:
+    """Parse a line into a command or a text to post, or return None if it is blank.
 
-    A line that begins with a slash is a command.  With two, it is a text that begins with one.  Blanks before the slash don't matter:
-    they often come with what was copied, and a private message must never become a public post.
+    A line that starts with a slash is a command; two slashes escape a text that starts with one. Whitespace
+    before the slash is ignored: pasted text often has some, and a private message must never become a public
+    post.
 
-    :raises Complaint: the command is unknown, or typed wrongly.
+    :raises Complaint: the command is unknown, or its arguments are invalid.
     """
-    line = line.rstrip("\r\n")  # what was copied often ends in one
-    begun = _unindented(line)
-    if not begun:
+    line = line.rstrip("\r\n")  # pasted text often ends with a newline
+    stripped = _strip_indent(line)
+    if not stripped:
         return None
-    if begun.startswith("//"):
-        return begun[1:]
-    if not begun.startswith("/"):
+    if stripped.startswith("//"):
+        return stripped[1:]
+    if not stripped.startswith("/"):
         return line
-    word, rest = _parted(begun[1:])
-    command = find(word, language)
-    return Order(command, _values(command, rest, language))
+    word, rest = _split_first_word(stripped[1:])
+    command = find_command(word, language)
+    return ParsedCommand(command, _parse_arguments(command, rest, language))
 
 
-def separate(text: str) -> list[str]:
-    """The lines of a pasted text that begins with a command; any other text is one line.
+def split_pasted(text: str) -> list[str]:
+    """Split pasted text into separate inputs if it starts with a command; otherwise keep it whole.
 
-    Lines after a command that takes a text belong to that text, until the next command: they may be private.
+    If a command takes a text, the lines up to the next command belong to that text, because they may be
+    private.
     """
-    if _command(text) is None:
+    if _leading_command(text) is None:
         return [text]
     parts: list[str] = []
-    more = False
+    in_text = False
     for line in text.split("\n"):
-        command = _command(line)
-        if more and command is None:
+        command = _leading_command(line)
+        if in_text and command is None:
             parts[-1] += "\n" + line
         else:
             parts.append(line)
-            more = command is None or any(argument.free or argument.many for argument in command.arguments)
+            in_text = command is None or any(argument.free or argument.many for argument in command.arguments)
     return parts
 
 
-def _command(line: str) -> Command | None:
-    """The command with which a line begins, or None."""
-    begun = _unindented(line)
-    return by_name().get(_plain(_parted(begun[1:])[0])) if begun.startswith("/") else None
+def _leading_command(line: str) -> Command | None:
+    """Return the command that a line starts with, or None."""
+    stripped = _strip_indent(line)
+    return (
+        commands_by_name().get(_fold(_split_first_word(stripped[1:])[0]))
+        if stripped.startswith("/")
+        else None
+    )
 
 
-def _plain(word: str) -> str:
-    """A word in small letters, without accents."""
+def _fold(word: str) -> str:
+    """Return a word in lower case and without accents."""
     parts = unicodedata.normalize("NFKD", word.casefold())
     return "".join(part for part in parts if not unicodedata.combining(part))
 
 
-def _unindented(line: str) -> str:
+def _strip_indent(line: str) -> str:
     return re.sub(rf"\A[{UNSEEN}]+", "", line)
 
 
-def _parted(text: str) -> tuple[str, str]:
-    """The first word, and what follows."""
+def _split_first_word(text: str) -> tuple[str, str]:
+    """Split a text into its first word and the rest."""
     word, *rest = text.split(maxsplit=1) or [""]
     return word, "".join(rest)
 
@@ -156,41 +163,41 @@ def _parted(text: str) -> tuple[str, str]:
 _QUOTED: Final = re.compile(r"""(["'])((?:(?!\1)[^\\]|\\.)*)\1(?:\s+|$)""", re.DOTALL)
 
 
-def _name(text: str, *, whole: bool) -> tuple[str, str]:
-    """The name at the beginning of a text, and what follows.
+def _split_name(text: str, *, is_last: bool) -> tuple[str, str]:
+    """Split a text into its leading name, which may be quoted, and the rest.
 
-    :param whole: nothing may follow: blanks belong to the name.
+    :param is_last: whether this is the last argument, which may contain spaces without being quoted.
     """
-    found = _QUOTED.match(text)
-    if found:
-        return re.sub(r"\\(.)", r"\1", found[2], flags=re.DOTALL), text[found.end() :]
-    return (text.strip(), "") if whole else _parted(text)
+    match = _QUOTED.match(text)
+    if match:
+        return re.sub(r"\\(.)", r"\1", match[2], flags=re.DOTALL), text[match.end() :]
+    return (text.strip(), "") if is_last else _split_first_word(text)
 
 
-def _values(command: Command, rest: str, language: Language) -> dict[str, Any]:
-    """What the coroutine of a command gets.
+def _parse_arguments(command: Command, rest: str, language: Language) -> dict[str, Any]:
+    """Return the keyword arguments for a command's function.
 
-    :param rest: what was typed behind the command.
+    :param rest: the text after the command's name.
     """
     values, missing = command.defaults(), False
     arguments = list(command.arguments)
     if COUNT in arguments:
         arguments.remove(COUNT)
-        found = re.search(r"(?:^|\s)([0-9]{1,9})\s*$", rest)
-        if found:
-            values[COUNT.key], rest = int(found[1]), rest[: found.start()]
+        match = re.search(r"(?:^|\s)([0-9]{1,9})\s*$", rest)
+        if match:
+            values[COUNT.key], rest = int(match[1]), rest[: match.start()]
     for argument in arguments:
-        last = argument is arguments[-1]
+        is_last = argument is arguments[-1]
         if argument.free or argument.many:
             value, rest = rest, ""
         elif argument is POST:
-            mark = "#?" if last else "#"  # a text may begin with a number
-            found = re.match(mark + r"([0-9]{1,9})(?:\s+|$)", rest)
-            value, rest = ("", rest) if found is None else (found[1], rest[found.end() :])
+            mark = "#?" if is_last else "#"  # a text may begin with a number
+            match = re.match(mark + r"([0-9]{1,9})(?:\s+|$)", rest)
+            value, rest = ("", rest) if match is None else (match[1], rest[match.end() :])
         else:
-            value, rest = _name(rest, whole=last)
+            value, rest = _split_name(rest, is_last=is_last)
         if value:
-            parsed = value if argument.kind is ANY else argument.kind.parse(value)
+            parsed = value if argument.kind is ANY_TEXT else argument.kind.parse(value)
             values[argument.key] = (parsed,) if argument.many else parsed
         missing |= not value and not argument.optional
     if missing or rest.strip():
@@ -199,52 +206,52 @@ def _values(command: Command, rest: str, language: Language) -> dict[str, Any]:
 
 
 class Completion(NamedTuple):
-    """A proposal, in the order of prompt_toolkit's parameters.
+    """A tab completion. The fields are in the order of prompt_toolkit's parameters.
 
-    :param start: where the text goes, counted from the cursor: a negative number.
+    :param start: the position at which the text is inserted, as a negative offset from the cursor.
     """
 
     text: str
     start: int
-    shown: str
+    display: str
     help: str = ""
 
 
-def begun_name(before: str) -> tuple[str, str] | None:
-    """The kind of the name that is being typed behind a command, and what there is of it; None: no name is.
+def partial_name(before: str) -> tuple[str, str] | None:
+    """Return the argument key and the prefix of the user or channel name being typed, or None.
 
     :param before: the line up to the cursor.
     """
-    found = re.match(r"/([^/\s]\S*)\s+(.*)$", _unindented(before), re.DOTALL)
-    command = by_name().get(_plain(found[1])) if found else None
-    if found is None or command is None or not command.arguments:
+    match = re.match(r"/([^/\s]\S*)\s+(.*)$", _strip_indent(before), re.DOTALL)
+    command = commands_by_name().get(_fold(match[1])) if match else None
+    if match is None or command is None or not command.arguments:
         return None
-    key, start = command.arguments[0].key, found[2]
-    names = key == CHANNEL.key or (key == USER.key and re.fullmatch(r'"[^"]*|[^\s"]*', start))
-    return (key, start) if names else None
+    key, prefix = command.arguments[0].key, match[2]
+    is_name = key == CHANNEL.key or (key == USER.key and re.fullmatch(r'"[^"]*|[^\s"]*', prefix))
+    return (key, prefix) if is_name else None
 
 
 def complete(before: str, names: Directory, language: Language) -> Iterator[Completion]:
-    """The completions of a line, from what stands before the cursor.
+    """Yield the completions for the text before the cursor.
 
-    In the text of a post, a user's name is completed behind an ``@``.  A name that could control a terminal isn't offered, since
-    it would be put into the line as it is.
+    In the text of a post, user names are completed after ``@``. Names with control characters are not
+    offered, because they would be inserted unescaped.
     """
-    before = _unindented(before)
-    begun, mention = begun_name(before), re.search(r"(?:^|\s)@(\S+)$", before)
+    before = _strip_indent(before)
+    partial, mention = partial_name(before), re.search(r"(?:^|\s)@(\S+)$", before)
     if re.fullmatch(r"/(?!/)\S*", before):
-        commands = by_name()
+        commands = commands_by_name()
         listed = sorted(COMMANDS, key=lambda command: not command.listed)
-        first = (word_of(command, language)[1:] for command in listed)
-        for word in dict.fromkeys([*first, *commands]):
-            if word.startswith(_plain(before[1:])):
-                after = " " if commands[word].arguments else ""
-                phrase = language.say(commands[word].phrase)
-                yield Completion(f"/{word}{after}", -len(before), f"/{word}", phrase)
-    elif begun is not None or mention is not None:
-        key, start = begun or (None, mention[1] if mention else "")
+        localized = (slash_name(command, language)[1:] for command in listed)
+        for word in dict.fromkeys([*localized, *commands]):
+            if word.startswith(_fold(before[1:])):
+                suffix = " " if commands[word].arguments else ""
+                summary = language.say(commands[word].phrase)
+                yield Completion(f"/{word}{suffix}", -len(before), f"/{word}", summary)
+    elif partial is not None or mention is not None:
+        key, prefix = partial or (None, mention[1] if mention else "")
         known = names.channels if key == CHANNEL.key else names.users
-        for name in known.beginning(start.removeprefix('"'), OFFERED_MAX):
+        for name in known.beginning(prefix.removeprefix('"'), COMPLETIONS_MAX):
             if harmless(name) == name:
-                text = f"{quoted(name)} " if key == USER.key else name
-                yield Completion(text, -len(start), name)
+                text = f"{quote_name(name)} " if key == USER.key else name
+                yield Completion(text, -len(prefix), name)

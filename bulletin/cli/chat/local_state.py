@@ -1,53 +1,62 @@
-"""A user's files at one board, in the state directory (XDG): unsent lines, what was read, what was typed, the login's token.
+"""Stores a user's unsent messages, read positions and input history in the XDG state directory.
 
-Only their owner may read them.  A file that can't be read is renamed, never overwritten.
+Only the owner can read the files. A corrupt file is renamed, never overwritten.
 """
 
 import contextlib
-import hashlib
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, Final
 
 import attrs
 
-from bulletin.client.config import folder
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.wire import requests
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
 from bulletin.storage.filesystem import replace_durably
 
-_DAMAGED: Final = (ValueError, KeyError, TypeError, AttributeError, RecursionError, OverflowError, Refusal)
+_DECODE_ERRORS: Final = (
+    ValueError,
+    KeyError,
+    TypeError,
+    AttributeError,
+    RecursionError,
+    OverflowError,
+    Refusal,
+)
 
-Waiting = Publish | Send | CreateChannel
+QueuedRequest = Publish | Send | CreateChannel
 
 
 Landmark = tuple[StreamKind, str, int, str]
-"""Stream, number and id of a post that was read.  A board that has another one in its place is another board."""
+"""The stream, number and id of a post that was read, which together identify the board.
+
+If that position later holds a different post, the board at this address has been replaced.
+"""
 
 
 @attrs.frozen
-class Line:
-    """A post or a new channel that the board has not confirmed.
+class OutboxEntry:
+    """A post or a channel creation that the board has not acknowledged yet.
 
-    :param id: however often the line is sent with it, it takes effect once.
-    :param landmark: of the board that it was written for; None: nothing was read there.
+    :param id: the request id, which makes retries idempotent.
+    :param landmark: identifies the board that the entry was written for, or None if no post had been read.
     """
 
     id: str
-    request: Waiting
+    request: QueuedRequest
     landmark: Landmark | None = None
 
 
 @attrs.define
-class Seen:
-    """What a session remembers for the next one.
+class ReadState:
+    """The read positions and subscriptions that a session saves for the next one.
 
-    :param last: number and id of the last post that was shown, by channel; None stands for the inbox.
-    :param following: the channels that were followed, the current one last.
-    :param ignored: users whose messages are hidden.
+    :param last: the number and id of the last post shown, by channel. The key None is the inbox.
+    :param following: the followed channels, with the current one last.
+    :param ignored: the users whose messages are hidden.
     """
 
     last: dict[str | None, tuple[int, str]] = attrs.Factory(dict)
@@ -55,141 +64,120 @@ class Seen:
     ignored: set[str] = attrs.Factory(set)
 
 
-def directory(environment: Mapping[str, str]) -> Path:
-    """Where the files are."""
-    return folder(environment, "XDG_STATE_HOME", ".local/state")
-
-
-def key(user: str, brokers: Iterable[str]) -> str:
-    """A part of the files' names, for each user of each board."""
-    return hashlib.sha256(json.dumps([user, sorted(brokers)]).encode()).hexdigest()[:16]
-
-
 class State:
-    """The files of one user at one board.
+    """Reads and writes the state files of one user of one board.
 
-    :param folder: where they are; made when something is written.
-    :param key_: see `key`.
+    :param folder: the directory of the files, which is created on the first write.
+    :param key: the result of `bulletin.client.config.account_key`.
     """
 
-    def __init__(self, folder: Path, key_: str) -> None:
+    def __init__(self, folder: Path, key: str) -> None:
         self._folder = folder
-        self._key = key_
-        self._seen = folder / f"seen-{key_}.json"
-        self._token = folder / f"token-{key_}"
-        self._remembered = ""
+        self._key = key
+        self._read_state_path = folder / f"seen-{key}.json"
+        self._saved_read_state = ""
 
-    def token(self) -> str | None:
-        """The token of the last login with a password."""
-        try:
-            return self._token.read_text() or None
-        except (OSError, UnicodeDecodeError):
-            return None
-
-    def keep_token(self, token: str) -> None:
-        """Keep a token for the next session; empty: forget it."""
-        self._write(self._token, token)
-
-    def history(self) -> Path:
-        """The file for what is typed; it exists."""
+    def history_file(self) -> Path:
+        """Return the path of the input history, creating the file if necessary."""
         self._folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         path = self._folder / f"history-{self._key}"
         path.touch(0o600)
         return path
 
-    # Unsent lines: each session has a file, in which each line is a JSON object.
+    # Unsent messages: each session has its own file, with one JSON object per line.
 
-    def take_over(self, session: str) -> tuple[list[Line], list[Path]]:
-        """The lines that earlier sessions left, the oldest first, and renamed files in which something couldn't be read.
+    def take_over(self, session: str) -> tuple[list[OutboxEntry], list[Path]]:
+        """Move the unsent entries of other sessions into this session's file.
 
-        Another session that still runs may have written them.  Then both send them, and each takes effect once.
+        The session that wrote them may still be running. Then both send them, and the board deduplicates
+        them.
 
-        :param session: in whose file the lines are from now on.
+        :returns: the entries, oldest first, and the new paths of the files that were renamed as corrupt.
         """
-        files, lines, unreadable = [], {}, []
+        files, entries, unreadable = [], {}, []
         for path in self._folder.glob(f"outbox-{self._key}-*.json"):
-            with contextlib.suppress(FileNotFoundError):  # another session has sent its lines
+            with contextlib.suppress(FileNotFoundError):  # another session has just emptied its outbox
                 files.append((path.stat().st_mtime, path, path.read_bytes()))
         for _, path, data in sorted(files):
             for record in data.splitlines():
                 try:
-                    line = _line(json.loads(record))
-                except _DAMAGED:
+                    entry = _from_record(json.loads(record))
+                except _DECODE_ERRORS:
                     unreadable.append(path)
                 else:
-                    lines[line.id] = line
+                    entries[entry.id] = entry
         if files:
-            self.keep(session, lines.values())
+            self.keep(session, entries.values())
         for _, path, _ in files:
             if path in unreadable:
                 path.replace(path.with_suffix(".unreadable"))
             else:
                 path.unlink(missing_ok=True)
-        return list(lines.values()), [path.with_suffix(".unreadable") for path in dict.fromkeys(unreadable)]
+        return list(entries.values()), [path.with_suffix(".unreadable") for path in dict.fromkeys(unreadable)]
 
-    def keep(self, session: str, lines: Iterable[Line]) -> None:
-        """Write down the unsent lines of a session, and wait for the disk."""
+    def keep(self, session: str, entries: Iterable[OutboxEntry]) -> None:
+        """Save the unsent entries of a session durably, or delete its file if there are none."""
         path = self._folder / f"outbox-{self._key}-{session}.json"
-        text = "".join(json.dumps(_record(line), ensure_ascii=False) + "\n" for line in lines)
+        text = "".join(json.dumps(_to_record(entry), ensure_ascii=False) + "\n" for entry in entries)
         if text:
             self._write(path, text)
         else:
             path.unlink(missing_ok=True)
 
-    # What was read
+    # Read positions
 
-    def seen(self) -> Seen:
-        """What the last session remembered, as far as it can be read."""
+    def seen(self) -> ReadState:
+        """Return the state that the last session saved, or an empty one if it is missing or corrupt."""
         try:
-            record = json.loads(self._seen.read_bytes())
+            record = json.loads(self._read_state_path.read_bytes())
             last = {name: (int(seq), str(id_)) for name, (seq, id_) in record["channels"].items()}
             if record["inbox"] is not None:
                 seq, id_ = record["inbox"]
                 last[None] = int(seq), str(id_)
-            return Seen(last, list(record["following"]), set(record.get("ignored", ())))
+            return ReadState(last, list(record["following"]), set(record.get("ignored", ())))
         except OSError:
-            return Seen()
-        except _DAMAGED:
-            self._seen.replace(self._seen.with_suffix(".unreadable"))
-            return Seen()
+            return ReadState()
+        except _DECODE_ERRORS:
+            self._read_state_path.replace(self._read_state_path.with_suffix(".unreadable"))
+            return ReadState()
 
-    def remember(self, seen: Seen) -> None:
-        """Write down what the next session needs, if it has changed."""
-        channels = {name: last for name, last in seen.last.items() if name is not None}
+    def remember(self, state: ReadState) -> None:
+        """Save the state for the next session, unless it is unchanged."""
+        channels = {name: last for name, last in state.last.items() if name is not None}
         text = json.dumps(
             {
-                "inbox": seen.last.get(None),
+                "inbox": state.last.get(None),
                 "channels": channels,
-                "following": seen.following,
-                "ignored": sorted(seen.ignored),
+                "following": state.following,
+                "ignored": sorted(state.ignored),
             }
         )
-        if text != self._remembered:
-            self._write(self._seen, text)
-            self._remembered = text
+        if text != self._saved_read_state:
+            self._write(self._read_state_path, text)
+            self._saved_read_state = text
 
     def _write(self, path: Path, text: str) -> None:
         self._folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         replace_durably(path, text.encode())
 
 
-def _record(line: Line) -> dict[str, Any]:
-    record: dict[str, Any] = {"id": line.id, "user": line.request.user}
-    match line.request:
+def _to_record(entry: OutboxEntry) -> dict[str, Any]:
+    record: dict[str, Any] = {"id": entry.id, "user": entry.request.user}
+    match entry.request:
         case Publish(_, channel, message, reply=reply, secret=secret):
             record |= {"channel": channel, "message": message, "reply": reply, "secret": secret}
         case Send(_, receiver, message, reply=reply, secret=secret):
             record |= {"receiver": receiver, "message": message, "reply": reply, "secret": secret}
         case CreateChannel(_, channel, careful):
             record |= {"create": channel, "careful": careful}
-    if line.landmark is not None:
-        record["landmark"] = line.landmark
+    if entry.landmark is not None:
+        record["landmark"] = entry.landmark
     return record
 
 
-def _line(record: dict[str, Any]) -> Line:
+def _from_record(record: dict[str, Any]) -> OutboxEntry:
     user, secret = record["user"], record.get("secret", "")
-    request: Waiting
+    request: QueuedRequest
     if "create" in record:
         request = CreateChannel(user, record["create"], careful=record["careful"])
     elif "channel" in record:
@@ -207,4 +195,4 @@ def _line(record: dict[str, Any]) -> Line:
     if "landmark" in record:
         kind, name, seq, id_ = record["landmark"]
         landmark = StreamKind(kind), str(name), int(seq), str(id_)
-    return Line(record["id"], request, landmark)
+    return OutboxEntry(record["id"], request, landmark)

@@ -1,6 +1,7 @@
-"""The lines that the board has not confirmed: they are sent in order, as soon as the board can be reached.
+"""Queues writes that the board has not acknowledged, and sends them in order when it is reachable.
 
-Each is in a file until it's settled, and has the same id however often it's sent.  So it takes effect once, also if two sessions find it.
+Each entry stays on disk until it succeeds or is refused, and keeps its id across retries. It therefore takes
+effect only once, even if two sessions send it.
 """
 
 from collections.abc import Iterable
@@ -10,9 +11,9 @@ from functools import partial
 import attrs
 from twisted.internet.defer import Deferred, succeed
 
-from bulletin.cli.chat.local_state import Line, State, Waiting
-from bulletin.cli.chat.reading import Reading
-from bulletin.cli.chat.retrying_client import SessionBoard
+from bulletin.cli.chat.local_state import OutboxEntry, QueuedRequest, State
+from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.cli.moderation import say_until
 from bulletin.client.connection import NoAnswer, Refused, without_effect
 from bulletin.core.board.outcome import StreamKind
@@ -25,224 +26,231 @@ from bulletin.language import N_, Complaint
 
 
 class Outbox:
-    """What the user writes, and where.
+    """Holds the current channel and the queue of unacknowledged writes.
 
-    :param board: see `SessionBoard`.
-    :param reading: the channels that are followed.
-    :param state: stores the lines.
-    :param exact: see `SessionBoard`.
+    :param board: the client that sends the entries.
+    :param subscriptions: the followed channels, in which the user's own posts appear.
+    :param state: stores the entries on disk.
+    :param exact: whether a new channel's name may differ from an existing one only in case.
     """
 
-    def __init__(self, board: SessionBoard, reading: Reading, state: State, *, exact: bool) -> None:
+    def __init__(
+        self, board: RetryingClient, subscriptions: Subscriptions, state: State, *, exact: bool
+    ) -> None:
         self.channel: str | None = None
-        """The channel that the user writes in."""
-        self.lines: dict[str, Line] = {}
-        """The lines that are not settled, by their ids, the oldest first."""
-        self.sending: Deferred[None] = succeed(None)
-        """Fires when there is nothing left to send, or when a script gets no answer."""
+        """The current channel, in which typed text is posted."""
+        self.entries: dict[str, OutboxEntry] = {}
+        """The unacknowledged entries by request id, oldest first."""
+        self.drained: Deferred[None] = succeed(None)
+        """Fires when the queue is empty, or when a script's request gets no answer."""
         self._board = board
-        self._reading = reading
-        self._voice = board.show
+        self._subscriptions = subscriptions
+        self._renderer = board.renderer
         self._state = state
         self._exact = exact
-        self._name, _, _ = board.link.caller.next_id().partition(":")  # no other session has this part
-        self._open = False
-        self._insisted: str | None = None
-        """The channel that is created if it's typed again, although its name differs from another in capitals only."""
-        self._unsaved = False
-        """Whether the user knows that lines can't be saved."""
+        self._session_id, _, _ = board.link.caller.next_id().partition(":")  # unique to this session
+        self._is_started = False
+        self._confirmed_channel: str | None = None
+        """A channel name that was refused as too similar. Repeating the command creates it anyway."""
+        self._reported_save_error = False
+        """Whether the user has been told that the entries can't be saved."""
 
-    def enter(self, channel: str | None) -> None:
-        """Write in this channel from now on."""
+    def set_channel(self, channel: str | None) -> None:
+        """Make a channel the current one."""
         self.channel = channel
-        self._voice.redraw()
+        self._renderer.redraw()
 
-    def here(self) -> str:
-        """The channel that the user writes in.
+    def require_channel(self) -> str:
+        """Return the current channel.
 
-        :raises Complaint: the user is in no channel.
+        :raises Complaint: the user is not in a channel.
         """
         if self.channel is None:
-            sentence = N_("You are not in a channel. Enter one with {join}")
-            raise Complaint(sentence, join=self._voice.usage("join"))
+            template = N_("You are not in a channel. Enter one with {join}")
+            raise Complaint(template, join=self._renderer.usage("join"))
         return self.channel
 
-    def say_where(self) -> None:
-        """Tell the user where typed lines go."""
+    def announce_channel(self) -> None:
+        """Tell the user which channel is the current one."""
         if self.channel is not None:
-            self._voice.notice(N_("What you type now goes to {channel}."), channel=self.channel)
+            self._renderer.notice(N_("What you type now goes to {channel}."), channel=self.channel)
 
-    def say(self, text: str) -> None:
-        """Post a text in the current channel."""
+    def post(self, text: str) -> None:
+        """Queue a post for the current channel, or report that there is no current channel."""
         if self.channel is not None:
-            self.send(Publish(self._board.user, self.channel, text))
+            self.enqueue(Publish(self._board.user, self.channel, text))
             return
-        sentence = N_("Not posted, because you are not in a channel. Enter one with {join}")
-        self._voice.not_sent(text, sentence, join=self._voice.usage("join"))
+        template = N_("Not posted, because you are not in a channel. Enter one with {join}")
+        self._renderer.report_unsent(text, template, join=self._renderer.usage("join"))
 
-    def take_over(self) -> None:
-        """Take the lines that earlier sessions left."""
+    def adopt_unsent(self) -> None:
+        """Add the entries that earlier sessions left unsent to the queue."""
         try:
-            lines, unreadable = self._state.take_over(self._name)
-        except OSError as why:
-            self._say_unsaved(why)
+            entries, unreadable = self._state.take_over(self._session_id)
+        except OSError as error:
+            self._report_save_error(error)
             return
-        self.lines |= {line.id: line for line in lines}
-        if lines:
-            self._voice.notice(
-                self._voice.language.count(
+        self.entries |= {entry.id: entry for entry in entries}
+        if entries:
+            self._renderer.notice(
+                self._renderer.language.count(
                     "{number} message from your last session is not sent yet. It is sent now.",
                     "{number} messages from your last session are not sent yet. They are sent now.",
-                    len(lines),
+                    len(entries),
                 )
             )
         for path in unreadable:
-            sentence = N_(
+            template = N_(
                 "Some unsent messages from an earlier session cannot be read. They are kept in {path}"
             )
-            self._voice.error(sentence, path=str(path))
+            self._renderer.error(template, path=str(path))
 
-    async def give_back(self) -> None:
-        """Don't send the lines that were written for another board, which was at this address before."""
-        for landmark in {line.landmark for line in self.lines.values()} - {None}:
-            if landmark is not None and not await self._reading.is_there(landmark):
-                lines = [line for line in self.lines.values() if line.landmark == landmark]
-                self.discard(lines)
-                for line in lines:
-                    self._say_unsent(line.request, self._voice.words(N_("It was written for another board.")))
+    async def drop_stale(self) -> None:
+        """Drop and report the entries that were written for an earlier board at this address."""
+        for landmark in {entry.landmark for entry in self.entries.values()} - {None}:
+            if landmark is not None and not await self._subscriptions.has_landmark(landmark):
+                entries = [entry for entry in self.entries.values() if entry.landmark == landmark]
+                self.discard(entries)
+                for entry in entries:
+                    self._report_unsent(
+                        entry.request, self._renderer.words(N_("It was written for another board."))
+                    )
 
-    def open(self) -> None:
-        """Send what waits, from now on."""
-        self._open = True
-        self._go_on()
+    def start(self) -> None:
+        """Start sending queued entries."""
+        self._is_started = True
+        self._send_if_idle()
 
-    def send(self, request: Waiting) -> None:
-        """Have a line sent, now or when the board is back."""
+    def enqueue(self, request: QueuedRequest) -> None:
+        """Queue a request. It is sent now, or when the board is reachable again."""
         if not isinstance(request, CreateChannel):
             request = attrs.evolve(request, secret=self._board.secret)
         id_ = self._board.link.caller.next_id()
-        self.lines[id_] = Line(id_, request, self._reading.landmark())
-        self._keep()
-        self._go_on()
+        self.entries[id_] = OutboxEntry(id_, request, self._subscriptions.landmark())
+        self._save()
+        self._send_if_idle()
 
     def create(self, channel: str) -> None:
-        """Have a channel created.  The posts in it wait for that."""
-        careful = not self._exact and channel != self._insisted
-        self.send(CreateChannel(self._board.user, channel, careful=careful))
+        """Queue the creation of a channel. Later posts wait for it."""
+        careful = not self._exact and channel != self._confirmed_channel
+        self.enqueue(CreateChannel(self._board.user, channel, careful=careful))
 
-    def creates(self, channel: str) -> bool:
-        """Whether a channel waits to be created."""
-        requests = (line.request for line in self.lines.values())
+    def is_creating(self, channel: str) -> bool:
+        """Return whether the creation of a channel is queued."""
+        requests = (entry.request for entry in self.entries.values())
         return any(isinstance(each, CreateChannel) and each.channel == channel for each in requests)
 
-    def discard(self, lines: Iterable[Line]) -> None:
-        """Send some lines no more.  The first one may have reached the board."""
-        for line in lines:
-            del self.lines[line.id]
-        self._keep()
+    def discard(self, entries: Iterable[OutboxEntry]) -> None:
+        """Remove entries from the queue. The first one may already have reached the board."""
+        for entry in entries:
+            del self.entries[entry.id]
+        self._save()
 
-    async def settle(self, seconds: float) -> None:
-        """Give what was typed last a moment to be sent."""
-        if not self._board.away:
-            await self._board.within(seconds, self.sending)
+    async def flush(self, seconds: float) -> None:
+        """Wait up to ``seconds`` for the queue to drain, unless the board is unreachable."""
+        if not self._board.is_unreachable:
+            await self._board.wait_at_most(seconds, self.drained)
 
-    def _keep(self) -> None:
+    def _save(self) -> None:
         try:
-            self._state.keep(self._name, self.lines.values())
-        except OSError as why:
-            self._say_unsaved(why)
-        self._voice.redraw()
+            self._state.keep(self._session_id, self.entries.values())
+        except OSError as error:
+            self._report_save_error(error)
+        self._renderer.redraw()
 
-    def _say_unsaved(self, why: OSError) -> None:
-        if not self._unsaved:
-            self._unsaved = True
-            sentence = N_(
+    def _report_save_error(self, error: OSError) -> None:
+        if not self._reported_save_error:
+            self._reported_save_error = True
+            template = N_(
                 "Unsent messages cannot be saved ({why}). They are lost if you quit before they are sent."
             )
-            self._voice.notice(sentence, why=why.strerror or str(why))
+            self._renderer.notice(template, why=error.strerror or str(error))
 
-    def _go_on(self) -> None:
-        if self._open and self.sending.called:
-            self.sending = self._board.start(self._send())
+    def _send_if_idle(self) -> None:
+        if self._is_started and self.drained.called:
+            self.drained = self._board.start(self._send_all())
 
-    async def _send(self) -> None:
-        """Send the lines one after the other, and show each post before the next one is sent."""
-        while self.lines and not self._board.unanswered:
-            line = next(iter(self.lines.values()))
+    async def _send_all(self) -> None:
+        """Send the entries in order, and show each post before sending the next."""
+        while self.entries and not self._board.has_timed_out:
+            entry = next(iter(self.entries.values()))
             outcome: Reply | Refused
             try:
-                outcome = await self._board.insist(partial(self._board.ask, line.request, Reply, id=line.id))
+                outcome = await self._board.retry(partial(self._board.ask, entry.request, Reply, id=entry.id))
             except NoAnswer:
-                self._board.say_silence()
+                self._board.report_timeout()
                 return
             except Refused as refused:
-                if not self._board.person and refused.refusal.retry_after is not None:
-                    self._board.unanswered = True
-                    self._voice.error(self._voice.reason(refused))
+                if not self._board.is_interactive and refused.refusal.retry_after is not None:
+                    self._board.has_timed_out = True
+                    self._renderer.error(self._renderer.explain(refused))
                     return
                 outcome = refused
-            if line.id not in self.lines:  # it was discarded meanwhile
+            if entry.id not in self.entries:  # discarded while in flight
                 continue
-            self.discard([line])
-            match line.request, outcome:
+            self.discard([entry])
+            match entry.request, outcome:
                 case request, Refused():
-                    await self._refused(request, outcome)
+                    await self._on_refused(request, outcome)
                 case CreateChannel(_, channel), ChannelCreated(existing):
-                    await self._created(channel, existing=existing)
+                    await self._on_created(channel, existing=existing)
                 case Publish(_, channel), Posted(seq=seq):
-                    await self._posted(Stream(StreamKind.CHANNEL, channel), seq)
+                    await self._on_posted(Stream(StreamKind.CHANNEL, channel), seq)
                 case Send(_, receiver), Posted(seq=seq):
-                    await self._posted(Stream(StreamKind.INBOX, receiver), seq)
+                    await self._on_posted(Stream(StreamKind.INBOX, receiver), seq)
 
-    async def _created(self, channel: str, *, existing: bool) -> None:
+    async def _on_created(self, channel: str, *, existing: bool) -> None:
         self._board.names.channels.learn(channel)
-        sentence = N_("Channel {channel} exists already.") if existing else N_("Channel {channel} created.")
-        self._voice.notice(sentence, channel=channel)
-        followed = await self._board.succeeds(self._reading.follow(channel))
+        template = N_("Channel {channel} exists already.") if existing else N_("Channel {channel} created.")
+        self._renderer.notice(template, channel=channel)
+        is_followed = await self._board.run_and_report(self._subscriptions.follow(channel))
         if self.channel in {None, channel}:
-            self.enter(channel if followed else None)
-            self.say_where()
+            self.set_channel(channel if is_followed else None)
+            self.announce_channel()
 
-    async def _posted(self, stream: Stream, seq: int) -> None:
-        """Show a post of the user's own, if it isn't shown as a part of what is followed."""
+    async def _on_posted(self, stream: Stream, seq: int) -> None:
+        """Show the user's own post, or wait for the subscription to show it if its stream is followed."""
         post = None
-        if self._reading.follows(stream):
-            shown = self._board.start(self._reading.until_shown(stream, seq))
-            if await self._board.within(self._board.link.reach.timeout, shown) or self._board.person:
+        if self._subscriptions.is_following(stream):
+            shown = self._board.start(self._subscriptions.until_shown(stream, seq))
+            if (
+                await self._board.wait_at_most(self._board.link.reach.timeout, shown)
+                or self._board.is_interactive
+            ):
                 return
         else:
             with suppress(Refused, NoAnswer):
                 post = await self._board.fetch(stream, seq)
         if post is None:
-            self._voice.say(N_("Posted in {stream} as #{seq}."), seq=seq, stream=stream.name)
+            self._renderer.say(N_("Posted in {stream} as #{seq}."), seq=seq, stream=stream.name)
         else:
-            self._voice.post(post)
+            self._renderer.post(post)
 
-    async def _refused(self, request: Waiting, refused: Refused) -> None:
-        """Say why a line was not sent, and what to do."""
+    async def _on_refused(self, request: QueuedRequest, refused: Refused) -> None:
+        """Tell the user why an entry was refused, and what to do."""
         refusal = refused.refusal
         near = None if refusal.similar else await self._board.near(refused)
-        why = self._voice.reason(Refused(without_effect(refusal), refused.sentence), near)
-        self._say_unsent(request, why, definite=refusal.definite)
+        reason = self._renderer.explain(Refused(without_effect(refusal), refused.sentence), near)
+        self._report_unsent(request, reason, definite=refusal.definite)
         if isinstance(request, CreateChannel):
             channel, similar = request.channel, refusal.similar
-            if channel == self.channel:  # what is typed now was meant for it
-                self.enter(None)
+            if channel == self.channel:  # further text was meant for the new channel
+                self.set_channel(None)
             if similar is not None and look(similar) != look(channel):
-                self._insisted = channel
-                sentence = N_("To create {channel} all the same, type the command again.")
-                self._voice.notice(sentence, channel=channel)
-        elif refusal.code is Code.MUTED and self._board.person:
+                self._confirmed_channel = channel
+                template = N_("To create {channel} all the same, type the command again.")
+                self._renderer.notice(template, channel=channel)
+        elif refusal.code is Code.MUTED and self._board.is_interactive:
             channel = request.channel if isinstance(request, Publish) else ""
-            await say_until(self._board, self._voice, channel, self._voice.now().wall)
+            await say_until(self._board, self._renderer, channel, self._renderer.now().wall)
 
-    def _say_unsent(self, request: Waiting, why: str, *, definite: bool = True) -> None:
-        """Say that a line was not sent, and give its text back."""
+    def _report_unsent(self, request: QueuedRequest, reason: str, *, definite: bool = True) -> None:
+        """Report that an entry was not sent, and show its text so that it can be copied."""
         match request:
             case Publish(_, name, text):
-                sentence = N_("Not posted in {name}. {why}")
+                template = N_("Not posted in {name}. {why}")
             case Send(_, name, text):
-                sentence = N_("Not sent to {name}. {why}")
+                template = N_("Not sent to {name}. {why}")
             case CreateChannel(_, name):
-                sentence, text = N_("Channel {name} is not created. {why}"), ""
-        self._voice.not_sent(text, sentence if definite else "{why}", name=name, why=why)
+                template, text = N_("Channel {name} is not created. {why}"), ""
+        self._renderer.report_unsent(text, template if definite else "{why}", name=name, why=reason)

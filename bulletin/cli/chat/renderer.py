@@ -1,4 +1,4 @@
-"""What a session shows: posts, results and messages, on a terminal or on a script's outputs."""
+"""Formats posts, results and notices for a terminal, or for a script's standard output and error."""
 
 import re
 import zlib
@@ -9,8 +9,8 @@ from typing import Final, Protocol
 import wcwidth
 from twisted.internet.defer import Deferred
 
-from bulletin.cli.chat.line_parser import by_name, quoted, usage, word_of
-from bulletin.cli.chat.local_state import Waiting
+from bulletin.cli.chat.line_parser import commands_by_name, quote_name, slash_name, usage
+from bulletin.cli.chat.local_state import QueuedRequest
 from bulletin.cli.output import CONTINUED, Show, moment, paragraphs, refusal_words
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import Directory
@@ -26,23 +26,23 @@ from bulletin.runtime.options import Mistake, whole
 
 LINES_MAX: Final = 20
 CHARACTERS_MAX: Final = 1500
-"""Of one text on a terminal; the rest is shown on request."""
+"""A terminal shows at most this many lines and characters of a text; the rest is available on request."""
 
-SUMMARY_CELLS: Final = 60
+SUMMARY_WIDTH_MAX: Final = 60
 
 INDENT: Final = " " * len(CONTINUED)
-"""Before the parts of a line that is too long for the terminal."""
+"""The indent of wrapped lines."""
 
-_NO_CALLS: Final = re.compile(
+_CODE_OR_LINK: Final = re.compile(
     r"```.+?```|(?<![^\W_])(?<!`)`[^`\s](?:[^`\n]*[^`\s])?`(?!`)|^(?: {2}|\t)(?![ \t]*(?:-|\d+\.) )[^\n]+"
     r"|\b(?:https?://|www\.)[^\s<>\"]+",
     re.DOTALL | re.IGNORECASE | re.MULTILINE,
 )
-"""Code and links.  An ``@name`` in them is no mention.  The page has the same rule: see ``markup.js``."""
+"""Matches code and links, in which ``@name`` is not a mention. ``markup.js`` applies the same rule."""
 
 
 class Style(StrEnum):
-    """How a piece of text looks, in prompt_toolkit's words."""
+    """A text style, in prompt_toolkit's syntax."""
 
     TEXT = ""
     CHANNEL = "ansicyan bold"
@@ -54,48 +54,48 @@ class Style(StrEnum):
     WAITING = "ansibrightblack italic"
 
 
-AUTHORS: Final = (
+AUTHOR_STYLES: Final = (
     *("ansiblue bold", "ansiyellow bold", "ansibrightblue bold"),
     *("ansibrightcyan bold", "ansibrightmagenta bold", "ansibrightred bold"),
 )
-"""The styles of other people's names."""
+"""The styles for the names of other users."""
 
 Row = tuple[tuple[str, str], ...]
-"""A line of the output: pieces of text, each behind its style."""
+"""A line of output, as pairs of style and text."""
 
 
 class Screen(Protocol):
-    """A terminal: see :mod:`bulletin.cli.chat.terminal`."""
+    """The terminal operations that the renderer needs. :mod:`bulletin.cli.chat.terminal` implements them."""
 
     @property
     def width(self) -> int: ...
-    def show(self, rows: Iterable[Row], *, calls: bool = False) -> None: ...
-    def changed(self) -> None: ...
-    def secret(self, question: str) -> "Deferred[str]": ...
-    def reveal(self) -> None: ...
-    def offer(self, line: str) -> None: ...
+    def show(self, rows: Iterable[Row], *, bell: bool = False) -> None: ...
+    def redraw(self) -> None: ...
+    def ask_secret(self, question: str) -> "Deferred[str]": ...
+    def end_secret(self) -> None: ...
+    def prefill(self, line: str) -> None: ...
 
 
 def plain(row: Row) -> str:
-    """A line without its styles."""
+    """Return the text of a row without its styles."""
     return "".join(text for _, text in row)
 
 
-def shortened(text: str) -> str:
-    """A text in one row, with an ellipsis if it's longer."""
+def one_line(text: str) -> str:
+    """Return a text as a single line, truncated with an ellipsis if it is too long."""
     text = " ".join(paragraphs(text))
-    if wcwidth.wcswidth(text) <= SUMMARY_CELLS:
+    if wcwidth.wcswidth(text) <= SUMMARY_WIDTH_MAX:
         return text
-    return wcwidth.clip(text, 0, SUMMARY_CELLS - 1) + "…"
+    return wcwidth.clip(text, 0, SUMMARY_WIDTH_MAX - 1) + "…"
 
 
-class Voice(Show):
-    """Speaks to the user of a session.
+class Renderer(Show):
+    """Prints the output of a chat session.
 
-    :param show: the outputs and the language.
+    :param show: provides the console, the language and the time zone.
     :param user: the user's name.
-    :param now: this process's clocks.
-    :param screen: the terminal; None: a script reads the output.
+    :param now: returns the current time.
+    :param screen: the terminal, or None if a script reads the output.
     """
 
     def __init__(self, show: Show, user: str, now: Callable[[], Instant], screen: Screen | None) -> None:
@@ -103,86 +103,85 @@ class Voice(Show):
         self.now = now
         self.screen = screen
         self.user = user
-        self.known = Directory()
-        """The names that are known."""
-        self.clocks = screen is None
+        self.known_names = Directory()
+        """The cache of user and channel names."""
+        self.shows_clocks = screen is None
         """Whether posts are shown with their Lamport clocks."""
-        self.errors = 0
-        self.proven = False
+        self.error_count = 0
+        self.is_authenticated = False
         """Whether the user has logged in with a password."""
         self.ignored: set[str] = set()
         """Users whose messages are hidden."""
-        self.mine: Published | None = None
-        """The user's latest message, of those that were shown."""
+        self.last_own_post: Published | None = None
+        """The user's most recent post among those that were shown."""
 
-        self._revised: Published | None = None
+        self._last_revision: Published | None = None
 
     @property
     def width(self) -> int:
-        """Characters of a line."""
+        """The width of the output, in columns."""
         return 80 if self.screen is None else self.screen.width
 
     def command(self, name: str) -> str:
-        """How a command is typed, without its arguments.
-
-        :param name: its English one, here and below.
-        """
-        return word_of(by_name()[name], self.language)
+        """Return the localized slash name of the command with this English name."""
+        return slash_name(commands_by_name()[name], self.language)
 
     def usage(self, name: str) -> str:
-        """How a command is typed."""
-        return usage(by_name()[name], self.language)
+        """Return the localized usage line of the command with this English name."""
+        return usage(commands_by_name()[name], self.language)
 
     def line(self, text: str) -> None:
         self._print(self._rows(text, Style.NOTICE))
 
     def notice(self, sentence: str, **values: object) -> None:
-        self._print(self._rows(self.words(sentence, **values), Style.NOTICE), aside=True)
+        self._print(self._rows(self.words(sentence, **values), Style.NOTICE), is_notice=True)
 
-    def error(self, sentence: str, **values: object) -> None:
-        """Say that something failed."""
-        self.errors += 1
-        self._print(self._rows(self.words(sentence, **values), Style.ERROR), aside=True)
+    def error(self, template: str, **values: object) -> None:
+        """Print an error, and count it for a script's exit status."""
+        self.error_count += 1
+        self._print(self._rows(self.words(template, **values), Style.ERROR), is_notice=True)
 
     def redraw(self) -> None:
-        """Draw the prompt again, and what waits above it."""
+        """Redraw the prompt and the pending entries above it."""
         if self.screen is not None:
-            self.screen.changed()
+            self.screen.redraw()
 
     def echo(self, text: str) -> None:
-        """Show a command that was typed: its line doesn't stay on the terminal."""
+        """Print a typed command, because the terminal erases the input line."""
         if self.screen is not None:
             self._print([((Style.DETAIL, harmless(text)),)])
 
-    def complain(self, complaint: Complaint) -> None:
-        """Say what is wrong with a line."""
-        if isinstance(complaint, Mistake):
-            self.error("{why}", why=whole(self.language.tell(complaint)))
+    def report_user_error(self, error: Complaint) -> None:
+        """Print the message of a `Complaint` as an error."""
+        if isinstance(error, Mistake):
+            self.error("{why}", why=whole(self.language.tell(error)))
         else:
-            self.error(complaint.sentence, **complaint.values)
+            self.error(error.sentence, **error.values)
 
-    def not_sent(self, text: str, sentence: str, **values: object) -> None:
-        """Say why a text was not sent, and show it, so that it can be copied."""
-        self.error(sentence, **values)
-        lines, whole = self._cut(text)
+    def report_unsent(self, text: str, template: str, **values: object) -> None:
+        """Print why a text was not sent, followed by the text so that it can be copied."""
+        self.error(template, **values)
+        lines, is_complete = self._truncate(text)
         if text:
-            shown = [*lines, *([] if whole else "…")]
-            self._print([((Style.ERROR, CONTINUED + line),) for line in shown], aside=True)
+            shown = [*lines, *([] if is_complete else "…")]
+            self._print([((Style.ERROR, CONTINUED + line),) for line in shown], is_notice=True)
 
-    def reason(self, refused: Refused, near: str | None = None) -> str:
-        """Why the board refused something, and what to do.
+    def explain(self, refused: Refused, near: str | None = None) -> str:
+        """Return why the board refused a request, and what to do about it.
 
         :param near: the name that was probably meant, or None.
         """
         refusal = refused.refusal
-        unknown = refusal.code is Code.NOT_AUTHORIZED or (refusal.code is Code.FORBIDDEN and not self.proven)
-        if self.screen is None or not unknown:
+        needs_login = refusal.code is Code.NOT_AUTHORIZED or (
+            refusal.code is Code.FORBIDDEN and not self.is_authenticated
+        )
+        if self.screen is None or not needs_login:
             return refusal_words(refusal, refused.sentence, self.language, near=near)
         advice = (
             N_(
                 "Your password was changed, or another device ended this login. To log in again, type {password}"
             )
-            if self.proven
+            if self.is_authenticated
             else N_(
                 "Only a name with a password can do this. To log in with yours, or to choose one, type {password}"
             )
@@ -197,125 +196,129 @@ class Voice(Show):
         *,
         stream: bool = False,
         revised: bool = False,
-        whole: bool = False,
+        full: bool = False,
         new: bool = False,
     ) -> None:
-        """Show a post with its channel, number, time and author, unless the author is ignored.
+        """Print a post with its channel, number, time and author, unless the author is ignored.
 
-        :param whole: also a long text.
-        :param new: it was written just now: ring the bell if it calls the user.
+        :param full: whether to print a long text without truncating it.
+        :param new: whether the post has just arrived, in which case a mention rings the bell.
         """
-        del stream  # it's always shown
-        if post.user in self.ignored or (revised and post == self._revised):
+        del stream  # a session always shows the stream
+        if post.user in self.ignored or (revised and post == self._last_revision):
             return
-        if revised:  # the author of a change hears of it twice
-            self._revised = post
-        if post.user == self.user and (self.mine is None or self.mine.clock <= post.clock):
-            self.mine = post
-        channel, calls = post.kind is StreamKind.CHANNEL, self._calls(post)
+        if revised:  # the user who changed a post is notified twice
+            self._last_revision = post
+        if post.user == self.user and (self.last_own_post is None or self.last_own_post.clock <= post.clock):
+            self.last_own_post = post
+        is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._is_for_user(post)
         partner = post.stream if post.user == self.user else post.user
         where = (
-            (Style.CHANNEL, harmless(post.stream)) if channel else (Style.PRIVATE, f"@{harmless(partner)}")
+            (Style.CHANNEL, harmless(post.stream)) if is_channel else (Style.PRIVATE, f"@{harmless(partner)}")
         )
-        clock = f" L{post.clock}" if self.clocks else ""
-        answers = f" ↩ #{post.reply}" if post.reply else ""
-        author = AUTHORS[zlib.crc32(post.user.encode()) % len(AUTHORS)]
-        head: Row = (
+        clock = f" L{post.clock}" if self.shows_clocks else ""
+        reply_mark = f" ↩ #{post.reply}" if post.reply else ""
+        author_style = AUTHOR_STYLES[zlib.crc32(post.user.encode()) % len(AUTHOR_STYLES)]
+        header: Row = (
             where,
-            (Style.DETAIL, f" #{post.seq} {self.time(post.received)}{clock} "),
-            (Style.OWN if post.user == self.user else author, harmless(post.user)),
-            (Style.TEXT, f"{answers}: "),
+            (Style.DETAIL, f" #{post.seq} {self.format_timestamp(post.received)}{clock} "),
+            (Style.OWN if post.user == self.user else author_style, harmless(post.user)),
+            (Style.TEXT, f"{reply_mark}: "),
         )
-        lines, uncut = self._cut(self.text(post), whole=whole)
-        style = Style.PRIVATE if calls else Style.TEXT
+        lines, is_complete = self._truncate(self.text(post), full=full)
+        style = Style.PRIVATE if is_for_user else Style.TEXT
         rows: list[Row] = []
         for line in lines:
-            before: Row = ((Style.DETAIL, CONTINUED),) if rows else head
-            first, *others = self._wrapped(line, wcwidth.wcswidth(plain(before)), INDENT)
-            rows += [(*before, (style, first)), *(((style, other),) for other in others)]
+            prefix: Row = ((Style.DETAIL, CONTINUED),) if rows else header
+            first, *others = self._wrap(line, wcwidth.wcswidth(plain(prefix)), INDENT)
+            rows += [(*prefix, (style, first)), *(((style, other),) for other in others)]
         for emoji, users in post.reactions:
             rows.append(((Style.DETAIL, f"    {emoji} {harmless(', '.join(users))}"),))
-        if not uncut:
-            command = f"{self.command('history')} {quoted(post.stream)}" if channel else self.command("inbox")
-            more = self.words(N_("(too long; for the whole text, type {command})"), command=command)
-            rows.append(((Style.DETAIL, CONTINUED + more),))
-        self._print(rows, calls=new and calls)
+        if not is_complete:
+            command = (
+                f"{self.command('history')} {quote_name(post.stream)}"
+                if is_channel
+                else self.command("inbox")
+            )
+            hint = self.words(N_("(too long; for the whole text, type {command})"), command=command)
+            rows.append(((Style.DETAIL, CONTINUED + hint),))
+        self._print(rows, bell=new and is_for_user)
 
-    def time(self, seconds: float) -> str:
-        """A time of the board; on a terminal without the date if that's today."""
+    def format_timestamp(self, seconds: float) -> str:
+        """Format a timestamp. At a terminal, omit the date if it is today."""
         time, now = moment(seconds, self.zone), moment(self.now().wall, self.zone)
         day = len("2026-01-01 ")
         return time[day:] if self.screen is not None and time[:day] == now[:day] else time
 
     def more(self, option: str, cursor: int) -> None:
-        """Show nothing: a session's commands have no options."""
+        """Print nothing, because slash commands have no paging options."""
 
-    def summary(self, request: Waiting) -> str:
-        """An unsent line in one row."""
+    def summary(self, request: QueuedRequest) -> str:
+        """Return a one-line summary of an unsent request."""
         if isinstance(request, CreateChannel):
             return f"{self.command('create')} {harmless(request.channel)}"
         where = request.channel if isinstance(request, Publish) else f"@{request.receiver}"
-        return f"{harmless(where)}: {shortened(request.message)}"
+        return f"{harmless(where)}: {one_line(request.message)}"
 
-    def columns(self, names: Iterable[str]) -> None:
-        """Show names side by side."""
+    def print_columns(self, names: Iterable[str]) -> None:
+        """Print names in as many columns as fit."""
         shown = [harmless(name) for name in names]
-        wide = max(map(wcwidth.wcswidth, shown), default=0) + 2
-        across = max(1, self.width // wide)
-        for begin in range(0, len(shown), across):
-            line = "".join(wcwidth.ljust(name, wide) for name in shown[begin : begin + across])
+        column_width = max(map(wcwidth.wcswidth, shown), default=0) + 2
+        column_count = max(1, self.width // column_width)
+        for begin in range(0, len(shown), column_count):
+            line = "".join(wcwidth.ljust(name, column_width) for name in shown[begin : begin + column_count])
             self._print([((Style.TEXT, line.rstrip()),)])
 
-    def _print(self, rows: Iterable[Row], *, aside: bool = False, calls: bool = False) -> None:
-        """Print lines.
+    def _print(self, rows: Iterable[Row], *, is_notice: bool = False, bell: bool = False) -> None:
+        """Print rows to the terminal, or to a script's console.
 
-        :param aside: they are no result: a script gets them on standard error.
-        :param calls: ring the bell.
+        :param is_notice: whether a script gets them on standard error, because they are not a result.
+        :param bell: whether to ring the terminal bell.
         """
         if self.screen is not None:
-            self.screen.show(rows, calls=calls)
+            self.screen.show(rows, bell=bell)
             return
         for row in rows:
-            (self.console.complain if aside else self.console.line)(plain(row))
+            (self.console.complain if is_notice else self.console.line)(plain(row))
 
-    def _calls(self, post: Published) -> bool:
-        """Whether a post is meant for the user: a private message, or one with ``@`` and the name."""
+    def _is_for_user(self, post: Published) -> bool:
+        """Return whether a post is a private message to the user, or mentions the user."""
         if post.user == self.user or post.kind is StreamKind.INBOX:
             return post.user != self.user
-        text = _NO_CALLS.sub(" ", post.message or "")
+        text = _CODE_OR_LINK.sub(" ", post.message or "")
         if f"@{self.user}".casefold() not in text.casefold():
             return False
-        # "@ana maria" doesn't call ana if there is an ana maria.
-        users = self.known.users.beginning(self.user, USERS_MAX)
+        # "@ana maria" doesn't mention ana if there is a user "ana maria".
+        users = self.known_names.users.beginning(self.user, USERS_MAX)
         names = sorted({self.user, *users}, key=len, reverse=True)
-        called = rf"(?<![^\W_])@({'|'.join(map(re.escape, names))})(?![^\W_])"
-        return self.user.casefold() in map(str.casefold, re.findall(called, text, re.IGNORECASE))
+        mention = rf"(?<![^\W_])@({'|'.join(map(re.escape, names))})(?![^\W_])"
+        return self.user.casefold() in map(str.casefold, re.findall(mention, text, re.IGNORECASE))
 
-    def _cut(self, text: str, *, whole: bool = False) -> tuple[list[str], bool]:
-        """The lines of a text, as many as a terminal shows, and whether these are all."""
-        if whole or self.screen is None:
+    def _truncate(self, text: str, *, full: bool = False) -> tuple[list[str], bool]:
+        """Return the lines of a text that a terminal shows, and whether they are the complete text."""
+        if full or self.screen is None:
             return paragraphs(text), True
         lines = paragraphs(text[:CHARACTERS_MAX])
         return lines[:LINES_MAX], len(text) <= CHARACTERS_MAX and len(lines) <= LINES_MAX
 
     def _rows(self, text: str, style: str) -> list[Row]:
-        return [((style, part),) for line in text.split("\n") for part in self._wrapped(line)]
+        return [((style, part),) for line in text.split("\n") for part in self._wrap(line)]
 
-    def _wrapped(self, line: str, before: int = 0, indent: str = "") -> list[str]:
-        """A line as several that fit the terminal.  A longer word, such as an address, stays whole, so that it can be copied.
+    def _wrap(self, line: str, offset: int = 0, indent: str = "") -> list[str]:
+        """Wrap a line to the terminal's width. Long words such as URLs stay whole, so that they can be copied.
 
-        :param before: cells that are taken in the first one.
-        :param indent: stands before the others.
+        :param offset: the number of columns already used in the first line.
+        :param indent: the prefix of the following lines.
         """
         if self.screen is None:
             return [line]
         first, *others = wcwidth.wrap(
             line,
             self.width,
-            initial_indent=" " * before,
+            initial_indent=" " * offset,
             subsequent_indent=indent,
             break_long_words=False,
             break_on_hyphens=False,
             line_break="ascii",
-        ) or [" " * before]
-        return [first[before:], *others]
+        ) or [" " * offset]
+        return [first[offset:], *others]

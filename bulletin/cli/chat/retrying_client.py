@@ -1,4 +1,4 @@
-"""The board as a session needs it: with the names that are known, and patience while it can't be reached."""
+"""The chat session's client, which caches names and retries while the board is unreachable."""
 
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
@@ -7,7 +7,7 @@ from typing import Any, Final, TypeVar
 from twisted.internet.defer import CancelledError, Deferred, DeferredList
 from twisted.logger import Logger
 
-from bulletin.cli.chat.renderer import Voice
+from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.outage_notice import Connection, passes
 from bulletin.cli.output import failed
 from bulletin.client.api import Board
@@ -20,119 +20,128 @@ from bulletin.language import N_, Complaint
 
 T = TypeVar("T")
 
-PAUSE: Final = 1.0
-"""Seconds until the board is asked again for what a session can't do without."""
+RETRY_DELAY_SECONDS: Final = 1.0
+"""The delay between attempts of a request that the session can't do without."""
 
 _log = Logger()
 
 
-class SessionBoard(Board):
-    """See above.
+class RetryingClient(Board):
+    """A `Board` that caches names, retries during outages and reports failures to the user.
 
-    :param link: to the board.
-    :param show: speaks to the user.
-    :param connection: tells a person about it.  None: the lines come from a script, which ends with the first one that gets no answer.
-    :param exact: whether a new name may differ from an existing one in capitals only.
+    :param link: the connection to the board.
+    :param renderer: prints errors and notices.
+    :param outage_monitor: reports outages at a terminal. It is None for a script, which ends at the first
+        line that gets no answer.
+    :param exact: whether a new name may differ from an existing one only in case.
     """
 
-    def __init__(self, link: Link, show: Voice, connection: Connection | None, *, exact: bool) -> None:
-        super().__init__(link, show.user, careful=not exact)
-        self.show = show
-        self.connection = connection
-        self.person = connection is not None
-        """Whether a person types."""
-        self.names = show.known
-        self.unanswered = False
-        """Whether a script's line got no answer."""
+    def __init__(
+        self, link: Link, renderer: Renderer, outage_monitor: Connection | None, *, exact: bool
+    ) -> None:
+        super().__init__(link, renderer.user, careful=not exact)
+        self.renderer = renderer
+        self.outage_monitor = outage_monitor
+        self.is_interactive = outage_monitor is not None
+        """Whether the input comes from a terminal rather than a script."""
+        self.names = renderer.known_names
+        self.has_timed_out = False
+        """Whether a script's request got no answer, which ends the script."""
 
     def learn(self, refused: Refused) -> bool:
-        """Correct only the user's own name: a correction lasts as long as the session, and a new user may take the name that was typed."""
+        """Accept a spelling correction only for the user's own name.
+
+        A correction lasts for the whole session, and a new user may meanwhile register the name that was
+        typed.
+        """
         return refused.name == self._user and super().learn(refused)
 
     @property
-    def away(self) -> bool:
-        """Whether the board can't be reached at the moment."""
-        return self.connection is not None and self.connection.fails()
+    def is_unreachable(self) -> bool:
+        """Whether the board is currently unreachable."""
+        return self.outage_monitor is not None and self.outage_monitor.fails()
 
-    def heard_of(self, outcome: object) -> None:
-        """Note whether the board can be reached, by the outcome of a request."""
-        if self.connection is not None:
-            self.connection.heard(outcome)
+    def record_outcome(self, outcome: object) -> None:
+        """Report the outcome of a request to the outage monitor."""
+        if self.outage_monitor is not None:
+            self.outage_monitor.heard(outcome)
 
-    async def insist(self, act: Callable[[], Awaitable[T]]) -> T:
-        """Call a function that asks the board.  At a terminal, it is called again until the board can answer."""
-        told = False
+    async def retry(self, request: Callable[[], Awaitable[T]]) -> T:
+        """Make a request. At a terminal, repeat it until it succeeds or is refused permanently."""
+        reported_disk_full = False
         while True:
             try:
-                result = await act()
+                result = await request()
             except NoAnswer:
-                if not self.person:
+                if not self.is_interactive:
                     raise
-                self.heard_of(Unreachable())
+                self.record_outcome(Unreachable())
             except Refused as refused:
                 refusal = refused.refusal
-                if not (self.person and passes(refusal)):
-                    self.heard_of(None)
+                if not (self.is_interactive and passes(refusal)):
+                    self.record_outcome(None)
                     raise
                 if refusal.code is not Code.DISK_FULL:
-                    self.heard_of(refusal)
-                elif not told:  # reading works, so the connection isn't lost
-                    told = True
-                    why = self.show.reason(Refused(without_effect(refusal), ""))
-                    self.show.notice(N_("{why} What you write waits until there is room."), why=why)
+                    self.record_outcome(refusal)
+                elif not reported_disk_full:  # reads still work, so this is not an outage
+                    reported_disk_full = True
+                    reason = self.renderer.explain(Refused(without_effect(refusal), ""))
+                    self.renderer.notice(N_("{why} What you write waits until there is room."), why=reason)
             else:
-                self.heard_of(None)
+                self.record_outcome(None)
                 return result
-            await self.link.pause(PAUSE)
+            await self.link.pause(RETRY_DELAY_SECONDS)
 
-    async def succeeds(self, act: Awaitable[object]) -> bool:
-        """Wait for a command, and return whether it succeeded.  If not, the user is told why."""
+    async def run_and_report(self, command: Awaitable[object]) -> bool:
+        """Await a command, report its failure to the user, and return whether it succeeded."""
         try:
-            await act
+            await command
         except Refused as refused:
-            self.show.error(self.show.reason(refused))
+            self.renderer.error(self.renderer.explain(refused))
         except NoAnswer:
-            self.say_silence()
-        except Complaint as complaint:
-            self.show.complain(complaint)
+            self.report_timeout()
+        except Complaint as error:
+            self.renderer.report_user_error(error)
         else:
             return True
         return False
 
-    def say_silence(self) -> None:
-        """Say that the board didn't answer.  A script ends then."""
-        self.unanswered = not self.person
-        self.show.error(N_("The board did not answer within {seconds:g} s."), seconds=self.link.reach.timeout)
+    def report_timeout(self) -> None:
+        """Report that the board did not answer, and make a script end."""
+        self.has_timed_out = not self.is_interactive
+        self.renderer.error(
+            N_("The board did not answer within {seconds:g} s."), seconds=self.link.reach.timeout
+        )
 
-    # Names and posts
+    # Names
 
-    async def refresh(self) -> None:
-        """Learn the names that are new."""
+    async def refresh_names(self) -> None:
+        """Add the channels and users created since the last refresh to the name cache."""
         channels, users = self.names.channels, self.names.users
         channels.listing(await self.channels(after=channels.listed))
         users.listing(await self.users(after=users.listed))
 
-    async def try_refresh(self) -> None:
-        """The same, where the known names will do."""
+    async def try_refresh_names(self) -> None:
+        """Refresh the name cache, ignoring failures."""
         with suppress(Refused, NoAnswer):
-            await self.refresh()
+            await self.refresh_names()
 
-    async def find(self, typed: str, known: Names) -> str:
-        """The existing name that is meant; without one, the typed name.
+    async def resolve_name(self, typed: str, known: Names) -> str:
+        """Return the existing name that the typed one refers to, or the typed name if there is none.
 
-        Somebody may have taken exactly the typed name a moment ago, so a similar one is not enough.
+        A similar cached name still causes a refresh, because the exact name may have just been registered.
         """
-        if typed not in known and not self.away:
-            await self.try_refresh()
+        if typed not in known and not self.is_unreachable:
+            await self.try_refresh_names()
         return known.spelled(typed) or tidy(typed)
 
-    async def find_user(self, typed: str) -> str:
-        """The user who is meant.
+    async def resolve_user(self, typed: str) -> str:
+        """Return the name of the user that the typed name refers to.
 
-        :raises Complaint: the board has no such user.
+        :raises Complaint: there is no such user.
         """
         users = self.names.users
-        name = await self.find(typed, users)
+        name = await self.resolve_name(typed, users)
         if name in users:
             return name
         near = users.near(name)
@@ -143,16 +152,16 @@ class SessionBoard(Board):
     # Coroutines
 
     def start(self, coroutine: Coroutine[Any, Any, None]) -> "Deferred[None]":
-        """Run a coroutine in the background."""
-        return Deferred.fromCoroutine(coroutine).addErrback(self._broken)
+        """Run a coroutine in the background, and report unexpected failures."""
+        return Deferred.fromCoroutine(coroutine).addErrback(self._on_failure)
 
-    async def within(self, seconds: float, ended: "Deferred[None]") -> bool:
-        """Wait for something, but not longer than this; gives whether it has ended."""
-        pause = self.start(self.link.pause(seconds))
-        _, first = await DeferredList([ended, pause], fireOnOneCallback=True)
+    async def wait_at_most(self, seconds: float, deferred: "Deferred[None]") -> bool:
+        """Wait at most ``seconds`` for a Deferred, and return whether it fired in time."""
+        timer = self.start(self.link.pause(seconds))
+        _, first = await DeferredList([deferred, timer], fireOnOneCallback=True)
         return bool(first == 0)
 
-    def _broken(self, failure: Any) -> None:
+    def _on_failure(self, failure: Any) -> None:
         if failure.check(CancelledError) is None:
             _log.failure("A part of the session failed", failure)
-            self.show.error(failed(self.show.language))
+            self.renderer.error(failed(self.renderer.language))

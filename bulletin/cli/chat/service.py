@@ -1,4 +1,4 @@
-"""Runs a session, at a terminal or for a script, and gives its exit status."""
+"""Runs a chat session at a terminal or for a script, and returns its exit status."""
 
 import asyncio
 import os
@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred
 
-from bulletin.cli.chat import slash_commands  # noqa: F401 - has the commands
-from bulletin.cli.chat.renderer import Voice
+from bulletin.cli.chat import slash_commands  # noqa: F401 - registers the commands
+from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.chat.session import Session
 from bulletin.cli.foreground import Client
 from bulletin.cli.outage_notice import Connection
@@ -24,146 +24,130 @@ from bulletin.language import N_
 from bulletin.runtime.text_input import is_terminal, lines, locale_encoding
 
 if TYPE_CHECKING:
-    from bulletin.cli.chat.terminal import Screen
+    from bulletin.cli.chat.terminal import Terminal
 
-LAST_SECONDS: Final = 2.0
-"""For what was typed just before the end of a session."""
+EXIT_GRACE_SECONDS: Final = 2.0
+"""The grace period for sending input that was typed just before the session ends."""
 
-_ANOTHER_NAME: Final = (Code.NAME_IN_USE, Code.NOT_AUTHORIZED)
-"""Refusals after which a person can choose another name."""
+_NAME_REFUSALS: Final = (Code.NAME_IN_USE, Code.NOT_AUTHORIZED)
+"""The refusals after which the user is prompted for another name."""
 
 
 def at_terminal() -> bool:
-    """Whether a person sits at this process's terminal."""
+    """Return whether both standard input and standard output are a terminal."""
     return is_terminal(sys.__stdin__) and is_terminal(sys.__stdout__)
 
 
-def choose_reactor() -> str | None:
-    """Have Twisted run on asyncio's loop, which prompt_toolkit needs.  Call this before anything imports the reactor.
-
-    :returns: why that can't be, or None.
-    """
-    from twisted.internet import asyncioreactor  # noqa: PLC0415 - it must not be there before the choice
-
-    chosen = sys.modules.get("twisted.internet.reactor")
-    if chosen is None:
-        asyncio.set_event_loop(asyncio.new_event_loop())  # Python 3.14 makes none itself
-        asyncioreactor.install()
-    elif not isinstance(chosen, asyncioreactor.AsyncioSelectorReactor):
-        return N_("An interactive session does not work with --reactor. Run the command without it.")
-    return None
-
-
 async def talk(client: Client) -> int:
-    """Run a session to its end; gives the exit status."""
-    return await (at_screen(client) if at_terminal() else script(client, standard_input(client)))
+    """Run a session until it ends, and return the exit status."""
+    return await (run_interactive(client) if at_terminal() else run_script(client, standard_input(client)))
 
 
 def standard_input(client: Client) -> Callable[[], "Deferred[str | None]"]:
-    """Reads a line; None after the last one."""
-    waiting = lines(os.fdopen(0, "rb", closefd=False))
+    """Return a function that reads the next line of standard input, or None at the end."""
+    input_lines = lines(os.fdopen(0, "rb", closefd=False))
 
     def read() -> str | None:
         try:
-            return next(waiting, None)
-        except OSError:  # a terminal that is gone, or a directory
+            return next(input_lines, None)
+        except OSError:  # the terminal has hung up, or the input is a directory
             return None
 
     return lambda: client.wait_in_thread(read)
 
 
-async def script(client: Client, next_line: Callable[[], "Deferred[str | None]"]) -> int:
-    """Carry out one line after the other.  Stops at the end of the input, or if the board does not answer."""
+async def run_script(client: Client, next_line: Callable[[], "Deferred[str | None]"]) -> int:
+    """Execute lines in order until the input ends or the board does not answer."""
     client.stay(INTERRUPTED)
-    voice = Voice(client.show, client.options["user"], client.now, None)
-    session = Session(client, voice, None, exact=client.options["exact"])
-    await session.begin()
-    await session.outbox.sending
-    while not (session.over or session.board.unanswered):
+    renderer = Renderer(client.show, client.options["user"], client.now, None)
+    session = Session(client, renderer, None, exact=client.options["exact"])
+    await session.start()
+    await session.outbox.drained
+    while not (session.has_quit or session.board.has_timed_out):
         line = await next_line()
         if line is None:
             break
-        await session.carry_out(line)
-    say_unsent(client, session)
-    if session.board.unanswered:
+        await session.execute(line)
+    report_unsent(client, session)
+    if session.board.has_timed_out:
         return NO_ANSWER
-    return REFUSED if voice.errors else DONE
+    return REFUSED if renderer.error_count else DONE
 
 
-async def at_screen(client: Client) -> int:
-    """Talk with a person.  Who has given no name, or one that somebody else has, is asked for another one."""
-    from bulletin.cli.chat.terminal import make_screen  # noqa: PLC0415 - a script needs none
+async def run_interactive(client: Client) -> int:
+    """Run a session at a terminal, prompting for a user name if none was given or it is taken."""
+    from bulletin.cli.chat.terminal import open_terminal  # noqa: PLC0415 - a script needs none
 
-    language, given = client.show.language, client.options["user"]
-    screen = make_screen(language, locale_encoding())
-    client.interrupted = DONE  # what was typed is kept
-    voice = Voice(client.show, given or "", client.now, screen)
-    waits = N_("What you write waits, and is sent when it is back.")
-    connection = Connection(client.link, client.now, voice.notice, language, waits)
-    client.link.linked = connection.linked
-    client.every(1.0, connection.tick)
-    question = partial(screen.ask, language.say(N_("Your name: ")), partial(_wrong_name, client))
+    language, initial_name = client.show.language, client.options["user"]
+    screen = open_terminal(language, locale_encoding())
+    client.interrupted = DONE  # unsent input is saved, so an interrupt is no failure
+    renderer = Renderer(client.show, initial_name or "", client.now, screen)
+    outage_hint = N_("What you write waits, and is sent when it is back.")
+    outage_monitor = Connection(client.link, client.now, renderer.notice, language, outage_hint)
+    client.link.linked = outage_monitor.linked
+    client.every(1.0, outage_monitor.tick)
+    ask_name = partial(screen.ask, language.say(N_("Your name: ")), partial(_name_error, client))
     exact, refused_name = client.options["exact"], None
     try:
-        name = given or await from_asyncio(question())
+        name = initial_name or await from_asyncio(ask_name())
         while name is not None:
-            client.options["user"] = voice.user = name = tidy(name)
-            session = Session(client, voice, connection, exact=exact or name == refused_name)
-            refused = await _talk(session, screen)
+            client.options["user"] = renderer.user = name = tidy(name)
+            session = Session(client, renderer, outage_monitor, exact=exact or name == refused_name)
+            refused = await _run_prompt(session, screen)
             if refused is None:
                 break
             similar = refused.refusal.similar
-            if similar is None and (given or refused.refusal.code not in _ANOTHER_NAME):
+            if similar is None and (initial_name or refused.refusal.code not in _NAME_REFUSALS):
                 raise refused
             if similar is None:
                 session.refused(refused)
             else:
-                sentence = N_(
+                template = N_(
                     "There is a user {similar}. If that is you, type {similar}. If not, type {user} again."
                 )
-                voice.notice(sentence, similar=similar, user=name)
-            refused_name, name = name, await from_asyncio(question())
+                renderer.notice(template, similar=similar, user=name)
+            refused_name, name = name, await from_asyncio(ask_name())
     finally:
         await from_asyncio(screen.stop())
     return DONE
 
 
-async def _talk(session: Session, screen: "Screen") -> Refused | None:
-    """Run a session; gives why its user can't be logged in, if so."""
-    refused: list[Refused] = []
+async def _run_prompt(session: Session, screen: "Terminal") -> Refused | None:
+    """Run a session at the prompt. Return the refusal if the login fails, or else None."""
+    refusals: list[Refused] = []
 
-    async def begin() -> None:
+    async def start_session() -> None:
         try:
-            await session.begin()
-        except Refused as why:
-            refused.append(why)
+            await session.start()
+        except Refused as refused:
+            refusals.append(refused)
             await from_asyncio(screen.stop())
 
-    session.board.start(begin())
+    session.board.start(start_session())
     try:
-        if not refused:
-            await from_asyncio(screen.talk(session, session.history()))
-        if not refused:
-            await session.leave(LAST_SECONDS)
-            say_unsent(session.client, session)
+        if not refusals:
+            await from_asyncio(screen.read_lines(session, session.history_file()))
+        if not refusals:
+            await session.close(EXIT_GRACE_SECONDS)
+            report_unsent(session.client, session)
     finally:
-        session.remember()
-    return refused[0] if refused else None
+        session.save_state()
+    return refusals[0] if refusals else None
 
 
-def say_unsent(client: Client, session: Session) -> None:
-    """Tell the user about the lines that are kept for the next session."""
-    if session.outbox.lines:
+def report_unsent(client: Client, session: Session) -> None:
+    """Tell the user how many unsent messages are saved for the next session."""
+    if session.outbox.entries:
         client.show.notice(
             client.show.language.count(
                 "{number} message is not sent yet. It is saved, and sent when you start the next session.",
                 "{number} messages are not sent yet. They are saved, and sent when you start the next session.",
-                len(session.outbox.lines),
+                len(session.outbox.entries),
             )
         )
 
 
-def _wrong_name(client: Client, name: str) -> str | None:
+def _name_error(client: Client, name: str) -> str | None:
     try:
         validation.own_name(name, "user")
     except Refusal as refusal:
@@ -172,5 +156,5 @@ def _wrong_name(client: Client, name: str) -> str | None:
 
 
 def from_asyncio(coroutine: Coroutine[Any, Any, Any]) -> "Deferred[Any]":
-    """Run one of asyncio's coroutines."""
+    """Run an asyncio coroutine, and return a Deferred for its result."""
     return Deferred.fromFuture(asyncio.ensure_future(coroutine))

@@ -1,4 +1,4 @@
-"""A session: its user, the channel that is written in, and the lines that are carried out."""
+"""The chat session, which logs in, resumes the previous session, and executes input lines in order."""
 
 from collections import deque
 from collections.abc import Iterator
@@ -13,139 +13,158 @@ from twisted.logger import Logger
 
 from bulletin.cli.chat.line_parser import (
     Completion,
-    Order,
-    begun_name,
+    ParsedCommand,
     complete,
-    separate,
+    partial_name,
+    split_pasted,
     understand,
 )
-from bulletin.cli.chat.local_state import State, directory, key
+from bulletin.cli.chat.local_state import State
 from bulletin.cli.chat.outbox import Outbox
-from bulletin.cli.chat.reading import Presence, Reading
-from bulletin.cli.chat.renderer import Row, Style, Voice
-from bulletin.cli.chat.retrying_client import SessionBoard
+from bulletin.cli.chat.presence import Presence
+from bulletin.cli.chat.renderer import Renderer, Row, Style
+from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.cli.foreground import Client
 from bulletin.cli.login import Entering
 from bulletin.cli.outage_notice import Connection
+from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.texts import with_line_feeds
 from bulletin.language import N_, Complaint
 from bulletin.runtime.escape import harmless
 
-REMEMBER: Final = 5.0
-SAVE: Final = 10.0
-"""Seconds between two times that a file, and the board, are told how far the user has read."""
+SAVE_STATE_INTERVAL_SECONDS: Final = 5.0
+"""How often the read positions are saved to disk."""
 
-WAITING_SHOWN: Final = 3
-"""Unsent lines above the prompt."""
+SAVE_MARKERS_INTERVAL_SECONDS: Final = 10.0
+"""How often the read markers are sent to the board."""
+
+PENDING_ROWS_MAX: Final = 3
+"""The maximum number of unsent messages shown above the prompt."""
 
 _log = Logger()
 
 
 class Session:
-    """See above.  It is also a `Host` for the commands of shells, and asks for passwords (`Asks`).
+    """One user's chat session. It implements `CommandContext` and `PasswordPrompter`.
 
-    :param client: the process.
-    :param show: speaks to the user.
-    :param connection: see `SessionBoard`, also for ``exact``.
+    :param client: provides the options, the connection and the timers.
+    :param show: prints the output.
+    :param outage_monitor: reports outages at a terminal, or None for a script.
+    :param exact: whether a new name may differ from an existing one only in case.
     """
 
-    def __init__(self, client: Client, show: Voice, connection: Connection | None, *, exact: bool) -> None:
+    def __init__(
+        self, client: Client, show: Renderer, outage_monitor: Connection | None, *, exact: bool
+    ) -> None:
         self.client = client
         self.show = show
         self.now = client.now
-        self.board = client.board = SessionBoard(client.link, show, connection, exact=exact)
+        self.board = client.board = RetryingClient(client.link, show, outage_monitor, exact=exact)
         self.board.secret = client.options.secret or token_hex()
-        self.person = self.board.person
-        self.entering = Entering(self.board, self)
-        files = directory(client.options.environment)
-        self._state = State(files, key(show.user, client.link.reach.brokers))
+        self.person = self.board.is_interactive
+        self.login_prompt = Entering(self.board, self)
+        folder = state_folder(client.options.environment)
+        key = account_key(show.user, client.link.reach.brokers)
+        self._state = State(folder, key)
+        self._token_file = TokenFile(folder, key)
         if client.link.caller.token is None:
-            client.link.caller.token = self._state.token()
-        self.reading = Reading(self.board, self._state)
-        self.outbox = Outbox(self.board, self.reading, self._state, exact=exact)
+            client.link.caller.token = self._token_file.load()
+        self.subscriptions = Subscriptions(self.board, self._state)
+        self.outbox = Outbox(self.board, self.subscriptions, self._state, exact=exact)
         self.presence: Presence | None = None
-        self.over = False
+        self.has_quit = False
         """Whether the user has quit."""
-        self._typed: deque[str] = deque()
-        self._working: Deferred[None] = succeed(None)
-        """Fires when the typed lines are carried out."""
-        self._astray = False
-        """Whether the lines that are typed already were meant for a channel that could not be entered."""
+        self._input_queue: deque[str] = deque()
+        self._draining: Deferred[None] = succeed(None)
+        """Fires when all queued input has been executed."""
+        self._join_failed = False
+        """Whether the queued input was meant for a channel that could not be joined."""
 
-    # What the screen shows, and asks for
+    # Called by the terminal
 
     @property
     def prompt(self) -> str:
         channel = "" if self.outbox.channel is None else f"@{harmless(self.outbox.channel)}"
         return f"{harmless(self.board.user)}{channel}> "
 
-    def waiting(self) -> list[Row]:
-        """The unsent lines, above the prompt."""
-        lines, mark = list(self.outbox.lines.values()), self.show.words(N_("(waiting)"))
-        shown = [f"{mark} {self.show.summary(line.request)}" for line in lines[:WAITING_SHOWN]]
-        if more := len(lines) - len(shown):
+    def pending_rows(self) -> list[Row]:
+        """Return the rows that show the unsent messages above the prompt."""
+        entries, mark = list(self.outbox.entries.values()), self.show.words(N_("(waiting)"))
+        shown = [f"{mark} {self.show.summary(entry.request)}" for entry in entries[:PENDING_ROWS_MAX]]
+        if more := len(entries) - len(shown):
             shown.append(self.show.language.count("({number} more)", "({number} more)", more))
         return [((Style.WAITING, text),) for text in shown]
 
     def completions(self, before: str) -> Iterator[Completion]:
-        """What the word before the cursor could become, by the names that are known."""
+        """Yield the completions for the text before the cursor, using the cached names."""
         return complete(before, self.board.names, self.show.language)
 
-    def look_up(self, before: str) -> "Deferred[None]":
-        """Learn the new names, if one is being typed."""
-        return succeed(None) if begun_name(before) is None else self.board.start(self.board.try_refresh())
+    def refresh_completions(self, before: str) -> "Deferred[None]":
+        """Refresh the name cache if the cursor is in a user or channel name."""
+        return (
+            succeed(None)
+            if partial_name(before) is None
+            else self.board.start(self.board.try_refresh_names())
+        )
 
-    # Beginning and ending
+    # Starting and ending
 
-    async def begin(self) -> None:
-        """Log in, and go on where the last session stopped.  Lines can be typed meanwhile.
+    async def start(self) -> None:
+        """Log in, and resume the previous session. Input is accepted in the meantime.
 
-        :raises Refused: the user can't be logged in.
-        :raises NoAnswer: a script gets no answer.
+        :raises Refused: the login fails.
+        :raises NoAnswer: the board does not answer a script.
         """
-        show, reading = self.show, self.reading
-        self.outbox.take_over()
-        if reading.earlier:
-            self.outbox.enter(reading.earlier[-1])
+        show, subscriptions = self.show, self.subscriptions
+        self.outbox.adopt_unsent()
+        if subscriptions.to_resume:
+            self.outbox.set_channel(subscriptions.to_resume[-1])
         try:
-            result = await self.board.insist(self.entering.log_in)
+            result = await self.board.retry(self.login_prompt.log_in)
         finally:
-            self.reveal()
-        self.entered(result)
+            self.end_secret()
+        self.on_login(result)
         welcome = (
             N_("Welcome back, {user}.") if result.existing else N_("Welcome, {user}. You are registered.")
         )
         show.notice(welcome, user=self.board.user)
-        if not result.existing and not show.proven and self.person:
-            offer = N_("To keep others from using your name, give it a password: {password}")
-            show.notice(offer, password=show.command("password"))
-        await self.board.insist(reading.learn)
-        await self.board.insist(partial(reading.follow, None))
-        for channel in tuple(reading.earlier):
+        if not result.existing and not show.is_authenticated and self.person:
+            hint = N_("To keep others from using your name, give it a password: {password}")
+            show.notice(hint, password=show.command("password"))
+        await self.board.retry(subscriptions.load_markers)
+        await self.board.retry(partial(subscriptions.follow, None))
+        for channel in tuple(subscriptions.to_resume):
             try:
-                await self.board.insist(partial(reading.follow, channel))
+                await self.board.retry(partial(subscriptions.follow, channel))
             except Refused as refused:
-                show.error("{channel}: {why}", channel=channel, why=show.reason(refused))
-                reading.earlier.remove(channel)
+                show.error("{channel}: {why}", channel=channel, why=show.explain(refused))
+                subscriptions.to_resume.remove(channel)
                 if self.outbox.channel == channel:
-                    self.outbox.enter(None)
-        await self.board.insist(self.outbox.give_back)
-        self.outbox.open()
+                    self.outbox.set_channel(None)
+        await self.board.retry(self.outbox.drop_stale)
+        self.outbox.start()
         if self.person:
             await self._greet()
 
     async def _greet(self) -> None:
-        """Tell a person what is new, and what to do."""
+        """Start the timers, and show the unread counts and a hint on how to begin."""
         show, client = self.show, self.client
         self.presence = Presence(client)
-        client.every(REMEMBER, self.remember)
-        client.every(SAVE, lambda: self.board.start(self.reading.save()))
+        client.every(SAVE_STATE_INTERVAL_SECONDS, self.save_state)
+        client.every(
+            SAVE_MARKERS_INTERVAL_SECONDS, lambda: self.board.start(self.subscriptions.save_markers())
+        )
         with suppress(Refused, NoAnswer):
-            await self.board.refresh()
-            unread = (await self.reading.unread()).items()
-            news = [f"{name} ({number})" for name, number in unread if name not in self.reading.followed]
+            await self.board.refresh_names()
+            unread_counts = (await self.subscriptions.unread_counts()).items()
+            news = [
+                f"{name} ({number})"
+                for name, number in unread_counts
+                if name not in self.subscriptions.followed
+            ]
             if news:
                 show.notice(N_("New messages in: {channels}"), channels=", ".join(news))
         if self.outbox.channel is None:
@@ -153,117 +172,117 @@ class Session:
             join, help_ = show.usage("join"), show.command("help")
             show.notice(hint, join=join, channels=show.command("channels"), help=help_)
 
-    def entered(self, result: LoggedIn) -> None:
-        """Keep the token that a password gives for the next session."""
-        self.show.user = self.board.user  # as the board spells it
-        self.show.proven = self.client.link.caller.token is not None
+    def on_login(self, result: LoggedIn) -> None:
+        """Adopt the logged-in user's name, and save a new token for the next session."""
+        self.show.user = self.board.user  # the board's spelling
+        self.show.is_authenticated = self.client.link.caller.token is not None
         if result.token:
-            self._keep_token(result.token)
+            self._save_token(result.token)
 
     def left(self) -> None:
-        """The user has logged out here."""
+        """Forget the token after a logout."""
         self.client.link.caller.token = None
-        self.show.proven = False
-        self._keep_token("")
+        self.show.is_authenticated = False
+        self._save_token("")
 
-    def _keep_token(self, token: str) -> None:
+    def _save_token(self, token: str) -> None:
         try:
-            self._state.keep_token(token)
-        except OSError as why:
-            _log.warn("Cannot keep the login for the next session: {why}", why=why)
+            self._token_file.save(token)
+        except OSError as error:
+            _log.warn("Cannot keep the login for the next session: {why}", why=error)
 
-    def history(self) -> Path | None:
-        """The file for what is typed, if there can be one."""
+    def history_file(self) -> Path | None:
+        """Return the path of the input history, or None if it can't be created."""
         try:
-            return self._state.history()
-        except OSError as why:
-            _log.warn("Cannot keep what is typed for the next session: {why}", why=why)
+            return self._state.history_file()
+        except OSError as error:
+            _log.warn("Cannot keep what is typed for the next session: {why}", why=error)
             return None
 
-    def remember(self) -> None:
-        """Write down what the next session needs."""
+    def save_state(self) -> None:
+        """Save the read positions and subscriptions for the next session."""
         try:
-            self.reading.remember(self.outbox.channel)
-        except OSError as why:
-            _log.warn("Cannot save how far was read: {why}", why=why)
+            self.subscriptions.save_state(self.outbox.channel)
+        except OSError as error:
+            _log.warn("Cannot save how far was read: {why}", why=error)
 
-    async def leave(self, seconds: float) -> None:
-        """The user goes: give what was typed and read a moment to arrive."""
-        if not self.board.away:
-            await self.board.within(seconds, self._working)
-        await self.outbox.settle(seconds)
-        for text in self._typed:
-            self.show.not_sent(text, N_("You left before this line was carried out:"))
-        self.reading.seen()
-        if not self.board.away:
-            await self.board.within(seconds, self.board.start(self.reading.save()))
+    async def close(self, seconds: float) -> None:
+        """End the session, waiting up to ``seconds`` each for queued input, the outbox and the read markers."""
+        if not self.board.is_unreachable:
+            await self.board.wait_at_most(seconds, self._draining)
+        await self.outbox.flush(seconds)
+        for text in self._input_queue:
+            self.show.report_unsent(text, N_("You left before this line was carried out:"))
+        self.subscriptions.mark_read()
+        if not self.board.is_unreachable:
+            await self.board.wait_at_most(seconds, self.board.start(self.subscriptions.save_markers()))
 
-    # Lines
+    # Input
 
-    def typed(self, text: str) -> None:
-        """A person typed a line, or pasted several: they are carried out in order."""
-        self.reading.seen()
-        self._typed.extend(separate(with_line_feeds(text)))
-        if self._working.called:
-            self._working = self.board.start(self._work())
+    def submit(self, text: str) -> None:
+        """Queue a typed line, or several pasted ones, for execution in order."""
+        self.subscriptions.mark_read()
+        self._input_queue.extend(split_pasted(with_line_feeds(text)))
+        if self._draining.called:
+            self._draining = self.board.start(self._drain_input())
 
-    async def _work(self) -> None:
+    async def _drain_input(self) -> None:
         try:
-            while self._typed:
-                await self.carry_out(self._typed.popleft())
+            while self._input_queue:
+                await self.execute(self._input_queue.popleft())
         finally:
-            self._astray = False
+            self._join_failed = False
 
-    async def carry_out(self, text: str) -> None:
-        """Carry out a line; a script's line to its end."""
+    async def execute(self, text: str) -> None:
+        """Execute a line. In a script, also wait until its writes are acknowledged."""
         try:
             text.encode()
-            order = understand(text, self.show.language)
+            parsed = understand(text, self.show.language)
         except UnicodeEncodeError:
             self.show.error(N_("That line is not valid UTF-8."))
-        except Complaint as complaint:
+        except Complaint as error:
             self.show.echo(text)
-            self.show.complain(complaint)
+            self.show.report_user_error(error)
         else:
-            if isinstance(order, Order):
-                await self._obey(order, text)
-            elif order is not None:
-                self.say(order)
+            if isinstance(parsed, ParsedCommand):
+                await self._run_command(parsed, text)
+            elif parsed is not None:
+                self.post(parsed)
         if not self.person:
-            await self.outbox.sending
+            await self.outbox.drained
 
-    def say(self, text: str) -> None:
-        """Post a text, unless it was meant for a channel that could not be entered."""
-        if self._astray and self.person:
-            self.show.not_sent(text, N_("Not posted, because you could not enter the channel:"))
+    def post(self, text: str) -> None:
+        """Post a text, unless it was meant for a channel that could not be joined."""
+        if self._join_failed and self.person:
+            self.show.report_unsent(text, N_("Not posted, because you could not enter the channel:"))
         else:
-            self.outbox.say(text)
+            self.outbox.post(text)
 
-    async def _obey(self, order: Order, text: str) -> None:
-        if order.command.echoed:
+    async def _run_command(self, parsed: ParsedCommand, text: str) -> None:
+        if parsed.command.echoed:
             self.show.echo(text)
-        done = await self.board.succeeds(order.command.run(self, **order.values))
-        if order.command.enters:
-            self._astray = not done
-            if not done and not self.person:
-                self.outbox.enter(None)
+        succeeded = await self.board.run_and_report(parsed.command.run(self, **parsed.values))
+        if parsed.command.enters:
+            self._join_failed = not succeeded
+            if not succeeded and not self.person:
+                self.outbox.set_channel(None)
 
-    # Passwords; see `Asks`
+    # The `PasswordPrompter` protocol
 
     async def secret(self, sentence: str, **values: str) -> str:
         screen = self.show.screen
-        return "" if screen is None else await screen.secret(self.show.words(sentence, **values))
+        return "" if screen is None else await screen.ask_secret(self.show.words(sentence, **values))
 
-    def reveal(self) -> None:
-        """Show again what is typed."""
+    def end_secret(self) -> None:
+        """Return from the password prompt to normal input."""
         if self.show.screen is not None:
-            self.show.screen.reveal()
+            self.show.screen.end_secret()
 
     def wrong(self, sentence: str, **values: object) -> None:
         self.show.error(sentence, **values)
 
     def refused(self, refused: Refused) -> None:
-        self.show.error(self.show.reason(refused))
+        self.show.error(self.show.explain(refused))
 
     def done(self, sentence: str, **values: object) -> None:
         self.show.notice(sentence, **values)

@@ -1,8 +1,8 @@
-"""A session's terminal, by prompt_toolkit, which no other module knows.
+"""The terminal of a chat session. This is the only module that uses prompt_toolkit.
 
-Posts are printed above the line that is being typed, all in one turn of the loop: the line is erased, the posts are printed, and the line is
-drawn again.  Meanwhile the terminal stays raw (`RawInput`).  In line mode, as prompt_toolkit does it, what is typed in that moment would be
-echoed among the posts.
+Posts are printed above the input line within one iteration of the event loop: the line is erased, the posts
+are printed, and the line is redrawn. The terminal stays in raw mode throughout (`RawInput`). prompt_toolkit
+would switch to cooked mode, and keys pressed at that moment would be echoed among the posts.
 """
 
 import asyncio
@@ -39,25 +39,25 @@ from bulletin.language import N_, Language
 if TYPE_CHECKING:
     from bulletin.cli.chat.session import Session
 
-MOMENT: Final = 0.5
-"""Seconds that Tab waits for new names."""
+COMPLETION_TIMEOUT_SECONDS: Final = 0.5
+"""How long tab completion waits for the name cache to refresh."""
 
-PROMPT: Final = "bold"
+PROMPT_STYLE: Final = "bold"
 
 _log = Logger()
 
 
-def make_screen(language: Language, encoding: str) -> "Screen":
-    """The process's terminal."""
-    typed = os.fdopen(0, encoding=encoding, closefd=False)
-    seen = os.fdopen(1, "w", encoding=encoding, closefd=False)
-    output = Vt100_Output.from_pty(seen, os.environ.get("TERM"), ColorDepth.from_env())
-    output.enable_cpr = False  # the terminal's answer would come among what is typed
-    return Screen(RawInput(typed), output, language)
+def open_terminal(language: Language, encoding: str) -> "Terminal":
+    """Create a `Terminal` on standard input and standard output."""
+    stdin = os.fdopen(0, encoding=encoding, closefd=False)
+    stdout = os.fdopen(1, "w", encoding=encoding, closefd=False)
+    output = Vt100_Output.from_pty(stdout, os.environ.get("TERM"), ColorDepth.from_env())
+    output.enable_cpr = False  # cursor position reports would mix with the input
+    return Terminal(RawInput(stdin), output, language)
 
 
 class RawInput(Vt100Input):
-    """A terminal that stays raw while something is printed."""
+    """Terminal input that stays in raw mode while output is printed."""
 
     def __init__(self, stdin: TextIO) -> None:
         super().__init__(stdin)
@@ -67,7 +67,7 @@ class RawInput(Vt100Input):
         return super().cooked_mode() if self._suspended else contextlib.nullcontext()
 
     async def suspend(self) -> None:
-        """Stop this process, as Ctrl-Z does, and leave the terminal to the shell."""
+        """Suspend the process as Ctrl-Z does, and restore the terminal for the shell."""
         self._suspended = True
         try:
             await run_in_terminal(lambda: os.kill(0, signal.SIGTSTP))
@@ -75,25 +75,25 @@ class RawInput(Vt100Input):
             self._suspended = False
 
 
-class KeptHistory(FileHistory):
-    """What was typed, in a file.  If it can't be written, the session goes on."""
+class BestEffortHistory(FileHistory):
+    """An input history in a file that logs write errors instead of raising them."""
 
     def store_string(self, string: str) -> None:
         try:
             super().store_string(string)
-        except (OSError, UnicodeError) as why:
-            _log.warn("Cannot keep a line for the next session: {why}", why=why)
+        except (OSError, UnicodeError) as error:
+            _log.warn("Cannot keep a line for the next session: {why}", why=error)
 
 
 class SessionCompleter(Completer):
     """Completes commands and names.
 
-    :param session: knows them.
+    :param session: provides the completions.
     """
 
     def __init__(self, session: "Session") -> None:
         self._session = session
-        self._asked: CompleteEvent | None = None
+        self._last_event: CompleteEvent | None = None
 
     def get_completions(self, document: Document, _event: CompleteEvent) -> Iterable[Completion]:
         return [Completion(*each) for each in self._session.completions(document.text_before_cursor)]
@@ -101,20 +101,23 @@ class SessionCompleter(Completer):
     async def get_completions_async(
         self, document: Document, complete_event: CompleteEvent
     ) -> AsyncGenerator[Completion, None]:
-        # If the line is typed on meanwhile, prompt_toolkit asks again for the same Tab, which was not meant for the line as it is now.
-        if complete_event is not self._asked:
-            self._asked = complete_event
-            looking = self._session.look_up(document.text_before_cursor)
-            await asyncio.wait([looking.asFuture(asyncio.get_running_loop())], timeout=MOMENT)
+        # If the user keeps typing, prompt_toolkit repeats the call with the same event. That Tab was pressed
+        # for the earlier text, so it is ignored.
+        if complete_event is not self._last_event:
+            self._last_event = complete_event
+            refresh = self._session.refresh_completions(document.text_before_cursor)
+            await asyncio.wait(
+                [refresh.asFuture(asyncio.get_running_loop())], timeout=COMPLETION_TIMEOUT_SECONDS
+            )
             for each in self.get_completions(document, complete_event):
                 yield each
 
 
 @attrs.frozen
-class _Secret:
-    """A question whose answer is not shown.
+class _SecretPrompt:
+    """A pending prompt for hidden input.
 
-    :param line: what was being typed before.
+    :param line: the input that the prompt interrupted, which is restored afterwards.
     """
 
     question: str
@@ -122,67 +125,70 @@ class _Secret:
     line: Document
 
 
-class Screen:
-    """A terminal."""
+class Terminal:
+    """An input prompt with output printed above it."""
 
     def __init__(self, input_: Input, output: Output, language: Language) -> None:
         self._input = input_
         self._output = output
         self._language = language
         self._rows: list[Row] = []
-        self._calls = False
+        self._bell = False
         self._printing: asyncio.Task[None] | None = None
         self._running: asyncio.Future[Any] | None = None
         self._prompt: PromptSession[str] | None = None
         self._session: Session | None = None
-        self._secret: _Secret | None = None
+        self._secret: _SecretPrompt | None = None
         self._interrupted = False
 
     @property
     def width(self) -> int:
-        """Characters of a line."""
+        """The width of the terminal, in columns."""
         return self._output.get_size().columns
 
-    def show(self, rows: Iterable[Row], *, calls: bool = False) -> None:
-        """Print lines above the one that is being typed, as soon as this turn has ended.
+    def show(self, rows: Iterable[Row], *, bell: bool = False) -> None:
+        """Print rows above the input line in the next iteration of the event loop.
 
-        :param calls: ring the bell.
+        :param bell: whether to ring the terminal bell.
         """
         self._rows.extend(rows)
-        self._calls |= calls
+        self._bell |= bell
         if self._rows and self._printing is None:
             self._printing = asyncio.ensure_future(self._print())
 
-    def changed(self) -> None:
-        """Draw the prompt again, or end if the session is over."""
+    def redraw(self) -> None:
+        """Redraw the prompt, or exit it if the session has ended."""
         if self._prompt is not None and self._session is not None:
             app = self._prompt.app
-            if self._session.over and app.is_running and not app.is_done:
+            if self._session.has_quit and app.is_running and not app.is_done:
                 app.exit(result="")
             else:
                 app.invalidate()
 
-    def secret(self, question: str) -> "Deferred[str]":
-        """Ask for a password in place of the prompt, until `reveal` is called; empty: the user would rather not."""
+    def ask_secret(self, question: str) -> "Deferred[str]":
+        """Replace the prompt with a password prompt until `end_secret` is called.
+
+        :returns: a Deferred for the answer, which is empty if the user cancels.
+        """
         assert self._prompt is not None
         line = self._prompt.default_buffer.document
         if self._secret is None:
             self._prompt.default_buffer.reset()
-        else:  # what was typed meanwhile belongs to the answer
+        else:  # keys typed between two prompts belong to the new answer
             line = self._secret.line
-        self._secret = _Secret(question, Deferred(), line)
-        self.changed()
+        self._secret = _SecretPrompt(question, Deferred(), line)
+        self.redraw()
         return self._secret.answered
 
-    def reveal(self) -> None:
-        """Go on with the line that was being typed before."""
+    def end_secret(self) -> None:
+        """Leave the password prompt, and restore the input that it interrupted."""
         if self._prompt is not None and self._secret is not None:
             self._prompt.default_buffer.reset(self._secret.line)
             self._secret = None
-            self.changed()
+            self.redraw()
 
-    def offer(self, line: str) -> None:
-        """Put a line behind the prompt, unless another one has been begun."""
+    def prefill(self, line: str) -> None:
+        """Put text into the input line for editing, unless the user has started typing."""
         if self._prompt is not None and not self._prompt.default_buffer.text:
             self._prompt.default_buffer.insert_text(line)
 
@@ -191,60 +197,60 @@ class Screen:
             while self._rows:
                 async with in_terminal():
                     rows, self._rows = self._rows, []
-                    text = FormattedText([piece for row in rows for piece in (*row, ("", "\n"))])
+                    text = FormattedText([fragment for row in rows for fragment in (*row, ("", "\n"))])
                     print_formatted_text(self._output, text, default_ui_style())
-                    if self._calls:
+                    if self._bell:
                         self._output.bell()
-                        self._calls = False
+                        self._bell = False
                     self._output.flush()
         finally:
             self._printing = None
 
-    async def ask(self, question: str, wrong: Callable[[str], str | None]) -> str | None:
-        """Ask for something until it is right; None if the user would rather end.
+    async def ask(self, question: str, validate: Callable[[str], str | None]) -> str | None:
+        """Prompt until the answer is valid, and return it. Return None if the user quits.
 
-        :param wrong: says what is wrong with an answer, or None.
+        :param validate: returns an error message for an invalid answer, or None.
         """
-        asking: PromptSession[str] = PromptSession(
-            FormattedText([(PROMPT, question)]),
+        prompt: PromptSession[str] = PromptSession(
+            FormattedText([(PROMPT_STYLE, question)]),
             interrupt_exception=EOFError,  # a KeyboardInterrupt would end asyncio's loop
             input=self._input,
             output=self._output,
         )
         while True:
             try:
-                answer = str(await self._run(asking.prompt_async(handle_sigint=False))).strip()
+                answer = str(await self._run(prompt.prompt_async(handle_sigint=False))).strip()
             except (EOFError, asyncio.CancelledError):
                 return None
-            complaint = wrong(answer)
-            if complaint is None:
+            error = validate(answer)
+            if error is None:
                 return answer
-            self.show([((Style.NOTICE, complaint),)])
+            self.show([((Style.NOTICE, error),)])
 
-    async def talk(self, session: "Session", history: Path | None) -> None:
-        """Take lines until the session is over, the user ends it, or `stop` is called.
+    async def read_lines(self, session: "Session", history: Path | None) -> None:
+        """Pass input to the session until it ends, the user quits, or `stop` is called.
 
-        :param history: where what was typed is kept; None: nowhere.
+        :param history: the file for the input history, or None to keep it in memory.
         """
         self._session = session
-        kept: History = InMemoryHistory() if history is None else KeptHistory(str(history))
+        input_history: History = InMemoryHistory() if history is None else BestEffortHistory(str(history))
         is_secret = Condition(lambda: self._secret is not None)
         self._prompt = PromptSession(
-            self._message,
+            self._prompt_text,
             multiline=True,
             prompt_continuation=lambda width, _line, _wrapped: " " * width,
-            history=kept,
+            history=input_history,
             completer=ConditionalCompleter(SessionCompleter(session), ~is_secret),
             complete_while_typing=False,
             erase_when_done=True,
             is_password=is_secret,
-            key_bindings=self._keys(),
+            key_bindings=self._key_bindings(),
             input=self._input,
             output=self._output,
         )
         buffer = self._prompt.default_buffer
         buffer.accept_handler = self._accept
-        buffer.on_text_changed += self._edited
+        buffer.on_text_changed += self._on_text_changed
         try:
             await self._run(self._prompt.prompt_async(handle_sigint=False, set_exception_handler=False))
         except (EOFError, asyncio.CancelledError):
@@ -253,7 +259,7 @@ class Screen:
             self._prompt = self._secret = None
 
     async def stop(self) -> None:
-        """End what runs, and give the terminal back as it was."""
+        """Cancel the running prompt, finish printing, and restore the terminal."""
         if self._running is not None:
             self._running.cancel()
             await asyncio.wait([self._running])
@@ -267,33 +273,33 @@ class Screen:
         finally:
             self._running = None
 
-    def _message(self) -> FormattedText:
+    def _prompt_text(self) -> FormattedText:
         assert self._session is not None
         if self._secret is not None:
-            return FormattedText([(PROMPT, f"{self._secret.question} ")])
-        waiting = [piece for row in self._session.waiting() for piece in (*row, ("", "\n"))]
-        return FormattedText([*waiting, (PROMPT, self._session.prompt)])
+            return FormattedText([(PROMPT_STYLE, f"{self._secret.question} ")])
+        pending = [fragment for row in self._session.pending_rows() for fragment in (*row, ("", "\n"))]
+        return FormattedText([*pending, (PROMPT_STYLE, self._session.prompt)])
 
     def _accept(self, buffer: Buffer) -> bool:
         assert self._session is not None
-        self._session.typed(buffer.text)
+        self._session.submit(buffer.text)
         return False
 
-    def _edited(self, _buffer: Buffer) -> None:
+    def _on_text_changed(self, _buffer: Buffer) -> None:
         self._interrupted = False
 
     # Keys
 
-    def _keys(self) -> KeyBindings:
+    def _key_bindings(self) -> KeyBindings:
         keys = KeyBindings()
-        for bound, handler in (
+        for sequence, handler in (
             (("enter",), self._enter),
             (("escape", "enter"), lambda event: event.current_buffer.newline(copy_margin=False)),
             (("c-c",), self._interrupt),
-            (("c-d",), self._delete_or_end),
+            (("c-d",), self._delete_or_quit),
             (("c-z",), self._suspend),
         ):
-            keys.add(*bound, filter=has_focus(DEFAULT_BUFFER))(handler)
+            keys.add(*sequence, filter=has_focus(DEFAULT_BUFFER))(handler)
         return keys
 
     def _enter(self, event: KeyPressEvent) -> None:
@@ -301,7 +307,7 @@ class Screen:
         if self._secret is not None:
             self._answer(buffer, buffer.text)
         elif buffer.complete_state is not None and buffer.complete_state.current_completion is not None:
-            buffer.complete_state = None  # what was chosen stays in the line
+            buffer.complete_state = None  # accept the completion without submitting the line
         else:
             buffer.validate_and_handle()
 
@@ -312,21 +318,21 @@ class Screen:
             self._secret.answered.callback(answer)
 
     def _interrupt(self, event: KeyPressEvent) -> None:
-        """Clear the line; twice, end.  A question is not answered."""
+        """Handle Ctrl-C: cancel a password prompt, or clear the line, or quit if it is pressed twice."""
         buffer = event.current_buffer
         if self._secret is not None:
             self._answer(buffer, "")
             return
-        had, again = bool(buffer.text), self._interrupted
+        had_text, is_repeat = bool(buffer.text), self._interrupted
         buffer.reset()
-        if again and not had:
+        if is_repeat and not had_text:
             event.app.exit(exception=EOFError())
             return
         self._interrupted = True
-        if not had:
+        if not had_text:
             self.show([((Style.NOTICE, self._language.say(N_("Press Ctrl-C again to quit."))),)])
 
-    def _delete_or_end(self, event: KeyPressEvent) -> None:
+    def _delete_or_quit(self, event: KeyPressEvent) -> None:
         if event.current_buffer.text:
             event.current_buffer.delete()
         elif self._secret is not None:

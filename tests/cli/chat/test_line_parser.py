@@ -1,20 +1,20 @@
-"""What typed lines mean, and what completes them."""
+"""Tests of parsing and completing the input lines of a chat session."""
 
 import contextlib
 
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.chat import slash_commands  # noqa: F401 - has the commands
+from bulletin.cli.chat import slash_commands  # noqa: F401 - registers the commands
 from bulletin.cli.chat.line_parser import (
     COMMANDS,
-    Order,
-    begun_name,
-    by_name,
+    ParsedCommand,
+    all_names,
+    commands_by_name,
     complete,
-    names_of,
-    quoted,
-    separate,
+    partial_name,
+    quote_name,
+    split_pasted,
     understand,
     usage,
 )
@@ -24,42 +24,39 @@ from bulletin.language import Complaint, Language
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
 
 
-def order(name, given):
-    command = by_name()[name]
-    return Order(command, {**command.defaults(), **given})
+def parsed(name, values):
+    command = commands_by_name()[name]
+    return ParsedCommand(command, {**command.defaults(), **values})
 
 
-class Understood(SynchronousTestCase):
-    def means(self, line, meaning):
-        self.assertEqual(understand(line, ENGLISH), meaning)
+class ParsingTests(SynchronousTestCase):
+    def assert_parses_to(self, line, expected):
+        self.assertEqual(understand(line, ENGLISH), expected)
 
-    def wrong(self, line, language=ENGLISH):
+    def error_for(self, line, language=ENGLISH):
         return language.tell(self.assertRaises(Complaint, understand, line, language))
 
-    def test_texts(self):
-        """As they were typed, blanks included."""
-        self.means(" oi  mundo ", " oi  mundo ")
-        self.means("a /b", "a /b")
-        self.means("//b", "/b")
-        self.means("um\n/dois", "um\n/dois")
+    def test_text_is_kept_as_typed_including_whitespace(self):
+        self.assert_parses_to(" oi  mundo ", " oi  mundo ")
+        self.assert_parses_to("a /b", "a /b")
+        self.assert_parses_to("//b", "/b")
+        self.assert_parses_to("um\n/dois", "um\n/dois")
 
-    def test_line_ends_at_the_end(self):
-        """What is pasted often has one too many."""
-        self.means("um\ndois\n", "um\ndois")
-        self.means("//b\r\n", "/b")
-        self.means("/msg ana oi\n", order("msg", {"user": "ana", "text": "oi"}))
+    def test_trailing_newline_is_removed(self):
+        self.assert_parses_to("um\ndois\n", "um\ndois")
+        self.assert_parses_to("//b\r\n", "/b")
+        self.assert_parses_to("/msg ana oi\n", parsed("msg", {"user": "ana", "text": "oi"}))
 
-    def test_commands_behind_blanks(self):
-        """What was copied has them before it; a private text must not be posted for all to read because of that."""
+    def test_whitespace_before_a_command_is_ignored(self):
+        """Pasted text often starts with whitespace, which must not turn a private message into a public post."""
         for blank in (" ", "\t", "\xa0", "\u3000", "\n  ", "\ufeff", "\u200b", "\u202a"):
-            self.means(f"{blank}/msg bia oi", order("msg", {"user": "bia", "text": "oi"}))
-            self.means(f"{blank}//b", "/b")
-            self.wrong(f"{blank}/xyzzyx")
+            self.assert_parses_to(f"{blank}/msg bia oi", parsed("msg", {"user": "bia", "text": "oi"}))
+            self.assert_parses_to(f"{blank}//b", "/b")
+            self.error_for(f"{blank}/xyzzyx")
 
-    def test_pasted_commands(self):
-        """Carried out one after the other, with the texts between them; what begins with a text is one text."""
+    def test_pasted_text_is_split_only_if_it_starts_with_a_command(self):
         self.assertEqual(
-            separate("  /join geral\n  oi\nmundo\n  /msg bia um\ndois\n/users\n"),
+            split_pasted("  /join geral\n  oi\nmundo\n  /msg bia um\ndois\n/users\n"),
             ["  /join geral", "  oi\nmundo", "  /msg bia um\ndois", "/users", ""],
         )
         for text in (
@@ -70,78 +67,78 @@ class Understood(SynchronousTestCase):
             "/etc",
             "/join a",
         ):
-            self.assertEqual(separate(text), [text])
+            self.assertEqual(split_pasted(text), [text])
 
-    def test_nothing(self):
+    def test_blank_line_parses_to_none(self):
         for line in ("", "  ", "\t\n"):
-            self.means(line, None)
+            self.assert_parses_to(line, None)
 
-    def test_names_of_commands(self):
-        """In both languages, whatever the case of letters, with and without accents."""
+    def test_command_names_match_in_both_languages_ignoring_case_and_accents(self):
         for line in ("/entrar geral", "/join geral", "/JOIN geral", "/canal  geral "):
-            self.means(line, order("join", {"channel": "geral"}))
-        self.means("/histórico geral", order("history", {"channel": "geral"}))
+            self.assert_parses_to(line, parsed("join", {"channel": "geral"}))
+        self.assert_parses_to("/histórico geral", parsed("history", {"channel": "geral"}))
 
-    def test_every_name_once(self):
-        self.assertEqual(len(by_name()), sum(len(names_of(command)) for command in COMMANDS))
+    def test_no_two_commands_share_a_name(self):
+        self.assertEqual(len(commands_by_name()), sum(len(all_names(command)) for command in COMMANDS))
 
-    def test_names_with_blanks(self):
-        """Alone they need no quotes; where more follows they do."""
-        self.means("/join sala dois", order("join", {"channel": "sala dois"}))
-        self.means('/join "sala dois"', order("join", {"channel": "sala dois"}))
-        self.means('/msg "ana maria" oi você', order("msg", {"user": "ana maria", "text": "oi você"}))
-        self.means("/msg 'ana maria' d'água", order("msg", {"user": "ana maria", "text": "d'água"}))
-        self.means("/msg d'água oi", order("msg", {"user": "d'água", "text": "oi"}))
-        self.means('/msg "a\\"b\\\\" oi', order("msg", {"user": 'a"b\\', "text": "oi"}))
-        self.means('/msg bia "oi"', order("msg", {"user": "bia", "text": '"oi"'}))
+    def test_name_with_spaces_needs_quotes_only_if_more_arguments_follow(self):
+        self.assert_parses_to("/join sala dois", parsed("join", {"channel": "sala dois"}))
+        self.assert_parses_to('/join "sala dois"', parsed("join", {"channel": "sala dois"}))
+        self.assert_parses_to(
+            '/msg "ana maria" oi você', parsed("msg", {"user": "ana maria", "text": "oi você"})
+        )
+        self.assert_parses_to(
+            "/msg 'ana maria' d'água", parsed("msg", {"user": "ana maria", "text": "d'água"})
+        )
+        self.assert_parses_to("/msg d'água oi", parsed("msg", {"user": "d'água", "text": "oi"}))
+        self.assert_parses_to('/msg "a\\"b\\\\" oi', parsed("msg", {"user": 'a"b\\', "text": "oi"}))
+        self.assert_parses_to('/msg bia "oi"', parsed("msg", {"user": "bia", "text": '"oi"'}))
 
-    def test_numbers(self):
-        self.means("/history", order("history", {}))
-        self.means("/history 30", order("history", {"number": 30}))
-        self.means("/history sala dois 30", order("history", {"channel": "sala dois", "number": 30}))
-        self.means('/history "30"', order("history", {"channel": "30"}))
+    def test_trailing_number_is_a_count_unless_it_is_quoted(self):
+        self.assert_parses_to("/history", parsed("history", {}))
+        self.assert_parses_to("/history 30", parsed("history", {"number": 30}))
+        self.assert_parses_to(
+            "/history sala dois 30", parsed("history", {"channel": "sala dois", "number": 30})
+        )
+        self.assert_parses_to('/history "30"', parsed("history", {"channel": "30"}))
 
-    def test_texts_of_commands(self):
-        self.means("/say /quit  now ", order("say", {"text": "/quit  now "}))
-        self.means("/msg bia um\ndois", order("msg", {"user": "bia", "text": "um\ndois"}))
+    def test_text_argument_keeps_its_whitespace_and_newlines(self):
+        self.assert_parses_to("/say /quit  now ", parsed("say", {"text": "/quit  now "}))
+        self.assert_parses_to("/msg bia um\ndois", parsed("msg", {"user": "bia", "text": "um\ndois"}))
 
-    def test_optional(self):
-        self.means("/leave", order("leave", {}))
+    def test_optional_argument_can_be_omitted(self):
+        self.assert_parses_to("/leave", parsed("leave", {}))
 
-    def test_near(self):
-        """The near name is suggested, in the language in which it was mistyped."""
-        self.assertIn("/join", self.wrong("/jion geral"))
-        self.assertIn("/entrar", self.wrong("/entar geral"))
-        self.assertIn("/usuarios", self.wrong("/usuário", PORTUGUESE))
-        self.assertIn("/help", self.wrong("/xyzzyx"))
-        self.assertIn("/ajuda", self.wrong("/", PORTUGUESE))
+    def test_mistyped_command_suggests_the_closest_name_or_the_help(self):
+        self.assertIn("/join", self.error_for("/jion geral"))
+        self.assertIn("/entrar", self.error_for("/entar geral"))
+        self.assertIn("/usuarios", self.error_for("/usuário", PORTUGUESE))
+        self.assertIn("/help", self.error_for("/xyzzyx"))
+        self.assertIn("/ajuda", self.error_for("/", PORTUGUESE))
 
-    def test_usage(self):
-        """What is missing, or too much, is answered with how it is typed, in the language."""
-        self.assertIn("/join CHANNEL", self.wrong("/join"))
-        self.assertIn("/msg USUÁRIO TEXTO", self.wrong("/msg bia", PORTUGUESE))
-        self.assertIn("/users", self.wrong("/users all"))
-        self.assertIn("/delete [#NUMBER]", self.wrong("/delete many"))
-        self.assertEqual(usage(by_name()["create"], PORTUGUESE), "/criar CANAL")
+    def test_wrong_arguments_show_the_localized_usage(self):
+        self.assertIn("/join CHANNEL", self.error_for("/join"))
+        self.assertIn("/msg USUÁRIO TEXTO", self.error_for("/msg bia", PORTUGUESE))
+        self.assertIn("/users", self.error_for("/users all"))
+        self.assertIn("/delete [#NUMBER]", self.error_for("/delete many"))
+        self.assertEqual(usage(commands_by_name()["create"], PORTUGUESE), "/criar CANAL")
 
     @settings(deadline=None, max_examples=200, derandomize=True)
     @given(st.text(min_size=1, max_size=12), st.text(min_size=1, max_size=12))
-    def test_quoted(self, name, text):
-        """What `quoted` makes of a name is read as that name."""
+    def test_quoted_name_parses_back_to_the_same_name(self, name, text):
         if not (name.strip() and text.strip()) or text != text.lstrip().rstrip("\r\n"):
             return
-        self.means(f"/msg {quoted(name)} {text}", order("msg", {"user": name, "text": text}))
+        self.assert_parses_to(f"/msg {quote_name(name)} {text}", parsed("msg", {"user": name, "text": text}))
 
     @settings(deadline=None, max_examples=300, derandomize=True)
     @given(st.text(st.characters() | st.sampled_from('/" \\\n\x1b'), max_size=30))
-    def test_anything(self, line):
-        """Whatever is typed means something."""
+    def test_arbitrary_input_parses_or_raises_a_user_error(self, line):
         for text in (line, "/msg " + line, "/history " + line):
             with contextlib.suppress(Complaint):
-                self.assertIsInstance(understand(text, PORTUGUESE), str | Order | None)
+                self.assertIsInstance(understand(text, PORTUGUESE), str | ParsedCommand | None)
 
 
-class Completed(SynchronousTestCase):
+class CompletionTests(SynchronousTestCase):
     def setUp(self):
         self.names = Directory()
         for channel in ("geral", "gente", "sala dois"):
@@ -149,49 +146,44 @@ class Completed(SynchronousTestCase):
         for user in ("ana", "ana maria", "Bia", "e\u202evil"):
             self.names.users.learn(user)
 
-    def offers(self, before, language="en"):
+    def completions(self, before, language="en"):
         return [each.text for each in complete(before, self.names, Language(language))]
 
-    def test_commands(self):
-        """Those of the language first, with a word about each."""
-        self.assertEqual(self.offers("/jo"), ["/join "])
-        self.assertEqual(self.offers("/en", "pt"), ["/entrar "])
-        self.assertEqual(self.offers("/", "pt")[0], "/entrar ")
-        self.assertEqual(self.offers("  /jo"), ["/join "])
+    def test_commands_complete_in_the_users_language_first_with_a_summary(self):
+        self.assertEqual(self.completions("/jo"), ["/join "])
+        self.assertEqual(self.completions("/en", "pt"), ["/entrar "])
+        self.assertEqual(self.completions("/", "pt")[0], "/entrar ")
+        self.assertEqual(self.completions("  /jo"), ["/join "])
         (join,) = complete("/joi", self.names, PORTUGUESE)
-        self.assertEqual((join.help, join.start), (PORTUGUESE.say(by_name()["join"].phrase), -4))
+        self.assertEqual((join.help, join.start), (PORTUGUESE.say(commands_by_name()["join"].phrase), -4))
 
-    def test_channels(self):
-        self.assertEqual(self.offers("/join ge"), ["gente", "geral"])
-        self.assertEqual(self.offers("/entrar sala d"), ["sala dois"])
-        self.assertEqual(self.offers("/historico G"), ["gente", "geral"])
-        self.assertEqual(self.offers(" /join ge"), ["gente", "geral"])
+    def test_channel_names_complete_ignoring_case(self):
+        self.assertEqual(self.completions("/join ge"), ["gente", "geral"])
+        self.assertEqual(self.completions("/entrar sala d"), ["sala dois"])
+        self.assertEqual(self.completions("/historico G"), ["gente", "geral"])
+        self.assertEqual(self.completions(" /join ge"), ["gente", "geral"])
 
-    def test_users(self):
-        """Followed by a blank, in quotes where they have one; none in the text."""
-        self.assertEqual(self.offers("/msg a"), ["ana ", '"ana maria" '])
-        self.assertEqual(self.offers('/msg "ana m'), ['"ana maria" '])
-        self.assertEqual(self.offers("/msg b"), ["Bia "])
-        self.assertEqual(self.offers("/msg ana a"), [])
+    def test_recipient_completes_with_a_trailing_space_and_quotes_if_needed(self):
+        self.assertEqual(self.completions("/msg a"), ["ana ", '"ana maria" '])
+        self.assertEqual(self.completions('/msg "ana m'), ['"ana maria" '])
+        self.assertEqual(self.completions("/msg b"), ["Bia "])
+        self.assertEqual(self.completions("/msg ana a"), [])
 
-    def test_mentions(self):
-        self.assertEqual(self.offers("olá @an"), ["ana", "ana maria"])
-        self.assertEqual(self.offers("olá an"), [])
-        self.assertEqual(self.offers("//en"), [])
+    def test_user_names_in_a_text_complete_only_after_an_at_sign(self):
+        self.assertEqual(self.completions("olá @an"), ["ana", "ana maria"])
+        self.assertEqual(self.completions("olá an"), [])
+        self.assertEqual(self.completions("//en"), [])
 
-    def test_names_with_joiners(self):
-        """Marks without a width belong to many names."""
+    def test_name_with_a_zero_width_joiner_is_offered(self):
         coder = "\N{WOMAN}\u200d\N{PERSONAL COMPUTER}"
         self.names.users.learn(coder)
-        self.assertEqual(self.offers("/msg \N{WOMAN}"), [coder + " "])
+        self.assertEqual(self.completions("/msg \N{WOMAN}"), [coder + " "])
 
-    def test_harmful_names(self):
-        """They are not put into the line."""
-        self.assertEqual(self.offers("/msg e"), [])
+    def test_name_with_control_characters_is_not_offered(self):
+        self.assertEqual(self.completions("/msg e"), [])
 
-    def test_begun_name(self):
-        """When it is worth looking whether there are new ones."""
-        self.assertTrue(begun_name("/join "))
-        self.assertTrue(begun_name(" /msg b"))
+    def test_partial_name_is_detected_only_in_a_name_argument(self):
+        self.assertTrue(partial_name("/join "))
+        self.assertTrue(partial_name(" /msg b"))
         for before in ("/jo", " /jo", "oi", "/users ", "/msg bia oi"):
-            self.assertFalse(begun_name(before), before)
+            self.assertFalse(partial_name(before), before)

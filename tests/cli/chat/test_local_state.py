@@ -1,4 +1,4 @@
-"""The files: private, kept over a crash, taken over once."""
+"""Tests of the files that persist between chat sessions."""
 
 import os
 import stat
@@ -7,58 +7,58 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.chat.local_state import Line, Seen, State, directory, key
+from bulletin.cli.chat.local_state import OutboxEntry, ReadState, State
+from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
 
-LINES = [
-    Line("ab:1", Publish("ana", "geral", "olá\nmundo")),
-    Line("ab:2", Send("ana", "bia", "oi"), (StreamKind.CHANNEL, "geral", 3, "cd:1")),
-    Line("ab:3", CreateChannel("ana", "novo", careful=True)),
+ENTRIES = [
+    OutboxEntry("ab:1", Publish("ana", "geral", "olá\nmundo")),
+    OutboxEntry("ab:2", Send("ana", "bia", "oi"), (StreamKind.CHANNEL, "geral", 3, "cd:1")),
+    OutboxEntry("ab:3", CreateChannel("ana", "novo", careful=True)),
 ]
 
 
-class Files(SynchronousTestCase):
+class LocalStateTests(SynchronousTestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name) / "state" / "bulletin"
 
     def state(self, user="ana"):
-        return State(self.folder, key(user, ["tcp://a:1"]))
+        return State(self.folder, account_key(user, ["tcp://a:1"]))
 
     def outboxes(self):
         return sorted(self.folder.glob("outbox-*.json"))
 
-    def test_names(self):
-        """In XDG's directory; the same for a user of a board, whatever the order of its brokers."""
-        self.assertEqual(directory({"XDG_STATE_HOME": "/x"}), Path("/x/bulletin"))
-        self.assertEqual(key("ana", ["a", "b"]), key("ana", ["b", "a"]))
-        self.assertEqual(len({key("ana", ["a"]), key("bia", ["a"]), key("ana", ["b"])}), 3)
+    def test_file_names_depend_on_user_and_brokers_but_not_on_broker_order(self):
+        self.assertEqual(state_folder({"XDG_STATE_HOME": "/x"}), Path("/x/bulletin"))
+        self.assertEqual(account_key("ana", ["a", "b"]), account_key("ana", ["b", "a"]))
+        self.assertEqual(
+            len({account_key("ana", ["a"]), account_key("bia", ["a"]), account_key("ana", ["b"])}), 3
+        )
 
-    def test_unsent_lines(self):
-        """Taken over in their order, but not those of another user; nothing is left of what was sent."""
-        self.state().keep("ab", LINES)
+    def test_unsent_entries_are_adopted_in_order_by_the_same_user_only(self):
+        self.state().keep("ab", ENTRIES)
         self.assertEqual(self.state("bia").take_over("cd"), ([], []))
-        self.assertEqual(self.state().take_over("cd"), (LINES, []))
-        self.assertEqual(self.state().take_over("ef"), (LINES, []))
+        self.assertEqual(self.state().take_over("cd"), (ENTRIES, []))
+        self.assertEqual(self.state().take_over("ef"), (ENTRIES, []))
         self.assertEqual(len(self.outboxes()), 1)
         self.state().keep("ef", [])
         self.assertEqual(self.outboxes(), [])
 
-    def test_private(self):
+    def test_files_are_readable_only_by_their_owner(self):
         state = self.state()
-        state.keep("ab", LINES)
-        state.remember(Seen())
-        state.keep_token("secret")
-        state.history()
+        state.keep("ab", ENTRIES)
+        state.remember(ReadState())
+        TokenFile(self.folder, account_key("ana", ["tcp://a:1"])).save("secret")
+        state.history_file()
         self.assertEqual(stat.S_IMODE(self.folder.stat().st_mode), 0o700)
         files = list(self.folder.iterdir())
         self.assertEqual([stat.S_IMODE(file.stat().st_mode) for file in files], [0o600] * 4)
 
-    def test_unreadable(self):
-        """Put aside, not overwritten, and no reason not to begin; what can be read counts."""
+    def test_corrupt_outbox_is_renamed_and_its_valid_entries_are_adopted(self):
         for text in (
             "{",
             '{"id": "ab:1"}',
@@ -68,39 +68,39 @@ class Files(SynchronousTestCase):
             '{"id": "a:1", "user": "ana", "channel": "x", "message": "y", "landmark": [99, "x", 1, "a:1"]}',
             "[" * 100_000,
         ):
-            self.state().keep("ab", LINES)
+            self.state().keep("ab", ENTRIES)
             (path,) = self.outboxes()
             damaged = path.read_text() + text + "\n"
             path.write_text(damaged)
             aside = path.with_suffix(".unreadable")
-            self.assertEqual(self.state().take_over("cd"), (LINES, [aside]))
+            self.assertEqual(self.state().take_over("cd"), (ENTRIES, [aside]))
             self.assertEqual(aside.read_text(), damaged)
             self.state().keep("cd", [])
 
-    def test_as_much_as_there_may_be(self):
-        """The longest line, of what takes most bytes, comes back."""
+    def test_message_of_the_maximum_size_survives_a_round_trip(self):
         for character in ("\N{GRINNING FACE}", '"', "\xe9"):
             text = character * (MESSAGE_BYTES_MAX // len(character.encode()))
-            line = Line("ab:1", Publish("ana", "geral", text))
-            self.state().keep("ab", [line])
-            self.assertEqual(self.state().take_over("cd")[0], [line])
+            entry = OutboxEntry("ab:1", Publish("ana", "geral", text))
+            self.state().keep("ab", [entry])
+            self.assertEqual(self.state().take_over("cd")[0], [entry])
             self.state().keep("cd", [])
 
-    def test_cannot_be_written(self):
-        """What was written before stays."""
-        self.state().keep("ab", LINES[:1])
+    def test_failed_write_keeps_the_previous_outbox(self):
+        self.state().keep("ab", ENTRIES[:1])
         self.patch(os, "fsync", lambda _: (_ for _ in ()).throw(OSError(28, "full")))
-        self.assertRaises(OSError, self.state().keep, "ab", LINES)
+        self.assertRaises(OSError, self.state().keep, "ab", ENTRIES)
         self.assertRaises(OSError, self.state().take_over, "cd")
         self.assertIn("mundo", self.outboxes()[0].read_text())
 
-    def test_seen(self):
-        self.assertEqual(self.state().seen(), Seen())
-        seen = Seen({None: (3, "a:1"), "geral": (4, "a:2"), "avisos": (0, "")}, ["avisos", "geral"], {"eva"})
-        self.state().remember(seen)
-        self.assertEqual(self.state().seen(), seen)
+    def test_read_state_survives_a_round_trip_and_is_renamed_if_corrupt(self):
+        self.assertEqual(self.state().seen(), ReadState())
+        saved = ReadState(
+            {None: (3, "a:1"), "geral": (4, "a:2"), "avisos": (0, "")}, ["avisos", "geral"], {"eva"}
+        )
+        self.state().remember(saved)
+        self.assertEqual(self.state().seen(), saved)
         (path,) = self.folder.glob("seen-*.json")
         for text in ("", "[]", "[" * 100_000, '{"inbox": "xyz", "channels": {}, "following": []}'):
             path.write_text(text)
-            self.assertEqual(self.state().seen(), Seen())
+            self.assertEqual(self.state().seen(), ReadState())
             self.assertEqual(path.with_suffix(".unreadable").read_text(), text)

@@ -1,4 +1,4 @@
-"""How posts and sentences look, on a terminal and to a script."""
+"""Tests of how posts and notices are formatted for a terminal and for a script."""
 
 from datetime import UTC
 
@@ -10,9 +10,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.chat.renderer import (
     CHARACTERS_MAX,
     LINES_MAX,
-    SUMMARY_CELLS,
-    Voice,
-    shortened,
+    SUMMARY_WIDTH_MAX,
+    Renderer,
+    one_line,
 )
 from bulletin.cli.output import Show
 from bulletin.core.board.outcome import File, StreamKind
@@ -31,43 +31,42 @@ def post(message="oi", *, user="bia", stream="geral", kind=StreamKind.CHANNEL, r
     return Published(kind, stream, 3, "b:1", user, message, 1.0, None, 103, received, 0.5)
 
 
-class Shown(SynchronousTestCase):
+class RendererTests(SynchronousTestCase):
     def setUp(self):
         self.output = Screen()
         self.screen = Seen()
-        self.voice = self.make(self.screen)
+        self.renderer = self.make_renderer(self.screen)
 
-    def make(self, screen):
+    def make_renderer(self, screen):
         show = Show(self.output.console, Language("en"), zone=UTC)
-        return Voice(show, "ana", lambda: Instant(0.0, NOW), screen)
+        return Renderer(show, "ana", lambda: Instant(0.0, NOW), screen)
 
-    def lines(self, shown, **options):
+    def lines(self, published, **options):
         del self.screen.lines[:]
-        self.voice.post(shown, **options)
+        self.renderer.post(published, **options)
         return self.screen.lines
 
-    def test_all_of_it(self):
-        """Channel, number, time, author, text.  At a terminal without the date today, and without the Lamport clock."""
+    def test_terminal_omits_todays_date_and_the_lamport_clock_but_a_script_gets_both(self):
         self.assertEqual(self.lines(post("um\ndois")), ["geral #3 22:13:20 bia: um", "    | dois"])
         self.assertEqual(self.lines(post(received=NOW - 86_400)), ["geral #3 2023-11-13 22:13:20 bia: oi"])
         self.assertIn("1e+300", self.lines(post(received=1e300))[0])
-        self.make(None).post(post())
+        self.make_renderer(None).post(post())
         self.assertEqual(self.output.lines, ["geral #3 2023-11-14 22:13:20 L103 bia: oi"])
 
-    def test_replies_files_and_reactions(self):
+    def test_post_shows_its_reply_target_attachments_and_reactions(self):
         file = File("f" * 32, "foto.jpg", "image/jpeg", 2_000_000)
-        shown = attrs.evolve(post("foto.jpg"), reply=2, files=(file,), reactions=(("👍", ("ana", "bia")),))
+        published = attrs.evolve(
+            post("foto.jpg"), reply=2, files=(file,), reactions=(("👍", ("ana", "bia")),)
+        )
         lines = ["geral #3 22:13:20 bia ↩ #2: foto.jpg (2 MB)", "    👍 ana, bia"]
-        self.assertEqual(self.lines(shown), lines)
+        self.assertEqual(self.lines(published), lines)
 
-    def test_private(self):
-        """With whom, in either direction."""
+    def test_private_message_shows_the_partner_in_both_directions(self):
         to_me, from_me = post(stream="ana", kind=StreamKind.INBOX), post(user="ana", stream="bia", kind=2)
         self.assertEqual(self.lines(to_me), ["@bia #3 22:13:20 bia: oi"])
         self.assertEqual(self.lines(from_me), ["@bia #3 22:13:20 ana: oi"])
 
-    def test_wrapped(self):
-        """Between words; what goes on is indented, and indented code stays so.  A long word, such as an address, stays whole."""
+    def test_text_wraps_between_words_and_keeps_indentation_and_long_words(self):
         self.screen.width = 30
         self.assertEqual(
             self.lines(post("um dois três quatro\n  cinco seis sete oito nove")),
@@ -80,61 +79,58 @@ class Shown(SynchronousTestCase):
         )
         self.screen.width = 10
         del self.screen.lines[:]
-        self.voice.line("um dois tcp://127.0.0.1:5555 três\n\nfim")
+        self.renderer.line("um dois tcp://127.0.0.1:5555 três\n\nfim")
         self.assertEqual(self.screen.lines, ["um dois", "tcp://127.0.0.1:5555", "três", "", "fim"])
 
     @settings(deadline=None, max_examples=200, derandomize=True)
     @given(st.text(st.sampled_from("ab é日\u0301"), max_size=80), st.integers(1, 60))
-    def test_nothing_is_lost(self, text, width):
-        """All words are there, in order."""
+    def test_wrapping_keeps_all_words_in_order(self, text, width):
         self.screen.width = width
         first, *others = self.lines(post(text))
         words = " ".join([first.split(": ", 1)[1], *others]).split()
         self.assertEqual(words, text.split())
 
-    def test_calls(self):
-        """Private messages, and the name behind an ``@``, as in the page."""
+    def test_private_messages_and_mentions_ring_the_bell(self):
+        """The rules for mentions are the same as on the web page."""
 
-        def calls(shown):
+        def rings_bell(published):
             before = self.screen.bells
-            self.voice.post(shown, new=True)
+            self.renderer.post(published, new=True)
             return self.screen.bells > before
 
-        self.assertTrue(calls(post("@ana maria")))  # who is no user that is known
-        self.voice.known.users.listing(PEOPLE)
-        for text, called in CALLED.items():
-            for self.voice.user in PEOPLE:
-                self.assertEqual(calls(post(text, user="zoe")), self.voice.user in called, text)
-        self.assertTrue(calls(post(kind=StreamKind.INBOX)))
-        self.assertFalse(calls(post("@ana", user=self.voice.user)))
+        self.assertTrue(rings_bell(post("@ana maria")))  # no user "ana maria" is known yet
+        self.renderer.known_names.users.listing(PEOPLE)
+        for text, mentioned in CALLED.items():
+            for self.renderer.user in PEOPLE:
+                self.assertEqual(rings_bell(post(text, user="zoe")), self.renderer.user in mentioned, text)
+        self.assertTrue(rings_bell(post(kind=StreamKind.INBOX)))
+        self.assertFalse(rings_bell(post("@ana", user=self.renderer.user)))
 
-    def test_long_texts(self):
-        """Cut where it's said how to see the rest; else whole."""
+    def test_long_text_is_truncated_with_a_hint_unless_shown_in_full(self):
         for text in ("x" * (CHARACTERS_MAX + 1), "\n".join("x" * (LINES_MAX + 1))):
             lines = self.lines(post(text))
             self.assertIn("/history geral", lines[-1])
             self.assertLess(sum(map(len, lines)), CHARACTERS_MAX + 150)
-            self.assertEqual("".join(self.lines(post(text), whole=True)).count("x"), text.count("x"))
+            self.assertEqual("".join(self.lines(post(text), full=True)).count("x"), text.count("x"))
 
     @settings(deadline=None, max_examples=200, derandomize=True)
     @given(
         *[st.text(st.characters(codec="utf-8") | st.sampled_from("\x1b\r\n\x9b\u202e\u200b"), max_size=30)]
         * 3
     )
-    def test_hostile(self, user, stream, text):
-        """Nobody's name or text commands a terminal, or looks like the next post."""
+    def test_untrusted_text_cannot_control_the_terminal_or_forge_a_post(self, user, stream, text):
         first, *rest = self.lines(post(text, user=user or "x", stream=stream or "x"))
         for line in (first, *rest):
             self.assertEqual(line, harmless(line))
         for line in rest:
             self.assertTrue(line.startswith("    | "))
 
-    def test_summaries(self):
-        self.assertEqual(shortened("um\ndois"), "um dois")
+    def test_summary_is_one_line_of_limited_width(self):
+        self.assertEqual(one_line("um\ndois"), "um dois")
         for character in "x日":
-            self.assertLessEqual(wcwidth.wcswidth(shortened(character * 999)), SUMMARY_CELLS)
+            self.assertLessEqual(wcwidth.wcswidth(one_line(character * 999)), SUMMARY_WIDTH_MAX)
 
-    def test_columns(self):
+    def test_names_are_aligned_in_columns_by_display_width(self):
         for width, names, lines in (
             (9, ["a", "bb", "c", "d"], ["a   bb", "c   d"]),
             (9, [], []),
@@ -143,5 +139,5 @@ class Shown(SynchronousTestCase):
         ):
             self.screen.width = width
             del self.screen.lines[:]
-            self.voice.columns(names)
+            self.renderer.print_columns(names)
             self.assertEqual(self.screen.lines, lines)

@@ -1,11 +1,11 @@
-"""What a session does with lines, posts and bad luck, against a board in memory."""
+"""Tests of how a chat session handles input, posts and outages, against an in-memory board."""
 
 import attrs
 
-from bulletin.cli.chat.line_parser import COMMANDS, word_of
-from bulletin.cli.chat.reading import MISSED_MAX
+from bulletin.cli.chat.line_parser import COMMANDS, slash_name
+from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.cli.output import CONTINUED
-from bulletin.client import api as client_board
+from bulletin.client import api
 from bulletin.core.board.outcome import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
@@ -18,13 +18,12 @@ ANA = Stream(StreamKind.INBOX, "ana")
 
 
 def refusing(apply, kind, refusal):
-    """A board's `apply` that refuses one kind of request."""
+    """Wrap a fake board's ``apply`` so that it refuses one kind of request."""
     return lambda request, id_: refusal if isinstance(request, kind) else apply(request, id_)
 
 
-class Beginning(SessionTestCase):
-    def test_first(self):
-        """The user is registered, and told what to do."""
+class StartupTests(SessionTestCase):
+    def test_first_session_registers_the_user_and_shows_hints(self):
         session = self.begin()
         self.assertEqual(self.board.users, ["ana"])
         self.assertIn("ana", self.lines[0])
@@ -35,105 +34,98 @@ class Beginning(SessionTestCase):
         self.begin(language="pt")
         self.assertIn("/entrar", self.lines[-1])
 
-    def test_no_board_yet(self):
-        """At a terminal nothing waits: it's said once, lines can be written, and all of it is sent when the board is there."""
+    def test_session_started_offline_accepts_input_and_sends_it_on_connecting(self):
         self.board.write("geral", "um")
         self.begin(connected=False)
-        self.link(False)
+        self.set_connected(False)
         self.type("/msg bob oi", seconds=12)
-        (said,) = self.lines
-        self.assertIn(BROKER, said)
-        self.assertEqual(self.waiting(), ["@bob: oi"])
-        self.link(True)
+        (notice,) = self.lines
+        self.assertIn(BROKER, notice)
+        self.assertEqual(self.pending(), ["@bob: oi"])
+        self.set_connected(True)
         self.pass_time(3)
         self.assertIn("ana", self.lines[1])
         self.assertEqual(self.board.users, ["ana"])
-        self.assertEqual(self.waiting(), [])
+        self.assertEqual(self.pending(), [])
 
-    def test_goes_on(self):
-        """The channels of the last session are followed again, from where it stopped; the inbox, too."""
+    def test_session_resumes_channels_and_inbox_where_the_last_one_stopped(self):
         self.board.write("geral", "um")
         self.board.write("avisos", "dois")
         self.begin()
         self.type("/join avisos", "/join geral")
         self.assertEqual(self.texts(), ["dois", "um"])
-        self.leave()
+        self.stop_session()
         self.board.write("geral", "três", "quatro")
         self.board.post(ANA, "bob", "psst", "b:p")
         session = self.begin()
         self.assertEqual(session.prompt, "ana@geral> ")
         self.assertEqual(sorted(self.texts()), ["psst", "quatro", "três"])
 
-    def test_goes_on_after_a_session_without_a_board(self):
-        """What the session before the last one followed is not forgotten because the last one never reached the board."""
+    def test_session_that_never_connects_keeps_the_saved_channels(self):
         self.board.write("geral", "um")
         self.board.write("avisos", "dois")
         self.begin()
         self.type("/join avisos", "/join geral")
         self.begin(connected=False)
-        self.link(False)
+        self.set_connected(False)
         self.pass_time(6)
         self.board.write("avisos", "três")
         session = self.begin()
         self.assertEqual(session.prompt, "ana@geral> ")
-        self.assertEqual(session.reading.channels, ["avisos", "geral"])
+        self.assertEqual(session.subscriptions.channels, ["avisos", "geral"])
         self.assertEqual(self.texts(), ["três"])
 
-    def test_a_channel_that_is_no_more(self):
-        """A channel of the last session that the board does not know is followed no longer."""
+    def test_saved_channel_that_no_longer_exists_is_reported_and_dropped(self):
         self.board.write("geral", "um")
         self.begin()
         self.type("/join geral")
-        self.leave()
+        self.stop_session()
         self.board.channels.remove("geral")
         session = self.begin()
         self.assertEqual(len(self.errors), 1)
         self.assertIn("geral", self.errors[0])
-        self.assertEqual((session.prompt, session.reading.earlier), ("ana> ", []))
+        self.assertEqual((session.prompt, session.subscriptions.to_resume), ("ana> ", []))
 
-    def test_after_a_long_time(self):
-        """Not everything that came is shown, and that is said."""
+    def test_large_backlog_shows_only_the_last_posts_and_a_notice(self):
         self.board.write("geral", "zero")
         self.begin()
         self.type("/join geral")
-        self.leave()
+        self.stop_session()
         self.board.write("geral", *(f"m{number}" for number in range(150)))
         self.begin()
         self.assertEqual(self.texts(), [f"m{number}" for number in range(140, 150)])
         self.assertTrue(any("150" in notice and "geral" in notice for notice in self.notices))
 
 
-class Talking(SessionTestCase):
+class ConversationTests(SessionTestCase):
     def setUp(self):
         super().setUp()
         self.board.write("geral", "um")
 
-    def test_posts(self):
-        """Each is shown once.  If the publication of one's own is lost, the acknowledgement says that it is there."""
+    def test_each_post_is_shown_once(self):
+        """If the publication of the user's own post is lost, the acknowledgement triggers a fetch."""
         self.begin()
         self.type("/join geral", "olá", seconds=1)
         self.sockets.publish(write_post(self.board.posts[GERAL][-1]))
         self.publish("geral", "dois", "três")
         self.publish("geral2", "nicht")
         self.assertEqual(self.texts(), ["um", "olá", "dois", "três"])
-        self.assertEqual(self.session.waiting(), [])
+        self.assertEqual(self.session.pending_rows(), [])
 
-    def test_texts(self):
-        """In both languages; the line break of a title from a presentation is a vertical tab."""
+    def test_text_is_posted_with_say_or_an_escaped_slash_and_must_be_valid_utf8(self):
+        """Presentation software uses a vertical tab as a line break, which must become a newline."""
         self.begin()
         self.type("/entrar geral", "/dizer oi", "/say /oi", "//oi", "Redes\vAula 1", "a\udcff", seconds=1)
         texts = [post.message for post in self.board.posts[GERAL]]
         self.assertEqual((texts, len(self.errors)), (["um", "oi", "/oi", "/oi", "Redes\nAula 1"], 1))
 
-    def test_no_channel(self):
-        """A line goes nowhere, and is given back."""
+    def test_text_typed_outside_a_channel_is_shown_as_unsent(self):
         self.begin()
         self.type("oi")
-        self.assertEqual((len(self.errors), self.given_back), (1, ["oi"]))
+        self.assertEqual((len(self.errors), self.unsent_texts), (1, ["oi"]))
         self.assertIn("/join", self.errors[0])
 
-    def test_several_channels(self):
-        """All are followed; the one entered last is written in; leaving goes back to the one before."""
+    def test_all_joined_channels_are_followed_and_leave_returns_to_the_previous_one(self):
         self.board.write("avisos", "dois")
         self.begin()
         self.type("/join geral", "/join avisos")
@@ -149,50 +141,45 @@ class Talking(SessionTestCase):
         self.type("/join geral")
         self.assertEqual(self.texts(), ["um", "dois", "três", "quatro"])
 
-    def test_a_channel_that_is_not_there(self):
-        """The near one is suggested; what was typed behind in good faith is not posted elsewhere."""
+    def test_failed_join_suggests_a_channel_and_does_not_post_the_queued_text(self):
         self.begin()
         self.type("/join geral")
         self.type("/join geal", "segredo", "/say outro", "/msg bob oi")
         self.assertIn("geral", self.errors[0])
-        self.assertEqual(self.given_back, ["segredo", "outro"])
+        self.assertEqual(self.unsent_texts, ["segredo", "outro"])
         self.type("aberto", "/join geal", "segredo", "/join geral", "tchau", seconds=1)
         self.assertEqual(self.texts(), ["um", "oi", "aberto", "tchau"])
 
-    def test_create(self):
-        """What is typed behind it is posted there; one that exists is entered.  The page shows a #, so people type it."""
+    def test_create_enters_the_new_or_existing_channel_and_ignores_a_leading_hash(self):
         self.begin()
         self.type("/create #novo", "oi", seconds=1)
         self.assertEqual((self.board.channels, self.texts()), (["geral", "novo"], ["oi"]))
         self.type("/create geral", "/leave #novo", seconds=1)
-        self.assertEqual((self.session.reading.channels, self.texts()), (["geral"], ["oi", "um"]))
+        self.assertEqual((self.session.subscriptions.channels, self.texts()), (["geral"], ["oi", "um"]))
         self.board.write("outro", "dois")
         self.type("/join #outro")
         self.assertEqual((self.texts()[-1], self.errors), ("dois", []))
 
-    def test_create_refused(self):
-        """What was typed for the new channel isn't posted anywhere else."""
+    def test_text_for_a_channel_that_cannot_be_created_is_not_posted_elsewhere(self):
         self.begin()
         self.type("/join geral")
         self.patch(
             self.board, "apply", refusing(self.board.apply, requests.CreateChannel, Refusal(Code.NAME_IN_USE))
         )
         self.type("/create bob", "segredo", seconds=1)
-        self.assertEqual((self.session.outbox.channel, self.given_back), (None, ["segredo"]))
+        self.assertEqual((self.session.outbox.channel, self.unsent_texts), (None, ["segredo"]))
         self.type("mais", "/create servers", "e mais", seconds=1)
-        self.assertEqual((self.texts(), self.given_back), (["um"], ["segredo", "mais", "e mais"]))
+        self.assertEqual((self.texts(), self.unsent_texts), (["um"], ["segredo", "mais", "e mais"]))
 
-    def test_create_one_that_differs_in_case(self):
-        """Only if the same command comes again: such names are seldom meant."""
+    def test_channel_that_differs_only_in_case_is_created_on_the_second_attempt(self):
         self.begin()
         self.type("/create Geral", "oi", seconds=1)
-        self.assertEqual((self.board.channels, self.given_back), (["geral"], ["oi"]))
+        self.assertEqual((self.board.channels, self.unsent_texts), (["geral"], ["oi"]))
         self.assertIn("geral", self.errors[0])
         self.type("/create Geral", "oi", seconds=1)
         self.assertEqual((self.board.channels, self.texts()), (["geral", "Geral"], ["oi"]))
 
-    def test_names_as_people_type_them(self):
-        """The existing spelling is taken, if only one is like what was typed."""
+    def test_typed_name_resolves_to_the_existing_spelling_if_that_is_unambiguous(self):
         self.board.write("José", "um")
         self.begin()
         self.board.users += ["Bia", "caio", "Caio"]
@@ -206,8 +193,7 @@ class Talking(SessionTestCase):
             ["Bia", "caio", "CAIO"],
         )
 
-    def test_a_new_name_that_differs_in_capitals(self):
-        """A private message does not go to the user who was there before."""
+    def test_newly_registered_exact_name_wins_over_a_cached_one_in_another_case(self):
         self.begin()
         self.board.users.append("maria")
         self.type("/users", "/msg Maria oi", seconds=1)
@@ -221,31 +207,28 @@ class Talking(SessionTestCase):
         self.assertIn(("Maria", "psst"), received)
         self.assertEqual(self.session.outbox.channel, "Geral")
 
-    def test_refused(self):
-        """Told with the text, so that it can be typed again, and with the near name."""
+    def test_refused_message_is_shown_as_unsent_with_a_suggested_recipient(self):
         self.begin()
         self.type("/join geral")
         self.board.users.append("bernardo")
         refusal = Refusal(Code.NO_SUCH_USER, "receptor")
         self.patch(self.board, "apply", refusing(self.board.apply, requests.Send, refusal))
         self.type("/msg bernrdo oi\nmundo")
-        self.assertEqual((len(self.errors), self.given_back), (1, ["oi", "mundo"]))
+        self.assertEqual((len(self.errors), self.unsent_texts), (1, ["oi", "mundo"]))
         for name in ("bernrdo", "bernardo"):
             self.assertIn(name, self.errors[0])
-        self.assertEqual(self.waiting(), [])
+        self.assertEqual(self.pending(), [])
 
-    def test_refused_here(self):
-        """What the board would refuse for its content costs no journey, and is not kept."""
+    def test_invalid_message_is_refused_locally_and_not_queued(self):
         self.begin()
         self.type("/join geral", "x" * 70_000, "/msg servers oi", "a\x07b")
         self.assertEqual(len(self.errors), 3)
-        self.assertLess(len(self.given_back[0]), 2000)
-        self.assertEqual(self.given_back[-2:], ["oi", "a\\x07b"])
+        self.assertLess(len(self.unsent_texts[0]), 2000)
+        self.assertEqual(self.unsent_texts[-2:], ["oi", "a\\x07b"])
         self.assertIn("U+0007", self.errors[-1])
-        self.assertEqual(self.waiting(), [])
+        self.assertEqual(self.pending(), [])
 
-    def test_history(self):
-        """On request posts are shown again."""
+    def test_history_shows_recent_posts_or_explains_an_unknown_channel(self):
         self.board.write("geral", "dois", "três")
         self.begin()
         self.type("/history geral 2", "/history")
@@ -256,8 +239,7 @@ class Talking(SessionTestCase):
         self.type("/history gerla")
         self.assertIn("geral", self.errors[-1])
 
-    def test_history_of_a_name_that_ends_in_a_number(self):
-        """It's the name's, unless the channel without it exists."""
+    def test_history_treats_a_trailing_number_as_part_of_the_name_unless_the_shorter_name_exists(self):
         self.board.write("Turma 2", "dois", "três")
         self.begin()
         self.type("/history turma 2")
@@ -266,8 +248,8 @@ class Talking(SessionTestCase):
         self.type("/history Turma 2")
         self.assertEqual(self.texts()[2:], ["b", "c"])
 
-    def test_lists(self):
-        """If there is nothing to show, that is said, for no answer at all looks like a fault."""
+    def test_list_commands_print_their_entries_or_a_notice_if_empty(self):
+        """No output at all would look like a failure."""
         self.board.posts.clear()
         self.board.channels.clear()
         self.begin()
@@ -282,8 +264,7 @@ class Talking(SessionTestCase):
         self.assertIn("ana   bia   caio", self.lines)
         self.assertIn("geral", self.lines)
 
-    def test_private_messages(self):
-        """Both sides; the name may be typed as it is shown."""
+    def test_inbox_shows_both_sides_of_a_conversation_and_accepts_an_at_sign(self):
         self.board.users += ["bob", "bia"]
         self.board.post(ANA, "bob", "psst", "b:1")
         self.board.post(ANA, "bia", "oi", "b:2")
@@ -292,16 +273,15 @@ class Talking(SessionTestCase):
         self.type("/caixa", "/inbox @bob", "/inbox bob 1", seconds=1)
         self.assertEqual(self.texts(), ["psst", "oi", "sim?", "psst", "oi", "psst", "sim?", "sim?"])
 
-    def test_status(self):
+    def test_status_shows_user_broker_channels_and_lamport_clock(self):
         self.begin()
         self.type("/join geral")
         self.type("/status")
-        told = " ".join(self.lines[self.lines.index("/status") :])
+        output = " ".join(self.lines[self.lines.index("/status") :])
         for fact in ("ana", BROKER, "geral", str(self.client.link.clock.value)):
-            self.assertIn(fact, told)
+            self.assertIn(fact, output)
 
-    def test_hostile_names(self):
-        """No name commands the terminal, wherever it is shown."""
+    def test_control_characters_in_names_are_escaped_everywhere(self):
         self.board.write("\x9b2Jx", "oi")
         self.board.users.append("\x1b[2Jbob")
         self.begin()
@@ -311,35 +291,35 @@ class Talking(SessionTestCase):
         for line in [*self.lines, *self.errors, self.session.prompt]:
             self.assertNotRegex(line, "[\x1b\x9b]")
 
-    def test_help(self):
-        """It fits a screen, in both languages, and names every command."""
+    def test_help_fits_one_screen_and_lists_every_command_in_both_languages(self):
         for language in ("en", "pt"):
             session = self.begin(language=language)
             self.screen.width = 80
             del self.lines[:]
             self.type("/help")
-            self.assertLessEqual(len(self.lines), 23)  # with the command itself
+            self.assertLessEqual(len(self.lines), 23)  # includes the echoed command
             self.assertLessEqual(max(map(len, self.lines)), 80)
             for command in COMMANDS:
-                self.assertTrue(any(word_of(command, session.show.language) in line for line in self.lines))
+                self.assertTrue(
+                    any(slash_name(command, session.show.language) in line for line in self.lines)
+                )
             self.type("/ajuda entrar", "/help nada")
             self.assertIn("  /entrar, /join, /canal", self.lines)
             self.assertEqual(len(self.errors), 1)
 
-    def test_completions(self):
-        """Names that are new are asked for where one is wanted."""
+    def test_completion_refreshes_names_only_in_a_name_argument(self):
         self.begin()
         self.board.write("genial", "x")
         self.assertEqual([each.text for each in self.session.completions("/join ge")], ["geral"])
-        self.successResultOf(self.session.look_up("oi ge"))
-        looking = self.session.look_up("/join ge")
-        self.assertNoResult(looking)
+        self.successResultOf(self.session.refresh_completions("oi ge"))
+        refresh = self.session.refresh_completions("/join ge")
+        self.assertNoResult(refresh)
         self.sockets.turn()
-        self.successResultOf(looking)
+        self.successResultOf(refresh)
         self.assertEqual([each.text for each in self.session.completions("/join ge")], ["genial", "geral"])
 
 
-class BadLuck(SessionTestCase):
+class FailureTests(SessionTestCase):
     def setUp(self):
         super().setUp()
         self.board.write("geral", "um")
@@ -347,44 +327,43 @@ class BadLuck(SessionTestCase):
     def posts(self):
         return [post.message for post in self.board.posts[GERAL]]
 
-    def test_lost_and_back(self):
-        """Said once each; lines wait in their order under their ids, and are posted once."""
+    def test_outage_is_reported_once_and_queued_posts_are_sent_once_in_order(self):
         self.begin()
         self.type("/join geral")
         before = len(self.notices)
-        self.link(False)
+        self.set_connected(False)
         self.pass_time(1)
-        self.link(True)
+        self.set_connected(True)
         self.pass_time(20)
-        self.assertEqual(len(self.notices), before)  # it was back at once
-        self.link(False)
+        self.assertEqual(len(self.notices), before)  # a brief outage is not reported
+        self.set_connected(False)
         self.type("a", "b", seconds=20)
-        self.assertEqual(self.waiting(), ["geral: a", "geral: b"])
+        self.assertEqual(self.pending(), ["geral: a", "geral: b"])
         self.assertEqual(len(self.notices), before + 1)
-        self.link(True)
+        self.set_connected(True)
         self.pass_time(5)
         self.assertEqual(len(self.notices), before + 2)
         self.assertEqual(self.posts(), ["um", "a", "b"])
         self.assertEqual(self.texts(), ["um", "a", "b"])
         self.assertEqual(self.errors, [])
-        self.assertEqual(self.waiting(), [])
+        self.assertEqual(self.pending(), [])
 
-    def test_a_board_that_restarts(self):
-        """Its parts come back one after the other, and requests fail for several reasons: that is one event."""
+    def test_board_restart_is_reported_as_one_outage(self):
+        """The roles come back one at a time, so requests fail for several different reasons."""
         self.begin()
         self.type("/join geral")
         before = len(self.notices)
-        self.link(False)
+        self.set_connected(False)
         self.type("a", seconds=3)
-        self.link(True)
+        self.set_connected(True)
         self.sockets.silent = {BROKER}
         self.pass_time(6)
         self.sockets.silent = set()
         self.board.refusal = Refusal(Code.NO_SERVERS)
         self.pass_time(7)
-        self.link(False)
+        self.set_connected(False)
         self.pass_time(1)
-        self.link(True)
+        self.set_connected(True)
         self.pass_time(1)
         self.assertEqual(len(self.notices), before + 1)
         self.board.refusal = None
@@ -392,33 +371,31 @@ class BadLuck(SessionTestCase):
         self.assertEqual(len(self.notices), before + 2)
         self.assertEqual((self.posts(), self.texts()), (["um", "a"], ["um", "a"]))
 
-    def test_create_without_a_connection(self):
-        """It waits like a post, and the posts behind it; all of it is done once, also by the next session."""
+    def test_channel_created_offline_is_created_once_even_after_a_crash(self):
         self.begin()
-        self.link(False)
+        self.set_connected(False)
         self.type("/create novo", "oi", "/join novo", "/msg bob psst", "olá", seconds=8)
-        self.assertEqual(self.waiting()[:2], ["/create novo", "novo: oi"])
+        self.assertEqual(self.pending()[:2], ["/create novo", "novo: oi"])
         self.assertEqual((self.session.outbox.channel, self.errors), ("novo", []))
-        self.link(True)
+        self.set_connected(True)
         self.pass_time(8)
         self.assertEqual(
             (self.board.channels, sorted(self.texts())), (["geral", "novo"], ["oi", "olá", "psst"])
         )
-        self.link(False)
+        self.set_connected(False)
         self.type("/create outro", "tchau", seconds=1)
         self.crash()
         session = self.begin()
         self.pass_time(3)
         self.assertEqual(self.board.channels, ["geral", "novo", "outro"])
-        self.assertEqual((self.texts(), self.waiting()), (["tchau"], []))
-        self.assertIn("outro", session.reading.channels)
+        self.assertEqual((self.texts(), self.pending()), (["tchau"], []))
+        self.assertIn("outro", session.subscriptions.channels)
         creations = {
             seen.heading.id for seen in self.board.seen if isinstance(seen.request, requests.CreateChannel)
         }
         self.assertEqual(len(creations), 2)
 
-    def test_a_proxy_lost(self):
-        """Posts come from the history meanwhile."""
+    def test_posts_are_fetched_from_history_while_the_proxy_is_down(self):
         self.begin()
         self.type("/join geral")
         before = len(self.notices)
@@ -432,8 +409,7 @@ class BadLuck(SessionTestCase):
         self.assertEqual(self.texts(), ["um", "dois", "três"])
         self.assertEqual(len(self.notices), before + 2)
 
-    def test_reading_a_post_is_receiving_it(self):
-        """The Lamport clock follows."""
+    def test_receiving_a_post_advances_the_lamport_clock(self):
         self.begin()
         self.type("/join geral")
         stream = Stream(StreamKind.CHANNEL, "geral")
@@ -443,8 +419,7 @@ class BadLuck(SessionTestCase):
         self.type("/status")
         self.assertIn("5000", " ".join(line for line in self.lines if "Lamport" in line))
 
-    def test_an_answer_that_was_lost(self):
-        """The line is sent again with the same id: it is posted and shown once."""
+    def test_post_whose_reply_is_lost_is_retried_with_the_same_id(self):
         self.begin()
         self.type("/join geral")
         (dealer,) = self.sockets.dealers
@@ -457,16 +432,14 @@ class BadLuck(SessionTestCase):
         ids = {seen.heading.id for seen in self.board.seen if isinstance(seen.request, requests.Publish)}
         self.assertEqual(len(ids), 1)
 
-    def test_no_majority_at_the_start(self):
-        """A broker that takes connections is there: it's the servers that are missing."""
+    def test_connected_broker_without_replies_is_reported_as_missing_servers(self):
         self.sockets.turn = lambda: None
         self.begin()
         self.pass_time(4)
-        (said,) = self.lines
-        self.assertIn("servers", said)
+        (notice,) = self.lines
+        self.assertIn("servers", notice)
 
-    def test_no_majority(self):
-        """The board's reason is told once, and that it is over."""
+    def test_lost_quorum_and_its_recovery_are_each_reported_once(self):
         self.begin()
         self.type("/join geral")
         before = len(self.notices)
@@ -479,21 +452,19 @@ class BadLuck(SessionTestCase):
         self.assertEqual(len(self.notices), before + 2)
         self.assertEqual(self.texts(), ["um", "a"])
 
-    def test_full_disks(self):
-        """Reading works, writing doesn't: that is said once."""
+    def test_full_disk_is_reported_once_and_the_post_stays_queued(self):
         self.begin()
         self.type("/join geral")
         before = len(self.notices)
         apply = self.board.apply
         self.board.apply = refusing(apply, requests.Publish, Refusal(Code.DISK_FULL))
         self.type("a", seconds=20)
-        self.assertEqual((len(self.notices), self.waiting()), (before + 1, ["geral: a"]))
+        self.assertEqual((len(self.notices), self.pending()), (before + 1, ["geral: a"]))
 
-    def test_a_damaged_outbox(self):
-        """What can be read is sent; that there was more is said."""
+    def test_corrupt_outbox_is_reported_and_its_valid_entries_are_sent(self):
         self.begin()
         self.type("/join geral")
-        self.link(False)
+        self.set_connected(False)
         self.type("a", "b", seconds=2)
         self.crash()
         path = max(self.folder.glob("bulletin/outbox-*.json"))
@@ -504,12 +475,11 @@ class BadLuck(SessionTestCase):
         self.assertEqual(len(self.errors), 1)
         self.assertIn(str(path.with_suffix(".unreadable")), self.errors[0])
 
-    def test_a_crash(self):
-        """The next session sends what was not settled, with its ids, and shows it once."""
+    def test_unsent_posts_survive_a_crash_and_keep_their_ids(self):
         self.begin()
         self.type("/join geral")
         self.pass_time(6)
-        self.link(False)
+        self.set_connected(False)
         self.type("a", "b", "/msg bob c", seconds=2)
         self.crash()
         session = self.begin()
@@ -517,91 +487,85 @@ class BadLuck(SessionTestCase):
         self.pass_time(2)
         self.assertEqual(self.posts(), ["um", "a", "b"])
         self.assertEqual(sorted(self.texts()), ["a", "b", "c"])
-        self.assertEqual(session.waiting(), [])
+        self.assertEqual(session.pending_rows(), [])
         ids = [post.id.partition(":")[0] for post in self.board.posts[GERAL][1:]]
         self.assertEqual(ids, ["00" * 7 + "01"] * 2)
-        self.leave()
+        self.stop_session()
         self.begin()
         self.assertEqual(len(self.notices), 1)
 
-    def test_a_list_without_end(self):
-        """A broker that always has one more name is asked for as many as a board may have."""
-        self.patch(client_board, "CHANNELS_MAX", 5)
-        self.patch(client_board, "USERS_MAX", 3)
+    def test_endless_name_list_is_cut_off_at_the_board_limits(self):
+        self.patch(api, "CHANNELS_MAX", 5)
+        self.patch(api, "USERS_MAX", 3)
         self.begin()
-        asked = []
+        cursors = []
 
         def names(_, after, *most):
-            asked.append(after)
-            return (f"n{len(asked)}",), True
+            cursors.append(after)
+            return (f"n{len(cursors)}",), True
 
         self.patch(self.board, "names", names)
         self.type("/channels", seconds=1)
-        self.assertEqual(len(asked), 5 + 3 + 5)  # and once more for the numbers of new posts
+        self.assertEqual(len(cursors), 5 + 3 + 5)  # channels are listed again for the unread counts
         self.assertIn("n5", self.lines[-1])
 
-    def test_discard(self):
+    def test_discard_drops_the_unsent_messages(self):
         self.begin()
         self.type("/join geral", "/discard")
-        self.link(False)
+        self.set_connected(False)
         self.type("a", "b", "/discard")
-        self.assertEqual(self.waiting(), [])
+        self.assertEqual(self.pending(), [])
         self.assertTrue(any(line.endswith("geral: b") for line in self.lines))
-        self.link(True)
+        self.set_connected(True)
         self.type("c", seconds=8)
         self.assertNotIn("b", self.posts())
         self.assertEqual(self.posts()[-1], "c")
 
-    def test_the_last_line(self):
-        """At the end it has a moment to be sent, but not where there is no connection."""
+    def test_exit_waits_for_the_last_post_only_while_connected(self):
         self.begin()
         self.type("/join geral")
-        self.session.typed("tchau")
+        self.session.submit("tchau")
         self.screen.stop()
         self.assertIsNone(self.status)
         self.pass_time(1)
         self.assertEqual((self.status, self.posts()), (0, ["um", "tchau"]))
         self.begin()
-        self.link(False)
-        self.session.typed("mais")
+        self.set_connected(False)
+        self.session.submit("mais")
         self.screen.stop()
         self.assertEqual(self.status, 0)
         self.assertIn("1", self.output.complaints[0])
 
-    def test_lines_that_still_wait_for_a_command(self):
-        """They are carried out before the end, or given back."""
+    def test_queued_input_is_executed_before_exit_or_shown_as_unsent(self):
         self.begin()
-        self.session.typed("/join geral")
-        self.session.typed("tchau")
+        self.session.submit("/join geral")
+        self.session.submit("tchau")
         self.screen.stop()
         self.pass_time(3)
         self.assertEqual((self.status, self.posts()), (0, ["um", "tchau"]))
         self.begin("bia")
-        self.link(False)
+        self.set_connected(False)
         self.type("/join nada", "mais")
         self.screen.stop()
-        self.assertEqual((self.status, self.given_back), (0, ["mais"]))
+        self.assertEqual((self.status, self.unsent_texts), (0, ["mais"]))
 
-    def test_a_command_without_an_answer(self):
-        """Said after a while; writing goes on."""
+    def test_command_that_times_out_is_reported_and_the_session_continues(self):
         self.begin()
         self.type("/join geral")
-        self.link(False)
+        self.set_connected(False)
         self.type("/users", seconds=6)
         self.assertEqual(len(self.errors), 1)
-        self.link(True)
+        self.set_connected(True)
         self.type("a", seconds=3)
         self.assertEqual(self.texts(), ["um", "a"])
 
-    def test_lines_behind_a_slow_command(self):
-        """They wait for it, and are given back if it entered no channel."""
+    def test_text_queued_behind_a_join_that_times_out_is_shown_as_unsent(self):
         self.begin()
-        self.link(False)
+        self.set_connected(False)
         self.type("/join nada", "a", "b", seconds=6)
-        self.assertEqual(self.given_back, ["a", "b"])
+        self.assertEqual(self.unsent_texts, ["a", "b"])
 
-    def test_set_up_anew(self):
-        """Another board under the same name is said to be one."""
+    def test_board_reset_during_a_session_is_reported(self):
         self.board.write("geral", "dois")
         self.begin()
         self.type("/join geral")
@@ -612,18 +576,17 @@ class BadLuck(SessionTestCase):
         self.assertEqual(len(self.notices), before + 1)
         self.assertEqual(self.texts(), ["um", "dois", "novo"])
 
-    def test_set_up_anew_between_two_sessions(self):
-        """Also where the other board has more posts by now, in a channel and in the inbox."""
+    def test_board_reset_between_sessions_is_detected_even_if_the_new_board_has_more_posts(self):
         for number in range(2):
             self.board.post(ANA, "bob", f"old {number}", f"o:{number}")
         self.board.write("geral", "dois")
         self.begin()
         self.type("/join geral")
-        self.leave()
+        self.stop_session()
         self.board.posts.clear()
         for number in range(2, 5):
             self.board.post(ANA, "bob", f"new {number}", f"n:{number}")
-        for number in range(MISSED_MAX + 3):
+        for number in range(BACKLOG_POSTS_MAX + 3):
             self.board.post(GERAL, "bob", f"novo {number}", f"c:{number}")
         self.begin()
         self.assertEqual(len(self.notices), 2)
@@ -631,15 +594,14 @@ class BadLuck(SessionTestCase):
             self.texts(),
             [
                 *(f"new {number}" for number in range(2, 5)),
-                *(f"novo {number}" for number in range(MISSED_MAX + 3)),
+                *(f"novo {number}" for number in range(BACKLOG_POSTS_MAX + 3)),
             ],
         )
 
-    def test_all_posts_are_gone(self):
-        """A channel that keeps no post for so long is not another board's: what waited is sent."""
+    def test_posts_removed_by_retention_are_not_mistaken_for_a_board_reset(self):
         self.begin()
         self.type("/join geral")
-        self.link(False)
+        self.set_connected(False)
         self.type("a", seconds=2)
         self.board.gone[GERAL] = len(self.posts())
         self.begin()
@@ -648,34 +610,32 @@ class BadLuck(SessionTestCase):
         self.board.gone[GERAL] = len(self.posts())
         self.pass_time(30)
         self.sockets.publish(*self.board.write("geral", "b"))
-        self.assertEqual((self.texts(), self.given_back, self.waiting()), (["a", "b"], [], []))
+        self.assertEqual((self.texts(), self.unsent_texts, self.pending()), (["a", "b"], [], []))
         self.assertEqual(len(self.notices), before)
 
-    def test_written_for_another_board(self):
-        """What waited for the one that was there before is given back, not posted; what is written from then on is this one's."""
+    def test_messages_queued_for_a_replaced_board_are_not_sent_to_the_new_one(self):
         self.board.post(ANA, "bob", "psst", "o:1")
-        for begin in (self.begin, self.script):
+        for begin in (self.begin, self.run_script):
             self.begin()
             self.type("/join geral")
-            self.link(False)
+            self.set_connected(False)
             self.type("a", "/msg bob b", seconds=2)
-            self.leave()
+            self.stop_session()
             self.board.posts.clear()
             self.board.post(GERAL, "bob", "novo", f"n:{begin.__name__}")
             begin()
             self.pass_time(2)
-            shown = {line.removeprefix(CONTINUED) for line in (*self.given_back, *self.output.complaints)}
+            shown = {line.removeprefix(CONTINUED) for line in (*self.unsent_texts, *self.output.complaints)}
             self.assertLessEqual({"a", "b"}, shown)
             self.assertEqual(self.posts(), ["novo"])
         self.begin()
-        self.link(False)
+        self.set_connected(False)
         self.type("c", seconds=2)
         self.begin()
         self.pass_time(2)
         self.assertEqual((self.posts(), self.errors), (["novo", "c"], []))
 
-    def test_nothing_can_be_written(self):
-        """It is said once, and the line is sent all the same."""
+    def test_unwritable_state_directory_is_reported_once_and_posts_are_still_sent(self):
         (self.folder / "bulletin").write_text("not a directory")
         self.begin()
         before = len(self.notices)
@@ -683,25 +643,24 @@ class BadLuck(SessionTestCase):
         self.assertEqual(len(self.notices), before + 2)
         self.assertEqual(self.texts(), ["um", "a", "b"])
 
-    def test_forgotten_by_the_board(self):
-        """What can never be known is said, with the text."""
+    def test_post_with_an_expired_id_is_reported_with_its_text(self):
+        """The outcome of such a post can never be determined."""
         self.begin()
         self.type("/join geral")
         self.board.refusal = Refusal(Code.ID_EXPIRED)
         self.type("a")
-        self.assertEqual((len(self.errors), self.given_back), (1, ["a"]))
-        self.assertEqual(self.waiting(), [])
+        self.assertEqual((len(self.errors), self.unsent_texts), (1, ["a"]))
+        self.assertEqual(self.pending(), [])
 
-    def test_written_for_a_board_with_another_channel(self):
-        """A channel that was read and is not there tells as much as another post."""
+    def test_missing_landmark_channel_counts_as_a_replaced_board(self):
         self.begin()
         self.type("/join geral")
-        self.link(False)
+        self.set_connected(False)
         self.type("/msg bob a", seconds=2)
-        self.leave()
+        self.stop_session()
         self.board.posts.clear()
         self.board.channels.clear()
         self.begin()
         self.pass_time(2)
-        self.assertEqual(self.given_back, ["a"])
+        self.assertEqual(self.unsent_texts, ["a"])
         self.assertEqual(self.board.posts, {})

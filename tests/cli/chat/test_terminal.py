@@ -1,4 +1,4 @@
-"""Keys and what is drawn, with prompt_toolkit's own pipe in place of a terminal; a real one is test_terminal's matter."""
+"""Tests of key handling and drawing, with prompt_toolkit's pipe input in place of a real terminal."""
 
 import asyncio
 import signal
@@ -11,12 +11,12 @@ from prompt_toolkit.output import DummyOutput
 from twisted.internet.defer import Deferred, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.chat import terminal as screen
+from bulletin.cli.chat import terminal
 from bulletin.cli.chat.line_parser import Completion
-from bulletin.cli.chat.terminal import KeptHistory, Screen
+from bulletin.cli.chat.terminal import BestEffortHistory, Terminal
 from bulletin.language import Language
 
-PATIENCE = 30.0
+TIMEOUT_SECONDS = 30.0
 
 ENTER, TAB, CTRL_C, CTRL_D, UP = "\r", "\t", "\x03", "\x04", "\x1b[A"
 
@@ -26,7 +26,7 @@ def row(text):
 
 
 def run(coroutine):
-    """Run it on a loop of its own, and leave signals to trial's reactor again, which asyncio takes them from."""
+    """Run a coroutine on a new event loop, then restore the signal wakeup descriptor of trial's reactor."""
     descriptor = signal.set_wakeup_fd(-1)
     try:
         return asyncio.run(coroutine)
@@ -34,8 +34,8 @@ def run(coroutine):
         signal.set_wakeup_fd(descriptor)
 
 
-class Recorded(DummyOutput):
-    """A terminal that keeps what is written to it."""
+class RecordingOutput(DummyOutput):
+    """An output that records everything written to it."""
 
     def __init__(self):
         self.written = ""
@@ -50,25 +50,25 @@ class Recorded(DummyOutput):
         return Size(rows=24, columns=80)
 
 
-class Talker:
-    """In place of a session: it remembers what was typed."""
+class FakeSession:
+    """A fake session that records the submitted lines."""
 
     def __init__(self):
         self.lines = []
         self.pending = []
-        self.over = False
+        self.has_quit = False
         self.prompt = "ana> "
         self.names = ["geral", "gente"]
-        self.looking = succeed(None)
+        self.refresh = succeed(None)
 
-    def typed(self, text):
+    def submit(self, text):
         self.lines.append(text)
 
-    def waiting(self):
+    def pending_rows(self):
         return [row(text) for text in self.pending]
 
-    def look_up(self, before):
-        return self.looking
+    def refresh_completions(self, before):
+        return self.refresh
 
     def completions(self, before):
         for name in self.names:
@@ -76,73 +76,70 @@ class Talker:
                 yield Completion(name, -len(before), name)
 
 
-class Screens(SynchronousTestCase):
+class TerminalTests(SynchronousTestCase):
     def run_screen(self, scenario, history=None):
-        """Run a screen with a scenario: a coroutine that types, and ends it."""
+        """Run a terminal together with a scenario, a coroutine that types keys and finally ends the prompt."""
 
         async def main():
-            self.output, self.session = Recorded(), Talker()
+            self.output, self.session = RecordingOutput(), FakeSession()
             with create_pipe_input() as self.keys:
-                self.screen = Screen(self.keys, self.output, Language("en"))
-                talking = asyncio.ensure_future(self.screen.talk(self.session, history))
+                self.screen = Terminal(self.keys, self.output, Language("en"))
+                prompt = asyncio.ensure_future(self.screen.read_lines(self.session, history))
                 await self.until(lambda: "ana>" in self.output.written)
                 await scenario()
-                await asyncio.wait_for(talking, PATIENCE)
+                await asyncio.wait_for(prompt, TIMEOUT_SECONDS)
 
         run(main())
 
     async def until(self, condition):
-        async with asyncio.timeout(PATIENCE):
-            while not condition():  # noqa: ASYNC110 - what prompt_toolkit has drawn has no event
+        async with asyncio.timeout(TIMEOUT_SECONDS):
+            while not condition():  # noqa: ASYNC110 - prompt_toolkit has no event for a redraw
                 await asyncio.sleep(0.005)
 
-    async def types(self, keys, *lines):
-        """Type keys; wait until the session has been given these lines since."""
+    async def type_keys(self, keys, *lines):
+        """Type keys, and check that the session receives exactly these lines."""
         before = len(self.session.lines)
         self.keys.send_text(keys)
         await self.until(lambda: len(self.session.lines) == before + len(lines))
         self.assertEqual(self.session.lines[before:], list(lines))
 
-    def test_lines(self):
-        """Handed on one by one; an empty one is no harm; Ctrl-D ends."""
+    def test_each_line_is_submitted_and_ctrl_d_quits(self):
 
         async def scenario():
-            await self.types("oi" + ENTER, "oi")
-            await self.types("um" + ENTER + ENTER + "ção 日本" + ENTER, "um", "", "ção 日本")
+            await self.type_keys("oi" + ENTER, "oi")
+            await self.type_keys("um" + ENTER + ENTER + "ção 日本" + ENTER, "um", "", "ção 日本")
             self.keys.send_text(CTRL_D)
 
         self.run_screen(scenario)
 
-    def test_several_lines_at_once(self):
-        """Pasted, or with Alt-Enter: one text."""
+    def test_pasted_lines_and_alt_enter_form_one_input(self):
 
         async def scenario():
-            await self.types("\x1b[200~um\ndois\x1b[201~" + ENTER, "um\ndois")
-            await self.types("um\x1b\rdois" + ENTER, "um\ndois")
+            await self.type_keys("\x1b[200~um\ndois\x1b[201~" + ENTER, "um\ndois")
+            await self.type_keys("um\x1b\rdois" + ENTER, "um\ndois")
             self.keys.send_text(CTRL_D)
 
         self.run_screen(scenario)
 
-    def test_clearing(self):
-        """Ctrl-C clears the line; Ctrl-D in a line deletes a character; Ctrl-C twice ends."""
+    def test_ctrl_c_clears_the_line_and_quits_when_repeated(self):
+        """In a line that has text, Ctrl-D deletes a character instead of quitting."""
 
         async def scenario():
-            await self.types("abc" + CTRL_C + "d" + ENTER, "d")
-            await self.types("ab\x01" + CTRL_D + ENTER, "b")
+            await self.type_keys("abc" + CTRL_C + "d" + ENTER, "d")
+            await self.type_keys("ab\x01" + CTRL_D + ENTER, "b")
             self.keys.send_text(CTRL_C)
             await self.until(lambda: "Press Ctrl-C again to quit." in self.output.written)
-            await self.types("e" + CTRL_C + "f" + ENTER, "f")
+            await self.type_keys("e" + CTRL_C + "f" + ENTER, "f")
             self.keys.send_text("g" + CTRL_C + CTRL_C)
 
         self.run_screen(scenario)
 
-    def test_completion(self):
-        """Tab puts in what is common and goes through the rest; Enter takes it, and then the line."""
+    def test_tab_cycles_through_completions_and_enter_accepts_one_without_submitting(self):
 
         async def scenario():
             self.keys.send_text("gen" + TAB)
             await self.until(lambda: self.text() == "gente")
-            await self.types(ENTER, "gente")
+            await self.type_keys(ENTER, "gente")
             self.keys.send_text("ge" + TAB)
             await self.until(lambda: self.screen._prompt.default_buffer.complete_state)
             self.keys.send_text(TAB)
@@ -150,32 +147,31 @@ class Screens(SynchronousTestCase):
             chosen = self.text()
             self.keys.send_text(ENTER + "!")
             await self.until(lambda: self.text() == chosen + "!")
-            await self.types(ENTER, chosen + "!")
+            await self.type_keys(ENTER, chosen + "!")
             self.keys.send_text(CTRL_D)
 
         self.run_screen(scenario)
 
-    def test_a_name_that_comes_late(self):
-        """The completion waits for it, where none is known that would do."""
+    def test_completion_waits_for_the_name_refresh(self):
 
         async def scenario():
-            self.patch(screen, "MOMENT", PATIENCE)
-            self.session.looking = Deferred()
+            self.patch(terminal, "COMPLETION_TIMEOUT_SECONDS", TIMEOUT_SECONDS)
+            self.session.refresh = Deferred()
             self.keys.send_text("av" + TAB)
             await self.until(lambda: self.screen._prompt.default_buffer.complete_state)
             await asyncio.sleep(0)
             self.session.names.append("avisos")
-            self.session.looking.callback(None)
+            self.session.refresh.callback(None)
             await self.until(lambda: self.text() == "avisos")
             self.keys.send_text(CTRL_C + CTRL_C)
 
         self.run_screen(scenario)
 
-    def test_typing_on_ends_the_wait_for_names(self):
-        """What comes then was asked for another line: it does not change this one, nor keep the next Tab waiting."""
+    def test_typing_cancels_a_pending_completion(self):
+        """The late result must neither change the line nor delay the next Tab."""
 
         async def scenario():
-            self.session.looking = Deferred()
+            self.session.refresh = Deferred()
             self.keys.send_text("av" + TAB)
             await self.until(lambda: self.screen._prompt.default_buffer.complete_state)
             await asyncio.sleep(0)
@@ -184,11 +180,11 @@ class Screens(SynchronousTestCase):
                 lambda: self.text() == "avi" and not self.screen._prompt.default_buffer.complete_state
             )
             self.session.names.append("avisos")
-            self.session.looking.callback(None)
+            self.session.refresh.callback(None)
             for _ in range(10):
                 await asyncio.sleep(0)
             self.assertEqual(self.text(), "avi")
-            self.session.looking = succeed(None)
+            self.session.refresh = succeed(None)
             self.keys.send_text(TAB)
             await self.until(lambda: self.text() == "avisos")
             self.keys.send_text(CTRL_C + CTRL_C)
@@ -198,8 +194,7 @@ class Screens(SynchronousTestCase):
     def text(self):
         return self.screen._prompt.default_buffer.text
 
-    def test_printed_above(self):
-        """What is printed meanwhile leaves the line that is typed as it was, and comes in order."""
+    def test_output_is_printed_in_order_and_preserves_the_input_line(self):
 
         async def scenario():
             self.keys.send_text("meio")
@@ -207,71 +202,67 @@ class Screens(SynchronousTestCase):
             for number in range(200):
                 self.screen.show([row(f"post {number};")])
             await self.until(lambda: "post 199;" in self.output.written)
-            places = [self.output.written.index(f"post {number};") for number in range(200)]
-            self.assertEqual(places, sorted(places))
-            await self.until(lambda: self.output.written.rindex("meio") > places[-1])
-            await self.types("-dia" + ENTER, "meio-dia")
+            positions = [self.output.written.index(f"post {number};") for number in range(200)]
+            self.assertEqual(positions, sorted(positions))
+            await self.until(lambda: self.output.written.rindex("meio") > positions[-1])
+            await self.type_keys("-dia" + ENTER, "meio-dia")
             self.keys.send_text(CTRL_D)
 
         self.run_screen(scenario)
 
-    def test_waiting(self):
-        """What waits stands above the prompt."""
+    def test_pending_messages_are_shown_with_the_prompt(self):
 
         async def scenario():
             self.session.pending = ["(waiting) oi"]
-            self.screen.changed()
+            self.screen.redraw()
             await self.until(lambda: "(waiting)" in self.output.written)
             self.keys.send_text(CTRL_D)
 
         self.run_screen(scenario)
 
-    def test_secrets(self):
-        """Not shown, not kept, and not completed; the line that was begun comes back."""
+    def test_password_is_not_echoed_saved_or_completed_and_the_input_line_is_restored(self):
 
         async def scenario():
             self.keys.send_text("meio")
             await self.until(lambda: self.text() == "meio")
-            answered = self.screen.secret("Password: ")
+            answered = self.screen.ask_secret("Password: ")
             self.keys.send_text("ge" + TAB + "heim" + ENTER)
             await self.until(lambda: answered.called)
             self.assertEqual(answered.result, "geheim")
-            again = self.screen.secret("Again: ")
+            again = self.screen.ask_secret("Again: ")
             self.keys.send_text("x" + CTRL_C)
             await self.until(lambda: again.called)
             self.assertEqual(again.result, "")
-            self.screen.reveal()
+            self.screen.end_secret()
             self.assertNotIn("heim", self.output.written)
-            await self.types("-dia" + ENTER, "meio-dia")
+            await self.type_keys("-dia" + ENTER, "meio-dia")
             self.keys.send_text(CTRL_D)
 
         with tempfile.TemporaryDirectory() as folder:
-            kept = Path(folder) / "history"
-            kept.touch()
-            self.run_screen(scenario, kept)
-            self.assertIn("meio-dia", kept.read_text())
-            self.assertNotIn("heim", kept.read_text())
+            history = Path(folder) / "history"
+            history.touch()
+            self.run_screen(scenario, history)
+            self.assertIn("meio-dia", history.read_text())
+            self.assertNotIn("heim", history.read_text())
 
-    def test_offer(self):
-        """A line to be edited; not in the midst of another one."""
+    def test_prefill_inserts_text_only_into_an_empty_line(self):
 
         async def scenario():
-            self.screen.offer("/edit #2 oi")
-            await self.types("!" + ENTER, "/edit #2 oi!")
+            self.screen.prefill("/edit #2 oi")
+            await self.type_keys("!" + ENTER, "/edit #2 oi!")
             self.keys.send_text("a")
             await self.until(lambda: self.text() == "a")
-            self.screen.offer("/edit #2 oi")
-            await self.types("b" + ENTER, "ab")
+            self.screen.prefill("/edit #2 oi")
+            await self.type_keys("b" + ENTER, "ab")
             self.keys.send_text(CTRL_D)
 
         self.run_screen(scenario)
 
-    def test_bell(self):
-        """Once, for posts that call the person."""
+    def test_bell_rings_once_for_the_rows_that_request_it(self):
 
         async def scenario():
             self.screen.show([row("one")])
-            self.screen.show([row("two")], calls=True)
+            self.screen.show([row("two")], bell=True)
             await self.until(lambda: "two" in self.output.written)
             self.screen.show([row("three")])
             await self.until(lambda: "three" in self.output.written)
@@ -280,12 +271,11 @@ class Screens(SynchronousTestCase):
 
         self.run_screen(scenario)
 
-    def test_over(self):
-        """The session says so; or the process is told to end."""
+    def test_prompt_ends_when_the_session_quits_or_the_terminal_is_stopped(self):
 
         async def quit_():
-            self.session.over = True
-            self.screen.changed()
+            self.session.has_quit = True
+            self.screen.redraw()
 
         async def stop():
             self.keys.send_text("meio")
@@ -296,44 +286,42 @@ class Screens(SynchronousTestCase):
         self.run_screen(quit_)
         self.run_screen(stop)
 
-    def test_terminal_gone(self):
+    def test_prompt_ends_when_the_input_is_closed(self):
         async def scenario():
             self.keys.close()
 
         self.run_screen(scenario)
 
-    def test_history(self):
-        """What was typed in an earlier session is found again; a file that cannot be written is no reason to end."""
+    def test_history_persists_across_sessions_and_write_errors_are_ignored(self):
         with tempfile.TemporaryDirectory() as folder:
             path = Path(folder) / "history"
             path.touch()
 
             async def first():
-                await self.types("um" + ENTER + "dois" + ENTER, "um", "dois")
+                await self.type_keys("um" + ENTER + "dois" + ENTER, "um", "dois")
                 self.keys.send_text(CTRL_D)
 
             async def second():
-                await self.types(UP + UP + ENTER, "um")
+                await self.type_keys(UP + UP + ENTER, "um")
                 path.unlink()
                 path.mkdir()
-                await self.types("três" + ENTER, "três")
+                await self.type_keys("três" + ENTER, "três")
                 self.keys.send_text(CTRL_D)
 
             self.run_screen(first, path)
             self.run_screen(second, path)
             self.assertEqual(path.is_dir(), True)
-            KeptHistory(str(path)).store_string("x")
+            BestEffortHistory(str(path)).store_string("x")
 
-    def test_ask(self):
-        """Until it is right; or not at all."""
+    def test_ask_repeats_until_the_answer_is_valid_or_the_user_quits(self):
 
         async def main(keys, answer):
-            output = Recorded()
+            output = RecordingOutput()
             with create_pipe_input() as pipe:
-                screen = Screen(pipe, output, Language("en"))
+                screen = Terminal(pipe, output, Language("en"))
                 pipe.send_text(keys)
-                asked = screen.ask("Your name: ", lambda name: None if name == "ana" else "Not that.")
-                self.assertEqual(await asyncio.wait_for(asked, PATIENCE), answer)
+                result = screen.ask("Your name: ", lambda name: None if name == "ana" else "Not that.")
+                self.assertEqual(await asyncio.wait_for(result, TIMEOUT_SECONDS), answer)
             return output.written
 
         self.assertIn("Not that.", run(main("servers" + ENTER + "ana " + ENTER, "ana")))

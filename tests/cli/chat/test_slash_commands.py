@@ -1,11 +1,11 @@
-"""Passwords, changed posts, moderation, presence and what was read: what a session does with them."""
+"""Tests of the slash commands for passwords, edits, replies and moderation, and of read markers and presence."""
 
 import re
 import unicodedata
 
 import attrs
 
-from bulletin.cli.chat.reading import GONE
+from bulletin.cli.chat.presence import PRESENCE_TIMEOUT_SECONDS
 from bulletin.cli.moderation import FOR_EVER
 from bulletin.cli.output import moment
 from bulletin.core.board.outcome import StreamKind
@@ -22,9 +22,9 @@ GERAL = Stream(StreamKind.CHANNEL, "geral")
 ANA = Stream(StreamKind.INBOX, "ana")
 
 
-class Passwords(SessionTestCase):
-    def test_choosing_one(self):
-        """Asked for twice, with eight characters; the next session needs none, for it has the token."""
+class PasswordTests(SessionTestCase):
+    def test_new_password_is_validated_and_its_token_logs_in_the_next_session(self):
+        """The password needs eight characters, and must be typed twice."""
         self.begin()
         self.assertTrue(any("/password" in notice for notice in self.notices))
         self.type("/password")
@@ -35,8 +35,7 @@ class Passwords(SessionTestCase):
         (path,) = self.folder.glob("bulletin/token-*")
         self.assertEqual(path.stat().st_mode & 0o077, 0)
 
-    def test_a_name_that_has_one(self):
-        """Asked for until it is right; nothing else can be done before."""
+    def test_login_prompts_until_the_password_is_correct(self):
         self.board.users.append("ana")
         self.board.passwords["ana"] = "segredo"
         self.begin()
@@ -48,8 +47,7 @@ class Passwords(SessionTestCase):
         self.type("/join geral", "oi", seconds=1)
         self.assertEqual(self.texts(), ["um", "oi"])
 
-    def test_a_board_for_the_invited(self):
-        """Somebody new needs the code, and then chooses a password."""
+    def test_new_user_of_an_invite_only_board_needs_the_code_and_a_password(self):
         self.board.invite = "abre"
         self.begin()
         self.answer("?", "wrong", "segredos", "segredos", "abre")
@@ -58,8 +56,7 @@ class Passwords(SessionTestCase):
         self.answer("?", "")
         self.assertEqual(self.status, 1)
 
-    def test_a_token_that_has_ended(self):
-        """The password is asked for again."""
+    def test_revoked_token_causes_a_password_prompt(self):
         self.begin()
         self.type("/password")
         self.answer("segredos", "segredos")
@@ -69,8 +66,8 @@ class Passwords(SessionTestCase):
         self.assertIsNone(self.status)
         self.assertEqual(len(self.screen.questions), 1)
 
-    def test_another_one(self):
-        """The present one is asked for first, until it is right: a second try must not become a post."""
+    def test_password_change_prompts_until_the_current_password_is_correct(self):
+        """The prompt must repeat, or the user's second attempt would become a post."""
         self.begin()
         self.type("/password")
         self.answer("segredos", "segredos")
@@ -85,8 +82,7 @@ class Passwords(SessionTestCase):
         self.answer("outro segredo", "as maçãs", unicodedata.normalize("NFD", "as maçãs"))
         self.assertEqual(self.board.passwords, {"ana": "as maçãs"})
 
-    def test_a_change_that_is_given_up(self):
-        """A wrong password doesn't log out who is logged in."""
+    def test_cancelled_password_change_keeps_the_user_logged_in(self):
         self.begin()
         self.type("/create geral", "/password")
         self.answer("segredos", "segredos")
@@ -96,8 +92,8 @@ class Passwords(SessionTestCase):
         self.assertEqual(self.texts(), ["oi"])
 
 
-class WithAPassword(SessionTestCase):
-    """ana has one, and is in geral."""
+class AuthenticatedTestCase(SessionTestCase):
+    """Starts a session in which ana has a password and has joined geral."""
 
     def setUp(self):
         super().setUp()
@@ -109,56 +105,52 @@ class WithAPassword(SessionTestCase):
         del self.lines[:]
 
 
-class Devices(WithAPassword):
+class DeviceTests(AuthenticatedTestCase):
     def setUp(self):
         super().setUp()
         for id_, name in (("aa11", "casa"), ("bb22", "celular")):
             device = {"aparelho": name, "desde": WALL, "ate": WALL + 1e6, "este": name == "casa"}
             self.board.settings[TOKEN, "ana", id_] = device
 
-    def test_a_lost_one(self):
-        """The same commands as in a shell."""
+    def test_another_device_can_be_listed_and_logged_out(self):
         self.type("/devices")
-        self.assertEqual(len(self.lines), 3)  # the echo of the command, too
+        self.assertEqual(len(self.lines), 3)  # includes the echoed command
         self.type("/logout celular")
         self.assertIsNone(self.board.settings[TOKEN, "ana", "bb22"])
 
-    def test_this_one(self):
-        """The next session asks for the password."""
+    def test_logout_makes_the_next_session_prompt_for_the_password(self):
         self.type("/logout")
         self.begin()
         self.answer("segredos")
         self.assertIsNone(self.status)
 
 
-class Amending(WithAPassword):
-    def changed(self, seq, **changes):
-        """Somebody else has changed a post, and the board says so."""
+class EditAndDeleteTests(AuthenticatedTestCase):
+    def change_post(self, seq, **changes):
+        """Change a post as another user would, and publish the change."""
         posts = self.board.posts[GERAL]
         posts[seq - 1] = attrs.evolve(posts[seq - 1], **changes)
         self.sockets.publish(write(Changes((Head(StreamKind.CHANNEL, "geral", seq),), 200, WALL)))
         self.pass_time(0.2)
 
-    def test_delete(self):
-        """One's last message, or another one by its number."""
+    def test_delete_removes_the_last_message_or_a_numbered_one(self):
         self.type("ops", "/delete", seconds=1)
         self.assertTrue(self.board.posts[GERAL][1].deleted)
         self.type("/delete 1", seconds=1)
         self.assertTrue(self.board.posts[GERAL][0].deleted)
         self.assertEqual(self.errors, [])
         self.type("/apagar #1", "/delete", seconds=1)
-        self.assertEqual(len(self.errors), 2)  # it is gone, and there is none left
+        self.assertEqual(len(self.errors), 2)  # #1 is already deleted, and so is the last message
 
-    def test_edit(self):
-        """At once with a text, else in the line."""
+    def test_edit_applies_a_given_text_or_prefills_the_input_line(self):
         self.type("Bom dai", "/edit Bom dia", seconds=1)
         self.assertEqual(self.board.posts[GERAL][1].message, "Bom dia")
         self.type("/editar #1 2 vezes", "/edit", seconds=1)
         self.assertEqual(self.board.posts[GERAL][0].message, "2 vezes")
-        self.assertEqual(self.screen.offered, ["/edit #2 Bom dia"])
+        self.assertEqual(self.screen.prefilled, ["/edit #2 Bom dia"])
 
-    def test_edit_with_a_doubtful_number(self):
-        """A number may mean a post or begin the text: nothing changes, and both spellings are shown."""
+    def test_edit_with_an_ambiguous_number_changes_nothing_and_shows_both_forms(self):
+        """The number may refer to a post, or be the start of the new text."""
         self.type("dois", seconds=1)
         for line in (
             "/edit 1 Nova hora",
@@ -186,44 +178,40 @@ class Amending(WithAPassword):
             self.type(f"/edit {text}", seconds=1)
             self.assertEqual(self.board.posts[GERAL][1].message, text)
 
-    def test_edit_a_private_message_with_a_number(self):
-        """It is offered in a form that changes it, and nothing in the channel."""
+    def test_prefilled_edit_of_a_private_message_does_not_change_the_channel(self):
         self.type("/msg bob 1 quilo", "/edit", seconds=1)
-        (offered,) = self.screen.offered
-        self.type(offered + " e meio", seconds=1)
+        (prefilled,) = self.screen.prefilled
+        self.type(prefilled + " e meio", seconds=1)
         self.assertEqual(self.board.posts[Stream(StreamKind.INBOX, "bob")][0].message, "1 quilo e meio")
         self.assertEqual(self.board.posts[GERAL][0].message, "um")
         self.type("/delete", seconds=1)
         self.assertTrue(self.board.posts[Stream(StreamKind.INBOX, "bob")][0].deleted)
 
-    def test_before_it_is_sent(self):
-        """The message before the last one isn't meant."""
+    def test_delete_is_refused_while_the_last_message_is_unsent(self):
+        """It must not fall back to the message before."""
         self.type("um", seconds=1)
-        self.link(False)
+        self.set_connected(False)
         self.type("dois", "/delete", seconds=6)
-        self.link(True)
+        self.set_connected(True)
         self.pass_time(6)
         self.assertFalse(any(post.deleted for post in self.board.posts[GERAL]))
         self.assertIn("/discard", self.errors[0])
 
-    def test_others_see_it(self):
-        """Whoever has read the post is shown what became of it."""
-        self.changed(1, message="dois", edited=WALL)
+    def test_edits_and_deletions_by_others_are_shown(self):
+        self.change_post(1, message="dois", edited=WALL)
         self.assertTrue(self.texts()[-1].startswith("dois "))
-        self.changed(1, deleted=True)
+        self.change_post(1, deleted=True)
         self.assertNotIn("dois", self.texts()[-1])
         self.assertEqual(len(self.texts()), 2)
 
-    def test_without_a_password(self):
-        """One's own messages of this terminal, for a while; for others, the refusal says how to get one."""
+    def test_user_without_a_password_can_change_only_own_recent_messages(self):
         self.begin("bia")
         self.type("/join geral", "Bom dai", "/edit Bom dia", seconds=1)
         self.assertEqual((self.board.posts[GERAL][1].message, self.errors), ("Bom dia", []))
         self.type("/delete 1", seconds=1)
         self.assertIn("/password", self.errors[0])
 
-    def test_a_login_that_has_ended(self):
-        """The session says so, and goes on after another one."""
+    def test_revoked_login_is_reported_and_the_user_can_log_in_again(self):
         self.board.passwords["ana"] = "another"
         self.type("dois", seconds=1)
         self.assertIn("/password", self.errors[-1])
@@ -233,10 +221,9 @@ class Amending(WithAPassword):
         self.assertEqual(self.texts(), ["três"])
 
 
-class Answering(WithAPassword):
-    def test_reply(self):
-        """It waits for the board, as other messages do."""
-        self.link(False)
+class ReplyReactionAndFileTests(AuthenticatedTestCase):
+    def test_reply_written_offline_is_sent_by_the_next_session(self):
+        self.set_connected(False)
         self.type("/reply #1 Sim", "/responder 1 2 vezes", seconds=6)
         self.crash()
         self.begin()
@@ -245,8 +232,7 @@ class Answering(WithAPassword):
             [(post.reply, post.message) for post in self.board.posts[GERAL][1:]], [(1, "Sim"), (1, "2 vezes")]
         )
 
-    def test_react(self):
-        """The same command again takes it back."""
+    def test_repeating_a_reaction_removes_it(self):
         for reactions in ((("👍", ("ana",)),), ()):
             self.type("/react 1 👍", seconds=1)
             self.assertEqual(self.board.posts[GERAL][0].reactions, reactions)
@@ -254,8 +240,7 @@ class Answering(WithAPassword):
         self.type("/react 1 :+1:", "/react 👍", seconds=1)
         self.assertEqual(len(self.errors), 2)
 
-    def test_files(self):
-        """Sent with a text or without; those of a post are saved."""
+    def test_file_is_posted_with_its_text_and_missing_files_are_reported(self):
         file = self.folder / "o plano.txt"
         file.write_text("Plano")
         self.type(f'/file "{file}" Leiam', f"/arquivo {file.parent}/nada", seconds=1)
@@ -266,9 +251,8 @@ class Answering(WithAPassword):
         self.assertEqual(len(self.errors), 2)
 
 
-class Names(WithAPassword):
-    def test_a_name_that_begins_like_another_one(self):
-        """A private message goes to nobody while two may be meant; each spelling that is shown reaches one."""
+class RecipientTests(AuthenticatedTestCase):
+    def test_ambiguous_recipient_sends_nothing_and_shows_a_command_for_each_user(self):
         self.board.users += ["bia", "Bia Maria"]
         self.type("/users", "/msg bia maria chegou?", seconds=1)
         first, second = re.findall('/msg [@"].*', "\n".join(self.errors))
@@ -282,9 +266,8 @@ class Names(WithAPassword):
         self.assertEqual(texts, {"bia": ["maria chegou?", "mariana chegou"], "Bia Maria": ["chegou?"]})
 
 
-class Moderating(WithAPassword):
-    def test_topic(self):
-        """Shown to whoever enters."""
+class ModerationTests(AuthenticatedTestCase):
+    def test_topic_can_be_set_and_cleared_and_is_shown_on_joining(self):
         self.type("/topic Prova na sexta", seconds=1)
         self.assertEqual(self.board.settings[TOPIC, "geral", ""], "Prova na sexta")
         self.assertIn("geral: Prova na sexta", self.lines)
@@ -295,8 +278,7 @@ class Moderating(WithAPassword):
         self.type("/topic " + "x" * 600, "/leave", "/topic", seconds=1)
         self.assertEqual(len(self.errors), 2)
 
-    def test_mute(self):
-        """For a time; a user who exists."""
+    def test_mute_needs_an_existing_user_and_a_valid_duration(self):
         self.board.users += ["bob", "Ana Maria"]
         self.type("/mute bob 30s", '/silenciar "ana maria" 2h', seconds=1)
         self.assertEqual(self.board.settings[MUTED, "geral", "bob"], WALL + 30)
@@ -308,15 +290,14 @@ class Moderating(WithAPassword):
         self.assertEqual(len(self.errors), 4)
         self.assertIn("bob", self.errors[0])
 
-    def test_muted(self):
-        """Told until when, if that has an end."""
-        for until, told in ((WALL + 7200, 1), (WALL + FOR_EVER, 0)):
+    def test_muted_user_is_told_the_end_time_unless_banned(self):
+        for until, notice_count in ((WALL + 7200, 1), (WALL + FOR_EVER, 0)):
             self.board.settings[MUTED, "geral", "ana"] = until
             self.type("oi", seconds=1)
-            self.assertEqual(sum(moment(until) in notice for notice in self.notices), told)
+            self.assertEqual(sum(moment(until) in notice for notice in self.notices), notice_count)
         self.assertEqual(len(self.errors), 2)
 
-    def test_private_channels(self):
+    def test_commands_change_channel_privacy_and_roles(self):
         self.board.users.append("bob")
         self.type("/private", "/invite bob", seconds=1)
         self.assertEqual(self.board.settings[PRIVATE, "geral", ""], True)
@@ -330,22 +311,20 @@ class Moderating(WithAPassword):
         self.assertIsNone(self.board.settings[PRIVATE, "geral", ""])
 
 
-class Reading(WithAPassword):
-    def marks(self):
+class ReadMarkerTests(AuthenticatedTestCase):
+    def markers(self):
         return {which: value for (what, _, which), value in self.board.settings.items() if what == READ}
 
-    def test_what_was_read(self):
-        """What was shown counts as read once the person does something."""
+    def test_shown_posts_are_marked_read_after_the_next_input(self):
         self.board.post(ANA, "bob", "psst", "b:p")
         self.sockets.publish(write_post(self.board.posts[ANA][-1]))
         self.publish("geral", "dois")
         self.pass_time(30)
-        self.assertNotIn("bob", self.marks())
+        self.assertNotIn("bob", self.markers())
         self.type("/status", seconds=11)
-        self.assertEqual(self.marks(), {"geral": 2, "bob": 1})
+        self.assertEqual(self.markers(), {"geral": 2, "bob": 1})
 
-    def test_shown_to_nobody(self):
-        """What came after the person had gone is shown again the next time."""
+    def test_posts_shown_after_the_last_input_are_shown_again_in_the_next_session(self):
         self.type("oi", seconds=11)
         self.publish("geral", "três")
         self.pass_time(11)
@@ -355,10 +334,9 @@ class Reading(WithAPassword):
         self.begin()
         self.assertEqual(self.texts(), [])
 
-    def test_read_elsewhere(self):
-        """What another device has shown is not shown again; what it follows, too, is named with the number of new posts."""
+    def test_read_markers_from_other_devices_skip_posts_and_give_unread_counts(self):
         self.board.write("avisos", *"abc")
-        self.leave()
+        self.stop_session()
         self.board.write("geral", "dois", "três")
         self.board.settings[READ, "ana", "geral"] = 2
         self.board.settings[READ, "ana", "avisos"] = 1
@@ -368,8 +346,7 @@ class Reading(WithAPassword):
         self.type("/channels", seconds=1)
         self.assertTrue(any("avisos (2)" in line and "geral (" not in line for line in self.lines[-2:]))
 
-    def test_no_news(self):
-        """Own posts from another device, and deleted ones, are no news."""
+    def test_own_and_deleted_posts_do_not_count_as_unread(self):
         self.board.write("avisos", "um", "dois", "três")
         self.board.write("avisos", "quatro", user="ana")
         self.board.write("notas", "um", user="ana")
@@ -379,8 +356,7 @@ class Reading(WithAPassword):
         self.begin()
         self.assertTrue(any("avisos (2)" in notice and "notas" not in notice for notice in self.notices))
 
-    def test_a_new_device(self):
-        """It begins with all that is new, and with some posts before that."""
+    def test_new_device_shows_all_unread_posts_and_at_least_the_last_ten(self):
         self.board.write("avisos", *(f"{number}" for number in range(40)))
         self.board.settings[READ, "ana", "avisos"] = 10
         self.begin()
@@ -393,8 +369,7 @@ class Reading(WithAPassword):
         self.type("/join novo", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])
 
-    def test_a_channel_that_came_after_the_user(self):
-        """Its posts are new, though nobody has opened it on any device; those of an older one aren't."""
+    def test_unopened_channel_counts_as_unread_only_if_newer_than_the_user(self):
         for channel in ("antigo", "prova"):
             self.board.write(channel, *"abc")
         self.board.unopened.append("prova")
@@ -403,8 +378,7 @@ class Reading(WithAPassword):
         self.assertIn("prova (3)", notice)
         self.assertNotIn("antigo", notice)
 
-    def test_a_board_that_knows_nothing_of_it(self):
-        """An older one refuses that; all else works."""
+    def test_session_works_with_an_older_board_without_settings_or_presence(self):
         apply = self.board.apply
         self.board.apply = lambda request, id_: (
             Refusal(Code.UNKNOWN_OPERATION)
@@ -416,41 +390,38 @@ class Reading(WithAPassword):
         self.assertEqual((self.texts(), self.errors), (["um", "oi"], []))
 
 
-class People(SessionTestCase):
+class PresenceAndDisplayTests(SessionTestCase):
     def setUp(self):
         super().setUp()
         self.board.write("geral", "um")
 
-    def heard(self, *users):
+    def publish_heartbeats(self, *users):
         self.sockets.publish(*(write(Presence(user, 9, WALL)) for user in users))
 
-    def test_who(self):
-        """Who was heard lately, whether he writes or not."""
+    def test_who_lists_users_with_a_recent_heartbeat_and_recent_authors(self):
         self.begin()
         self.pass_time(2 * PRESENT_SECONDS + 1)
         self.assertEqual(self.board.present, ["ana"] * 3)
-        self.heard("bia", "Caio")
+        self.publish_heartbeats("bia", "Caio")
         self.type("/who")
         self.assertTrue(any("ana, bia, Caio" in line for line in self.lines))
-        self.pass_time(GONE - 5)
-        self.heard("bia")
+        self.pass_time(PRESENCE_TIMEOUT_SECONDS - 5)
+        self.publish_heartbeats("bia")
         self.pass_time(10)
         self.type("/who")
         self.assertTrue(any(line.endswith("ana, bia") for line in self.lines))
         self.type("/join geral", "/quem", seconds=1)
-        self.assertTrue(any(line.startswith("bob ") for line in self.lines))  # who wrote last
+        self.assertTrue(any(line.startswith("bob ") for line in self.lines))  # a recent author
 
-    def test_a_newcomer(self):
-        """He learns at once who is there."""
+    def test_newcomer_triggers_one_early_heartbeat(self):
         self.begin()
         self.pass_time(5)
         for _ in range(2):
-            self.heard("bia")
+            self.publish_heartbeats("bia")
             self.pass_time(1)
             self.assertEqual(len(self.board.present), 2)
 
-    def test_calls(self):
-        """Only what was written just now rings the bell."""
+    def test_only_a_newly_arrived_mention_rings_the_bell(self):
         self.board.write("geral", "@ana?")
         self.begin()
         self.type("/join geral")
@@ -458,8 +429,7 @@ class People(SessionTestCase):
         self.publish("geral", "ana", "oi @Ana!")
         self.assertEqual(self.screen.bells, 1)
 
-    def test_ignore(self):
-        """Remembered; the same command ends it."""
+    def test_ignore_persists_across_sessions_until_it_is_repeated(self):
         self.board.users.append("bob")
         self.begin()
         self.type("/join geral", "/ignore bob", seconds=1)
@@ -472,7 +442,7 @@ class People(SessionTestCase):
         self.publish("geral", "oi")
         self.assertEqual(self.texts(), ["oi"])
 
-    def test_search(self):
+    def test_search_shows_matching_posts_or_a_notice(self):
         self.board.write("geral", "prova na sexta", "nada", "prova adiada")
         self.begin()
         self.type("/search prova", seconds=1)
@@ -481,12 +451,11 @@ class People(SessionTestCase):
         self.type("/buscar xyz", seconds=1)
         self.assertEqual(len(self.notices), before + 1)
 
-    def test_clocks(self):
-        """At a terminal on request; a script always gets them."""
+    def test_lamport_clocks_are_shown_on_request_and_always_to_scripts(self):
         self.begin()
         self.type("/join geral")
         self.assertNotIn(" L101 ", self.lines[-1])
         self.type("/clocks", "/history", seconds=1)
         self.assertIn(" L101 ", self.lines[-1])
-        self.script("/join geral")
+        self.run_script("/join geral")
         self.assertIn(" L101 ", self.output.lines[0])

@@ -1,0 +1,50 @@
+"""Tracks which users are online, by means of periodic heartbeats."""
+
+from typing import Final
+
+from bulletin.cli.foreground import Client
+from bulletin.core.wire.requests import PRESENT_SECONDS, Present
+
+PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENT_SECONDS
+"""A user without a heartbeat for this long is considered offline."""
+
+GREETED_USERS_MAX: Final = 20
+"""Below this number of online users, a newcomer is greeted with an early heartbeat."""
+
+GREETING_DELAY_SECONDS: Final = 0.5
+"""The delay of the early heartbeat, so that several newcomers share one."""
+
+
+class Presence:
+    """Tracks who is online by sending heartbeats for this user and listening to those of others.
+
+    :param client: provides the connection and the timers.
+    """
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self._last_heard: dict[str, float] = {}
+        self._next_heartbeat = 0.0
+        client.link.hear_presence(self._on_heartbeat)
+        client.every(GREETING_DELAY_SECONDS, self._tick)
+
+    def online_users(self) -> list[str]:
+        """Return the users with a recent heartbeat, in alphabetical order."""
+        now = self._client.now().monotonic
+        self._last_heard = {
+            user: when for user, when in self._last_heard.items() if now - when < PRESENCE_TIMEOUT_SECONDS
+        }
+        return sorted({*self._last_heard, self._client.board.user}, key=str.casefold)
+
+    def _tick(self) -> None:
+        now = self._client.now().monotonic
+        if now >= self._next_heartbeat:
+            self._next_heartbeat = now + PRESENT_SECONDS
+            # A failure is ignored, because the next heartbeat follows soon.
+            self._client.link.call(Present(self._client.board.user), lambda _: None)
+
+    def _on_heartbeat(self, user: str) -> None:
+        now = self._client.now().monotonic
+        if user not in self.online_users() and len(self._last_heard) < GREETED_USERS_MAX:
+            self._next_heartbeat = min(self._next_heartbeat, now + GREETING_DELAY_SECONDS)
+        self._last_heard[user] = now

@@ -1,0 +1,242 @@
+"""Follows channels and the inbox, and shows each post once across sessions and devices."""
+
+from contextlib import suppress
+from typing import Final
+
+from twisted.internet.defer import Deferred
+
+from bulletin.cli.chat.local_state import Landmark, ReadState, State
+from bulletin.cli.chat.retrying_client import RetryingClient
+from bulletin.cli.output import ANOTHER_BOARD
+from bulletin.client.connection import NoAnswer, Refused, without_effect
+from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.settings import READ
+from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
+from bulletin.core.client.streams import Stream
+from bulletin.core.errors import Code, Refusal
+from bulletin.core.wire.publications import Published
+from bulletin.language import N_
+
+INITIAL_POSTS: Final = 10
+"""The number of recent posts shown when a channel is opened for the first time."""
+
+BACKLOG_POSTS_MAX: Final = 100
+"""If more posts than this have arrived since the last session, only the most recent ones are shown."""
+
+SCANNED_CHANNELS_MAX: Final = 20
+"""The number of channels that are scanned to exclude own and deleted posts from the unread count."""
+
+
+class Subscriptions:
+    """Tracks the followed streams and their read positions. The channel name None stands for the inbox.
+
+    :param board: the session's client.
+    :param state: holds the read positions of the last session. A script ignores them.
+    """
+
+    def __init__(self, board: RetryingClient, state: State) -> None:
+        self._board = board
+        self._renderer = board.renderer
+        self._state = state
+        saved = state.seen() if board.is_interactive else ReadState()
+        self._renderer.ignored = saved.ignored
+        self.to_resume = saved.following
+        """The last session's channels that have not been resumed yet, with the current one last."""
+        self.followed: dict[str | None, Deferred[None]] = {}
+        self._last_shown = saved.last
+        """The number and id of the last post shown, by channel."""
+        self._markers: dict[str, int] = {}
+        """The number of the last post read on any device, by channel or conversation partner.
+
+        The board stores these read markers only for users with a password.
+        """
+        self._unconfirmed: dict[str, int] = {}
+        """The number of the last post shown since the user's last input, keyed like the read markers."""
+        self._unsaved: dict[str, int] = {}
+        self._awaited: dict[tuple[Stream, int], Deferred[None]] = {}
+        self._reset_channels: set[str | None] = set()
+        """The channels known to belong to a new board since the user was last told about a reset."""
+
+    @property
+    def channels(self) -> list[str]:
+        """The followed channels, without the inbox."""
+        return [channel for channel in self.followed if channel is not None]
+
+    async def follow(self, channel: str | None) -> None:
+        """Follow a channel from its read position, or from its most recent posts if it has none.
+
+        In a script, wait until the backlog has been shown.
+        """
+        since = await self._resume_position(channel)
+        if channel in self.followed:
+            return
+        caught_up: Deferred[None] = Deferred()
+        self.followed[channel] = self._board.start(self._show_events(channel, since, caught_up))
+        self.skip_resume(channel)
+        if not self._board.is_interactive:
+            await caught_up
+
+    def skip_resume(self, channel: str | None) -> None:
+        """Remove a channel from those that are still to be resumed."""
+        if channel in self.to_resume:
+            self.to_resume.remove(channel)
+
+    def unfollow(self, channel: str) -> None:
+        """Stop following a channel."""
+        self.followed.pop(channel).cancel()
+
+    def is_following(self, stream: Stream) -> bool:
+        """Return whether a channel or an inbox is followed."""
+        return stream in map(self._stream, self.followed)
+
+    async def until_shown(self, stream: Stream, seq: int) -> None:
+        """Wait until a post of a followed stream has been shown."""
+        last, _ = self._last_shown.get(stream.name if stream.kind is StreamKind.CHANNEL else None, (0, ""))
+        if last < seq:
+            shown = self._awaited[stream, seq] = Deferred()
+            self._board.link.exists(stream, seq)
+            await shown
+
+    async def _show_events(self, channel: str | None, since: int | None, caught_up: "Deferred[None]") -> None:
+        renderer, is_interactive = self._renderer, self._board.is_interactive
+        names = () if channel is None else (channel,)
+        last = INITIAL_POSTS if channel is not None or is_interactive else 0
+        first = None
+        async for event in self._board.events(*names, since=since, last=last):
+            if isinstance(event, Failed):
+                self._board.record_outcome(event.why)
+            match event:
+                case Delivered(stream, post):
+                    first = first or post.seq
+                    self._deliver(stream, channel, post, new=caught_up.called)
+                case Caught() if not caught_up.called:
+                    self._last_shown.setdefault(channel, (0, ""))
+                    caught_up.callback(None)
+                case WasReset():
+                    first = None
+                    self._on_reset(channel)
+                case Revised(_, post) if first is not None and post.seq >= first:
+                    if (
+                        post.deleted or post.edited is not None
+                    ):  # not for reactions, which would repeat the post each time
+                        renderer.post(post, revised=True)
+                case Failed(_, error) if not is_interactive and not caught_up.called:
+                    self.followed.pop(channel, None)
+                    no_answer = NoAnswer(write=False)
+                    caught_up.errback(
+                        Refused(without_effect(error), "") if isinstance(error, Refusal) else no_answer
+                    )
+                    return
+                case Failed(_, Refusal(retry_after=None) as error):
+                    reason = renderer.explain(Refused(without_effect(error), ""))
+                    renderer.error("{stream}: {why}", stream=channel or renderer.user, why=reason)
+
+    def _deliver(self, stream: Stream, channel: str | None, post: Published, *, new: bool) -> None:
+        self._last_shown[channel] = post.seq, post.id
+        self._board.names.users.learn(post.user)
+        self._renderer.post(post, new=new)
+        name = stream.name if channel else post.user
+        self._unconfirmed[name] = post.seq
+        if post.user == self._board.user:  # writing implies having read the earlier posts
+            self.mark_read(name)
+        if (stream, post.seq) in self._awaited:
+            self._awaited.pop((stream, post.seq)).callback(None)
+
+    async def _resume_position(self, channel: str | None) -> int | None:
+        """Return the post number after which to resume, or None to start with the most recent posts."""
+        last, marker = self._last_shown.get(channel), self._markers.get(channel or "", 0)
+        if last is None and not marker:
+            return None
+        stream, (since, id_) = self._stream(channel), last or (0, "")
+        newest = await self._board.page(stream, limit=1)
+        if since and not await self.has_landmark((stream.kind, stream.name, since, id_)):
+            self._on_reset(channel)
+            return 0
+        if marker:  # posts that were shown while the user was away are shown again
+            since = marker if last else max(0, min(marker, newest.head - INITIAL_POSTS))
+        missed = newest.head - max(since, newest.gone)
+        if missed <= BACKLOG_POSTS_MAX:
+            return since
+        template = N_("{stream} has {number} new posts. These are the last ones:")
+        self._renderer.notice(template, number=missed, stream=stream.name)
+        return None
+
+    def _stream(self, channel: str | None) -> Stream:
+        if channel is None:
+            return Stream(StreamKind.INBOX, self._board.user)
+        return Stream(StreamKind.CHANNEL, channel)
+
+    # Detecting that the board at this address was replaced
+
+    def landmark(self) -> Landmark | None:
+        """Return a post that identifies this board, or None if no post has been read."""
+        for channel in (None, *self.to_resume, *self.followed):
+            seq, id_ = self._last_shown.get(channel, (0, ""))
+            if seq:
+                stream = self._stream(channel)
+                return stream.kind, stream.name, seq, id_
+        return None
+
+    async def has_landmark(self, landmark: Landmark) -> bool:
+        """Return whether this board is the one that a landmark was taken from."""
+        kind, name, seq, id_ = landmark
+        try:
+            page = await self._board.page(Stream(kind, name), since=seq - 1, limit=1)
+        except Refused as refused:
+            if refused.refusal.code is not Code.NO_SUCH_CHANNEL:
+                raise
+            return False
+        # A post that retention has removed can't be compared, so assume the same board.
+        return page.gone >= seq or [(post.seq, post.id) for post in page.posts] == [(seq, id_)]
+
+    def _on_reset(self, channel: str | None) -> None:
+        """Clear a channel's position after a board reset, and tell the user once for all channels."""
+        self._last_shown[channel] = 0, ""
+        if not self._reset_channels or channel in self._reset_channels:
+            self._reset_channels.clear()
+            for markers in (self._markers, self._unconfirmed, self._unsaved):
+                markers.clear()
+            self._board.names.forget()
+            self._renderer.notice(ANOTHER_BOARD)
+        self._reset_channels.add(channel)
+
+    # Read markers
+
+    async def load_markers(self) -> None:
+        """Fetch the read markers of all devices, and the channels that are newer than the user's account."""
+        if self._renderer.is_authenticated and self._board.is_interactive:
+            settings = await self._board.settings()
+            read = dict.fromkeys(settings.get("novos", ()), 0) | (settings.get(READ) or {})
+            self._markers |= {name: max(seq, self._markers.get(name, 0)) for name, seq in read.items()}
+
+    def mark_read(self, *names: str) -> None:
+        """Mark the posts shown so far as read, in the named conversations or in all."""
+        for name in names or tuple(self._unconfirmed):
+            seq = self._unconfirmed.pop(name)
+            if self._renderer.is_authenticated and seq > self._markers.get(name, 0):
+                self._markers[name] = self._unsaved[name] = seq
+
+    async def save_markers(self) -> None:
+        """Send changed read markers to the board. A lost update is made up for when the next post is read."""
+        unsaved, self._unsaved = self._unsaved, {}
+        with suppress(NoAnswer, Refused):
+            for name, seq in unsaved.items():
+                await self._board.set(READ, seq, which=name)
+
+    async def unread_counts(self) -> dict[str, int]:
+        """Return the number of unread posts in each channel that has any."""
+        await self.load_markers()
+        heads = await self._board.channels()
+        new = {name: (heads.get(name) or 0) - read for name, read in self._markers.items()}
+        new = {name: number for name, number in new.items() if number > 0}
+        for name in tuple(new)[:SCANNED_CHANNELS_MAX]:
+            page = await self._board.history(name, since=self._markers[name])
+            new[name] -= max(0, page.gone - self._markers[name])
+            new[name] -= sum(post.deleted or post.user == self._board.user for post in page.posts)
+        return {name: number for name, number in new.items() if number > 0}
+
+    def save_state(self, current: str | None) -> None:
+        """Save the read positions and subscriptions for the next session."""
+        if self._board.is_interactive:
+            following = sorted([*self.to_resume, *self.channels], key=lambda name: name == current)
+            self._state.remember(ReadState(self._last_shown, following, self._renderer.ignored))
