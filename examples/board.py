@@ -1,4 +1,7 @@
-"""A client of the board: python3 board.py [USER [CHANNEL [TEXT [BROKER [PROXY]]]]]; needs pyzmq and msgpack."""
+"""Post to a channel and follow it. Needs pyzmq and msgpack.
+
+Usage: python3 board.py [USER [CHANNEL [TEXT [BROKER [PROXY]]]]]
+"""
 
 import os
 import signal
@@ -10,13 +13,13 @@ import zmq
 
 defaults = ["ana", "geral", "Bom dia!", "tcp://127.0.0.1:5555", "tcp://127.0.0.1:5558"]
 user, channel, text, broker_at, proxy_at = sys.argv[1:6] + defaults[len(sys.argv) - 1 :]
-clock = 0  # Lamport's: one more before each request, and never less than a clock that was received
-wanted = 1  # the number of the next post to show
-context = zmq.Context()  # its options are those of all its sockets
-context.immediate, context.rcvtimeo = 1, 5000  # send only to a broker that is connected
-context.tcp_keepalive, context.tcp_keepalive_cnt, context.connect_timeout = 1, 3, 5000  # notice a broken link
+clock = 0  # Lamport clock: incremented before each request, raised to any higher clock received
+wanted = 1  # sequence number of the next post to print
+context = zmq.Context()  # options set here apply to all sockets
+context.immediate, context.rcvtimeo = 1, 5000  # send only to a connected broker; time out after 5 s
+context.tcp_keepalive, context.tcp_keepalive_cnt, context.connect_timeout = 1, 3, 5000  # detect a dead link
 context.tcp_keepalive_idle = context.tcp_keepalive_intvl = 10
-signal.signal(signal.SIGINT, signal.SIG_DFL)  # Ctrl-C ends it without a word
+signal.signal(signal.SIGINT, signal.SIG_DFL)  # exit on Ctrl-C without a traceback
 
 
 def connect(kind, endpoints):
@@ -26,7 +29,7 @@ def connect(kind, endpoints):
     return socket
 
 
-def ask(service, **fields):  # repeat until there is an answer; a request with the same id takes effect once
+def ask(service, **fields):  # retry until answered; the id makes retries idempotent
     global clock, broker
     fields["id"] = os.urandom(8).hex()
     while True:
@@ -35,7 +38,7 @@ def ask(service, **fields):  # repeat until there is an answer; a request with t
         broker.send(msgpack.packb({"service": service, "data": fields}))
         try:
             reply = msgpack.unpackb(broker.recv())["data"]
-        except zmq.Again:  # no answer in 5 s: a new socket finds a broker that works
+        except zmq.Again:  # timed out: a new socket connects to a working broker
             broker.close()
             broker = connect(zmq.REQ, broker_at)
             continue
@@ -63,12 +66,12 @@ ask("channel", channel=channel, user=user)
 ask("publish", user=user, channel=channel, message=text)
 complete, checked = False, 0.0
 while True:
-    if not complete or time.monotonic() > checked + 2:  # publications can get lost, the history has all posts
+    if not complete or time.monotonic() > checked + 2:  # publications can be lost; the history has every post
         page, checked = ask("history", channel=channel, desde=wanted - 1), time.monotonic()
         wanted = max(
             [wanted, *(post["seq"] for post in page["messages"][:1])]
-        )  # the oldest posts may be gone
+        )  # the oldest posts may have expired
         complete = all(show(post) for post in page["messages"]) and not page["mais"]
     elif proxy.poll(2000):
         topic, body = proxy.recv_multipart()
-        complete = topic != channel.encode() or show(msgpack.unpackb(body))  # "geral2" comes to "geral"
+        complete = topic != channel.encode() or show(msgpack.unpackb(body))  # topics match by prefix

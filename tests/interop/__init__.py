@@ -1,7 +1,7 @@
-"""Clients that know nothing but libzmq, MessagePack and JSON, against a real board of three servers.
+"""Interoperability tests: clients that use only libzmq, MessagePack and JSON talk to a real board.
 
-Nothing here imports the package under test: what is sent and expected is written out by hand from docs/protocol.md.
-One board serves all of these tests (`SharedBoard`); each test uses names of its own.
+Requests and expected replies are written out from docs/protocol.md, not built with the package under test.
+All tests share one board of three servers (`SharedBoard`), so each test uses unique names.
 
-``python -m tests.interop`` runs all of it and prints a table of what was tried and what came of it.
+``python -m tests.interop`` runs the protocol tests and prints a table of the results.
 """

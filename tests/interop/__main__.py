@@ -1,4 +1,7 @@
-"""Try everything against a new board (``--log etcd``: one whose log is in etcd), and print what came of it: one table of operations, one of the other tests."""
+"""Run the protocol tests against a new board and print the results as tables.
+
+With ``--log etcd``, the board keeps its log in etcd.
+"""
 
 import signal
 import sys
@@ -16,46 +19,46 @@ from tests.interop import (
     test_servers,
     test_tolerance,
 )
-from tests.interop.operations import OPERATIONS, attempt
-from tests.interop.plain import ENCODINGS, ENVELOPES, FRAMINGS, Asker, Way
+from tests.interop.operations import OPERATIONS, run_check
+from tests.interop.plain import ENCODINGS, ENVELOPES, FRAMINGS, PlainClient, WireFormat
 from tests.interop.shared_board import SHARED
 
 MODULES = (test_publications, test_servers, test_once, test_habits, test_tolerance, test_errors)
 
 
-def try_operations(context: zmq.Context, endpoint: str) -> int:
-    """Each operation by each name, in each way; prints a row for each name, and counts what failed."""
+def run_operations(context: zmq.Context, endpoint: str) -> int:
+    """Run each operation under each name and wire format, print the results and return the failure count."""
     columns = [(encoding, envelope) for encoding in ENCODINGS for envelope in ENVELOPES]
     failures: list[str] = []
     for framing in FRAMINGS:
-        askers = [Asker(context, endpoint, Way(framing, *column)) for column in columns]
+        clients = [PlainClient(context, endpoint, WireFormat(framing, *column)) for column in columns]
         print(f"\n{framing:72}", *(f"{encoding + ' ' + envelope:20}" for encoding, envelope in columns))
         for operation in OPERATIONS:
             for name in operation.names:
                 cells = []
-                for asker in askers:
-                    fault = attempt(operation, asker, name)
-                    cells.append("as promised" if fault is None else "DIFFERENT")
-                    if fault is not None:
-                        failures.append(fault)
+                for client in clients:
+                    failure = run_check(operation, client, name)
+                    cells.append("as promised" if failure is None else "DIFFERENT")
+                    if failure is not None:
+                        failures.append(failure)
                 print(f"  {operation.title:26} {name:43}", *(f"{cell:20}" for cell in cells))
-        for asker in askers:
-            asker.close()
+        for client in clients:
+            client.close()
     for failure in failures:
         print(failure)
     return len(failures)
 
 
-class Table(unittest.TestResult):
-    """Prints a row for each test as it ends."""
+class TableResult(unittest.TestResult):
+    """A test result that prints a row as each test finishes."""
 
     def startTest(self, test):
         super().startTest(test)
         self.outcome = "as promised"
-        self.begun = time.monotonic()
+        self.started_at = time.monotonic()
 
     def addFailure(self, test, err):
-        if isinstance(err[1], SystemExit):  # trial takes it for the test's
+        if isinstance(err[1], SystemExit):  # trial reports SystemExit as a test failure
             raise err[1]
         super().addFailure(test, err)
         self.outcome = "DIFFERENT"
@@ -66,23 +69,23 @@ class Table(unittest.TestResult):
     def stopTest(self, test):
         super().stopTest(test)
         words = test.id().rsplit(".", 1)[-1].removeprefix("test_").replace("_", " ")
-        print(f"  {words:100} {self.outcome}  {time.monotonic() - self.begun:5.1f} s")
+        print(f"  {words:100} {self.outcome}  {time.monotonic() - self.started_at:5.1f} s")
 
 
-def _tests(suite: unittest.TestSuite) -> Iterator[unittest.TestCase]:
+def _flatten(suite: unittest.TestSuite) -> Iterator[unittest.TestCase]:
     for test in suite:
         if isinstance(test, unittest.TestSuite):
-            yield from _tests(test)
-        elif not test.id().endswith(".runTest"):  # what trial's base classes look like to unittest
+            yield from _flatten(test)
+        elif not test.id().endswith(".runTest"):  # unittest loads trial's base classes as tests
             yield test
 
 
-def try_the_rest() -> int:
-    """The other modules' tests; counts what failed."""
-    table = Table()
+def run_test_modules() -> int:
+    """Run the tests in `MODULES` and return the number of failures."""
+    table = TableResult()
     for module in MODULES:
         print(f"\n{module.__doc__.splitlines()[0]}")
-        for test in _tests(unittest.defaultTestLoader.loadTestsFromModule(module)):
+        for test in _flatten(unittest.defaultTestLoader.loadTestsFromModule(module)):
             test.run(table)
     for _, traceback in table.failures:
         print(traceback)
@@ -97,14 +100,14 @@ def main() -> int:
         )
         return 2
     SHARED.etcd = len(sys.argv) > 1
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # as any end: the board goes with it
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # exit normally, so that atexit stops the board
     board = SHARED.acquire()
     context = zmq.Context()
     try:
-        failures = try_operations(context, board.broker_endpoint)
+        failures = run_operations(context, board.broker_endpoint)
     finally:
         context.destroy(0)
-    failures += try_the_rest()
+    failures += run_test_modules()
     print(f"\n{failures or 'Nothing'} differed from docs/protocol.md.")
     return 1 if failures else 0
 

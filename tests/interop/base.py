@@ -1,4 +1,4 @@
-"""What these tests' classes have in common: the board, a context, clients that are closed again."""
+"""The base class of the interoperability tests."""
 
 from typing import ClassVar
 
@@ -6,20 +6,30 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.interop.operations import make_channel, make_user
-from tests.interop.plain import DELIMITED, JSON, MSGPACK, NATIVE, REQ, SERVICE, Asker, Reader, Way
+from tests.interop.plain import (
+    DELIMITED,
+    JSON,
+    MSGPACK,
+    NATIVE,
+    REQ,
+    SERVICE,
+    PlainClient,
+    Subscriber,
+    WireFormat,
+)
 from tests.interop.shared_board import SHARED
 
 
 class BoardTestCase(SynchronousTestCase):
-    """A test that talks to the shared board."""
+    """A test case with access to the shared board. Its sockets are closed after each test."""
 
-    ways: ClassVar = (
-        Way(REQ, MSGPACK, NATIVE),
-        Way(REQ, JSON, SERVICE),
-        Way(DELIMITED, JSON, NATIVE),
-        Way(DELIMITED, MSGPACK, SERVICE),
+    wire_formats: ClassVar = (
+        WireFormat(REQ, MSGPACK, NATIVE),
+        WireFormat(REQ, JSON, SERVICE),
+        WireFormat(DELIMITED, JSON, NATIVE),
+        WireFormat(DELIMITED, MSGPACK, SERVICE),
     )
-    """Each framing with both sides of each other choice; all twelve combinations are test_operations' matter."""
+    """Pairwise coverage of framing, encoding and envelope. `test_operations` covers all twelve combinations."""
 
     shared = SHARED
 
@@ -29,25 +39,31 @@ class BoardTestCase(SynchronousTestCase):
         self.context = zmq.Context()
         self.addCleanup(self.context.destroy, 0)
 
-    def asker(self, way: Way = Way(REQ, MSGPACK, NATIVE), options: dict[int, int] | None = None) -> Asker:  # noqa: B008 - a frozen value
-        return Asker(self.context, self.board.broker_endpoint, way, options)
+    def client(
+        self,
+        wire_format: WireFormat = WireFormat(REQ, MSGPACK, NATIVE),
+        options: dict[int, int] | None = None,
+    ) -> PlainClient:
+        return PlainClient(self.context, self.board.broker_endpoint, wire_format, options)
 
-    def askers(self) -> list[Asker]:
-        return [self.asker(way) for way in self.ways]
+    def clients(self) -> list[PlainClient]:
+        return [self.client(wire_format) for wire_format in self.wire_formats]
 
-    def reader(self, *topics: str) -> Reader:
-        """A SUB socket to which publications of these topics come from now on."""
-        reader = Reader(self.context, self.board.proxy_endpoint, *(topic.encode() for topic in topics))
-        asker = self.asker()
-        channel = self.channel(asker)
-        reader.follow(
-            channel,
-            lambda name: asker.ask("publish", {"user": "leitor", "canal": name, "message": "já?"}),
+    def subscriber(self, *topics: str) -> Subscriber:
+        """Return a subscriber whose subscriptions to these topics have reached every server."""
+        subscriber = Subscriber(
+            self.context, self.board.proxy_endpoint, *(topic.encode() for topic in topics)
         )
-        return reader
+        client = self.client()
+        channel = self.channel(client)
+        subscriber.follow(
+            channel,
+            lambda name: client.call("publish", {"user": "leitor", "canal": name, "message": "já?"}),
+        )
+        return subscriber
 
-    def channel(self, asker: Asker) -> str:
-        return make_channel(asker)
+    def channel(self, client: PlainClient) -> str:
+        return make_channel(client)
 
-    def user(self, asker: Asker) -> str:
-        return make_user(asker)
+    def user(self, client: PlainClient) -> str:
+        return make_user(client)

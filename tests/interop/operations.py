@@ -1,4 +1,7 @@
-"""Every operation by every name and with every alias of a field: each function raises AssertionError where a reply differs."""
+"""Checks for each operation of the protocol, covering all aliases of its name and fields.
+
+Each check raises AssertionError if a reply violates the protocol.
+"""
 
 import itertools
 import traceback
@@ -7,7 +10,7 @@ from pathlib import Path
 
 import attrs
 
-from tests.interop.plain import Asker, Reply, UnansweredError, fresh
+from tests.interop.plain import PlainClient, Reply, UnansweredError, unique_name
 from tests.interop.rules import check_post, check_receipt, check_success
 
 PUBLISH = "publish"
@@ -18,118 +21,122 @@ MESSAGE = "message"
 
 @attrs.frozen
 class Operation:
-    """A row of the table of operations.
+    """An operation of the protocol and its check.
 
-    :param title: what it does.
-    :param names: all its names.
-    :param exercise: called with a client and one of the names.
+    :param title: the label in the result table.
+    :param names: every name that the board accepts for the operation.
+    :param exercise: the check, called with a client and one of the names.
     """
 
     title: str
     names: tuple[str, ...]
-    exercise: Callable[[Asker, str], None]
+    exercise: Callable[[PlainClient, str], None]
 
 
-def attempt(operation: Operation, asker: Asker, name: str) -> str | None:
-    """Exercise an operation; what differed from the protocol, and where that was seen, or None."""
+def run_check(operation: Operation, client: PlainClient, name: str) -> str | None:
+    """Run an operation's check. Return a description of the failure, or None if it passed."""
     try:
-        operation.exercise(asker, name)
+        operation.exercise(client, name)
     except (AssertionError, UnansweredError) as error:
-        seen = traceback.extract_tb(error.__traceback__)[-1]
-        what = str(error) or seen.line
-        return f"{asker.way}: {operation.title}, {name!r}: {what} ({Path(seen.filename).name}, line {seen.lineno})"
+        frame = traceback.extract_tb(error.__traceback__)[-1]
+        reason = str(error) or frame.line
+        return f"{client.wire_format}: {operation.title}, {name!r}: {reason} ({Path(frame.filename).name}, line {frame.lineno})"
     return None
 
 
-def asked(asker: Asker, name: str, request: dict, fields: set[str]) -> Reply:
-    """Ask with an id, and hold the reply against the rules of success with these fields."""
-    id_ = fresh("id")
-    reply = asker.ask(name, {**request, "id": id_, "timestamp": 1764000000.5, "clock": 7})
-    check_success(reply, asker.way, name, id_, fields)
+def call_and_check(client: PlainClient, name: str, request: dict, fields: set[str]) -> Reply:
+    """Send a request with an id, and assert that it succeeds with exactly these reply fields."""
+    id_ = unique_name("id")
+    reply = client.call(name, {**request, "id": id_, "timestamp": 1764000000.5, "clock": 7})
+    check_success(reply, client.wire_format, name, id_, fields)
     return reply
 
 
-def make_channel(asker: Asker) -> str:
-    channel = fresh("canal")
-    asked(asker, CREATE, {"canal": channel}, {"existente"})
+def make_channel(client: PlainClient) -> str:
+    channel = unique_name("canal")
+    call_and_check(client, CREATE, {"canal": channel}, {"existente"})
     return channel
 
 
-def make_user(asker: Asker) -> str:
-    user = fresh("ana")
-    asked(asker, LOGIN, {"user": user}, {"existente"})
+def make_user(client: PlainClient) -> str:
+    user = unique_name("ana")
+    call_and_check(client, LOGIN, {"user": user}, {"existente"})
     return user
 
 
-def log_in(asker: Asker, name: str) -> None:
-    user = fresh("ação")
-    assert asked(asker, name, {"user": user}, {"existente"})["existente"] is False
-    assert asked(asker, name, {"user": user}, {"existente"})["existente"] is True
-    bare = asker.ask(name, {"user": user})
-    check_success(bare, asker.way, name, None, {"existente"})
+def log_in(client: PlainClient, name: str) -> None:
+    user = unique_name("ação")
+    assert call_and_check(client, name, {"user": user}, {"existente"})["existente"] is False
+    assert call_and_check(client, name, {"user": user}, {"existente"})["existente"] is True
+    bare = client.call(name, {"user": user})
+    check_success(bare, client.wire_format, name, None, {"existente"})
 
 
-def create_channel(asker: Asker, name: str) -> None:
-    user = asker.made_once("user", lambda: make_user(asker))
+def create_channel(client: PlainClient, name: str) -> None:
+    user = client.fixture("user", lambda: make_user(client))
     for field in ("canal", "channel", "name"):
-        channel = fresh("praça")
-        assert asked(asker, name, {field: channel}, {"existente"})["existente"] is False
-        assert asked(asker, name, {field: channel, "user": user}, {"existente"})["existente"] is True
+        channel = unique_name("praça")
+        assert call_and_check(client, name, {field: channel}, {"existente"})["existente"] is False
+        assert (
+            call_and_check(client, name, {field: channel, "user": user}, {"existente"})["existente"] is True
+        )
 
 
-def _fields(keys: tuple[str, ...]) -> set[str]:
+def _list_fields(keys: tuple[str, ...]) -> set[str]:
     return {*keys, "mais", "more"} | ({"seqs"} if "channels" in keys else set())
 
 
-def _whole_list(asker: Asker, name: str, keys: tuple[str, ...], level: dict) -> list[str]:
-    """All pages of a list, each under all of its keys."""
+def _fetch_all_names(client: PlainClient, name: str, keys: tuple[str, ...], level: dict) -> list[str]:
+    """Fetch every page of a list, and assert that all of `keys` hold the same names."""
     names: list[str] = []
     more = True
     while more:
         since = {"desde": names[-1]} if names else {}
-        reply = asked(asker, name, {**level, **since}, _fields(keys))
-        page = reply[keys[0]]
-        assert all(reply[key] == page for key in keys)
+        reply = call_and_check(client, name, {**level, **since}, _list_fields(keys))
+        names_on_page = reply[keys[0]]
+        assert all(reply[key] == names_on_page for key in keys)
         assert reply["mais"] is reply["more"]
-        names += page
+        names += names_on_page
         more = reply["mais"]
     assert len(set(names)) == len(names)
     return names
 
 
-def _check_list(asker: Asker, name: str, keys: tuple[str, ...], make: Callable[[Asker], str]) -> None:
-    first, second = asker.made_once(make.__name__, lambda: (make(asker), make(asker)))
-    names = _whole_list(asker, name, keys, {})
+def _check_list(
+    client: PlainClient, name: str, keys: tuple[str, ...], make: Callable[[PlainClient], str]
+) -> None:
+    first, second = client.fixture(make.__name__, lambda: (make(client), make(client)))
+    names = _fetch_all_names(client, name, keys, {})
     assert names.index(first) < names.index(second), "a list has the order of registration"
-    assert first in _whole_list(asker, name, keys, {"leitura": "linearizavel"})
-    assert isinstance(_whole_list(asker, name, keys, {"leitura": "local"}), list)
-    after = asked(asker, name, {"desde": first}, _fields(keys))[keys[0]]
+    assert first in _fetch_all_names(client, name, keys, {"leitura": "linearizavel"})
+    assert isinstance(_fetch_all_names(client, name, keys, {"leitura": "local"}), list)
+    after = call_and_check(client, name, {"desde": first}, _list_fields(keys))[keys[0]]
     assert second in after
     assert first not in after
 
 
-def list_users(asker: Asker, name: str) -> None:
-    _check_list(asker, name, ("users", "lista"), make_user)
+def list_users(client: PlainClient, name: str) -> None:
+    _check_list(client, name, ("users", "lista"), make_user)
 
 
-def list_channels(asker: Asker, name: str) -> None:
-    _check_list(asker, name, ("channels", "users", "lista"), make_channel)
+def list_channels(client: PlainClient, name: str) -> None:
+    _check_list(client, name, ("channels", "users", "lista"), make_channel)
 
 
-def publish(asker: Asker, name: str) -> None:
-    channel, user = make_channel(asker), fresh("ana")
+def publish(client: PlainClient, name: str) -> None:
+    channel, user = make_channel(client), unique_name("ana")
     seq = itertools.count(1)
     for field, text in (("canal", "message"), ("channel", "content"), ("name", "message")):
         request = {"user": user, field: channel, text: "Olá, çãé – 漢字 🎈"}
-        check_receipt(asked(asker, name, request, {"id", "seq", "recibo"}), next(seq))
-    bare = asker.ask(name, {"user": user, "canal": channel, "message": "sem id"})
-    check_success(bare, asker.way, name, None, {"id", "seq", "recibo"})
+        check_receipt(call_and_check(client, name, request, {"id", "seq", "recibo"}), next(seq))
+    bare = client.call(name, {"user": user, "canal": channel, "message": "sem id"})
+    check_success(bare, client.wire_format, name, None, {"id", "seq", "recibo"})
     check_receipt(bare, next(seq))
     int(bare["id"], 16)
 
 
-def private_message(asker: Asker, name: str) -> None:
-    receiver, sender = make_user(asker), fresh("bia")
+def private_message(client: PlainClient, name: str) -> None:
+    receiver, sender = make_user(client), unique_name("bia")
     seq = itertools.count(1)
     for field, to, text in (
         ("user", "receptor", "message"),
@@ -137,7 +144,7 @@ def private_message(asker: Asker, name: str) -> None:
         ("from", "to", "message"),
     ):
         request = {field: sender, to: receiver, text: "Oi"}
-        check_receipt(asked(asker, name, request, {"id", "seq", "recibo"}), next(seq))
+        check_receipt(call_and_check(client, name, request, {"id", "seq", "recibo"}), next(seq))
 
 
 def page_fields(name: str) -> set[str]:
@@ -145,44 +152,44 @@ def page_fields(name: str) -> set[str]:
     return {"messages", "mais", "more", *extra}
 
 
-def page(asker: Asker, name: str, request: dict) -> tuple[list[dict], bool]:
-    """A page of history: its posts and whether there are more."""
-    reply = asked(asker, name, request, page_fields(name))
+def fetch_page(client: PlainClient, name: str, request: dict) -> tuple[list[dict], bool]:
+    """Return the posts of one history page and whether more pages exist."""
+    reply = call_and_check(client, name, request, page_fields(name))
     assert reply["mais"] is reply["more"]
     if name.startswith("history_"):
         assert reply["publications"] == reply["messages"]
     return reply["messages"], reply["mais"]
 
 
-def _numbers(items: list[dict]) -> list[int]:
+def _seqs(items: list[dict]) -> list[int]:
     return [item["seq"] for item in items]
 
 
-def _channel_of_seven(asker: Asker) -> tuple[str, str]:
-    channel, user = make_channel(asker), fresh("ana")
+def _make_channel_with_seven_posts(client: PlainClient) -> tuple[str, str]:
+    channel, user = make_channel(client), unique_name("ana")
     for number in range(1, 8):
         request = {"user": user, "canal": channel, "message": f"mensagem {number}"}
-        asked(asker, PUBLISH, request, {"id", "seq", "recibo"})
+        call_and_check(client, PUBLISH, request, {"id", "seq", "recibo"})
     return channel, user
 
 
-def history_of_channel(asker: Asker, name: str) -> None:
-    channel, user = asker.made_once("channel of seven", lambda: _channel_of_seven(asker))
+def history_of_channel(client: PlainClient, name: str) -> None:
+    channel, user = client.fixture("channel of seven", lambda: _make_channel_with_seven_posts(client))
     for field in ("canal", "channel", "name"):
-        items, more = page(asker, name, {field: channel})
+        items, more = fetch_page(client, name, {field: channel})
         assert not more
         for number, item in enumerate(items, 1):
             check_post(item, user=user, stream=channel, message=f"mensagem {number}", seq=number)
         assert len(items) == 7
-    for request, numbers, more in _pages():
-        items, there_is_more = page(asker, name, {"canal": channel, **request})
-        assert (_numbers(items), there_is_more) == (numbers, more), f"{request}: {_numbers(items)}"
-    items, _ = page(asker, name, {"canal": channel, "user": "ninguém"})
+    for request, numbers, more in _paging_cases():
+        items, has_more = fetch_page(client, name, {"canal": channel, **request})
+        assert (_seqs(items), has_more) == (numbers, more), f"{request}: {_seqs(items)}"
+    items, _ = fetch_page(client, name, {"canal": channel, "user": "ninguém"})
     assert len(items) == 7, "canal wins over user"
 
 
-def _pages() -> Iterator[tuple[dict, list[int], bool]]:
-    """Cursors into seven posts; the numbers that they give, and whether there are more."""
+def _paging_cases() -> Iterator[tuple[dict, list[int], bool]]:
+    """Yield paging fields for a channel of seven posts, with the expected ``seq`` values and ``more`` flag."""
     for since, before, limit in (("desde", "antes", "limite"), ("since", "before", "limit")):
         yield {limit: 3}, [5, 6, 7], True
         yield {since: 2, limit: 3}, [3, 4, 5], True
@@ -196,44 +203,46 @@ def _pages() -> Iterator[tuple[dict, list[int], bool]]:
         yield {limit: 10_000}, [1, 2, 3, 4, 5, 6, 7], False
 
 
-def _three_users(asker: Asker, *pairs: str) -> dict[str, str]:
-    """Ana, Bia and Caio, who wrote to each other: "ab" is a message of Ana to Bia."""
-    users = {letter: make_user(asker) for letter in "abc"}
+def _make_three_users(client: PlainClient, *pairs: str) -> dict[str, str]:
+    """Create users a, b and c, and send a private message for each pair: "ab" means from a to b."""
+    users = {letter: make_user(client) for letter in "abc"}
     for sender, receiver in pairs:
         request = {"src": users[sender], "dst": users[receiver], "message": "Oi"}
-        asked(asker, MESSAGE, request, {"id", "seq", "recibo"})
+        call_and_check(client, MESSAGE, request, {"id", "seq", "recibo"})
     return users
 
 
-def history_of_inbox(asker: Asker, name: str) -> None:
-    users = asker.made_once("inbox", lambda: _three_users(asker, "ba", "ca", "ab", "ac", "ba"))
+def history_of_inbox(client: PlainClient, name: str) -> None:
+    users = client.fixture("inbox", lambda: _make_three_users(client, "ba", "ca", "ab", "ac", "ba"))
     ana, bia, caio = users.values()
-    items, more = page(asker, name, {"user": ana})
+    items, more = fetch_page(client, name, {"user": ana})
     assert not more
     assert [item["src"] for item in items] == [bia, caio, bia]
     for number, item in enumerate(items, 1):
         check_post(item, user=item["src"], stream=ana, message="Oi", seq=number, private=True)
-    reply = asker.ask(name, {"user": ana, "leitura": "local", "limite": 2})
-    if reply["status"] == "erro":  # a server that has not applied the user's registration
+    reply = client.call(name, {"user": ana, "leitura": "local", "limite": 2})
+    if reply["status"] == "erro":  # this server has not applied the registration yet
         assert reply["erro"] == "usuario_inexistente", reply.inner
     else:
         assert len(reply["messages"]) <= 2
 
 
-def conversation(asker: Asker, name: str) -> None:
-    users = asker.made_once("conversation", lambda: _three_users(asker, "ab", "ba", "ca", "ab"))
+def conversation(client: PlainClient, name: str) -> None:
+    users = client.fixture("conversation", lambda: _make_three_users(client, "ab", "ba", "ca", "ab"))
     ana, bia, _ = users.values()
     both = [(ana, bia), (bia, ana), (ana, bia)]
     for partner in ("com", "with"):
-        items, more = page(asker, name, {"user": ana, partner: bia})
+        items, more = fetch_page(client, name, {"user": ana, partner: bia})
         assert not more
         assert [(item["src"], item["dst"]) for item in items] == both
-        assert items == page(asker, name, {"user": bia, partner: ana})[0], "it is the same from either end"
+        assert items == fetch_page(client, name, {"user": bia, partner: ana})[0], (
+            "it is the same from either end"
+        )
         clocks = [item["clock"] for item in items]
         assert clocks == sorted(set(clocks)), "clock rises"
-        rest, more = page(asker, name, {"user": ana, partner: bia, "desde": clocks[0], "limite": 1})
+        rest, more = fetch_page(client, name, {"user": ana, partner: bia, "desde": clocks[0], "limite": 1})
         assert (rest, more) == (items[1:2], True)
-        rest, more = page(asker, name, {"user": ana, partner: bia, "antes": clocks[2]})
+        rest, more = fetch_page(client, name, {"user": ana, partner: bia, "antes": clocks[2]})
         assert (rest, more) == (items[:2], False)
 
 

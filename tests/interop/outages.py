@@ -1,8 +1,9 @@
-"""In namespaces of its own, as root: clients on one machine, and two brokers on two others, the first of which fails in every way.
+"""Check that clients fail over to a second broker when the first is partitioned, paused or killed.
 
     python -m tests.interop.outages
 
-The clients are the examples, which follow a channel, and our own, which publishes.  Prints what did not reach whom.
+Run this as root in separate namespaces. The clients and each broker are on their own simulated hosts. The
+example clients follow a channel while ``bulletin-client`` publishes. Every missed post is printed.
 """
 
 import contextlib
@@ -21,12 +22,12 @@ from tests.interop.running import Running
 from tests.interop.test_examples import EXAMPLES, c, go, javascript, python, shell
 
 CHANNEL = "geral"
-FIRST = [("client", "broker"), ("broker", "client")]
-"""The links between the clients and the broker that they name first."""
+FIRST_BROKER_LINKS = [("client", "broker"), ("broker", "client")]
+"""The network links between the clients and the first broker in their list."""
 
 
-def commands():
-    """How to start each example that can be started here."""
+def example_commands():
+    """Yield the command line of each example client whose dependencies are installed."""
     for example in (python, javascript, go, c, shell):
         with contextlib.suppress(SkipTest):
             yield example()
@@ -37,15 +38,15 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         board = Board(Path(folder), servers=1, two_brokers=True, hosts=network)
         brokers = f"{board.broker_endpoint},{board.second_broker_endpoint}"
-        here = network.prefix("client")
+        on_client_host = network.prefix("client")
         clients = []
 
-        def ask(*command):
+        def run_client(*command):
             client = [*TWISTD, "bulletin-client", "--broker", brokers, "--user", "bia", *command]
-            subprocess.run([*here, *client], check=True, stdout=subprocess.DEVNULL)
+            subprocess.run([*on_client_host, *client], check=True, stdout=subprocess.DEVNULL)
 
         def publish(text):
-            ask("publish", CHANNEL, text)
+            run_client("publish", CHANNEL, text)
             for client in clients:
                 try:
                     client.wait_for(": cut off", text)
@@ -54,13 +55,13 @@ def main():
 
         try:
             board.start()
-            network.cut(FIRST)
-            ask("create", CHANNEL)
-            for command in commands():
+            network.cut(FIRST_BROKER_LINKS)
+            run_client("create", CHANNEL)
+            for command in example_commands():
                 arguments = ["ana", CHANNEL, "cut off", brokers, board.proxy_endpoint]
-                clients.append(Running([*here, *command, *arguments], EXAMPLES))
+                clients.append(Running([*on_client_host, *command, *arguments], EXAMPLES))
             publish("still cut off")
-            network.mend(FIRST)
+            network.mend(FIRST_BROKER_LINKS)
             publish("back")
             board.broker.signal(signal.SIGSTOP)
             publish("stopped")

@@ -1,4 +1,4 @@
-"""A client as any program in any language would write it: a ZeroMQ socket, and MessagePack or JSON."""
+"""Minimal clients that use only a ZeroMQ socket and MessagePack or JSON, as a third party would write them."""
 
 import itertools
 import json
@@ -11,11 +11,11 @@ import attrs
 import msgpack
 import zmq
 
-PATIENCE = 60.0
-"""Seconds for an answer or a publication: 5 are promised, on a machine that has nothing else to do."""
+TIMEOUT_SECONDS = 60.0
+"""Timeout for a reply or publication. The protocol promises 5 s, but only on an idle machine."""
 
-IN_A_ROW = 6
-"""So many publications must come one after the other before all servers are taken to reach a reader: they answer in turn."""
+CONSECUTIVE_PUBLICATIONS = 6
+"""Consecutive publications that show a subscription has reached all servers, which answer round-robin."""
 
 REQ = "REQ"
 BARE = "DEALER [body]"
@@ -30,16 +30,16 @@ NATIVE = "native"
 SERVICE = "service"
 ENVELOPES = (NATIVE, SERVICE)
 
-KEYS = {NATIVE: ("opcao", "dados"), SERVICE: ("service", "data")}
+ENVELOPE_KEYS = {NATIVE: ("opcao", "dados"), SERVICE: ("service", "data")}
 
 
 class UnansweredError(Exception):
-    """No reply came in time."""
+    """A reply, publication or line of output did not arrive in time."""
 
 
 @attrs.frozen
-class Way:
-    """One way to talk to the board: framing, encoding, envelope."""
+class WireFormat:
+    """A combination of framing, encoding and envelope."""
 
     framing: str
     encoding: str
@@ -49,19 +49,19 @@ class Way:
         return f"{self.framing}, {self.encoding}, {self.envelope}"
 
     def pack(self, value: object) -> bytes:
-        return packed(value, self.encoding)
+        return encode_body(value, self.encoding)
 
 
-WAYS = tuple(itertools.starmap(Way, itertools.product(FRAMINGS, ENCODINGS, ENVELOPES)))
+WIRE_FORMATS = tuple(itertools.starmap(WireFormat, itertools.product(FRAMINGS, ENCODINGS, ENVELOPES)))
 
 
-def packed(value: object, encoding: str) -> bytes:
-    """The bytes of a value; JSON may have NaN in it, as many libraries write it."""
+def encode_body(value: object, encoding: str) -> bytes:
+    """Encode a value. JSON output may contain NaN, as it does with many libraries."""
     return msgpack.packb(value) if encoding == MSGPACK else json.dumps(value).encode()
 
 
-def unpacked(data: bytes) -> dict:
-    """The value of a reply, whichever encoding it is in."""
+def decode_body(data: bytes) -> dict:
+    """Decode a MessagePack or JSON body."""
     if data[:1] == b"{":
         return json.loads(data.decode("utf-8"))
     return msgpack.unpackb(data)
@@ -69,7 +69,7 @@ def unpacked(data: bytes) -> dict:
 
 @attrs.frozen
 class Reply:
-    """A reply's bytes, and what is in them."""
+    """A reply as raw bytes and as decoded outer and inner maps."""
 
     body: bytes
     outer: dict
@@ -79,64 +79,70 @@ class Reply:
         return self.inner[key]
 
 
-def reply_of(body: bytes) -> Reply:
-    """Read a reply, whichever envelope it is in."""
-    outer = unpacked(body)
+def parse_reply(body: bytes) -> Reply:
+    """Parse a reply in either envelope."""
+    outer = decode_body(body)
     return Reply(body, outer, outer["dados"] if "dados" in outer else outer["data"])
 
 
-class Asker:
-    """One socket to the broker."""
+class PlainClient:
+    """A request socket that uses one wire format."""
 
-    def __init__(self, context: zmq.Context, endpoint: str, way: Way, options: dict[int, int] | None = None):
-        self.way = way
-        self.socket = context.socket(zmq.REQ if way.framing == REQ else zmq.DEALER)
+    def __init__(
+        self,
+        context: zmq.Context,
+        endpoint: str,
+        wire_format: WireFormat,
+        options: dict[int, int] | None = None,
+    ):
+        self.wire_format = wire_format
+        self.socket = context.socket(zmq.REQ if wire_format.framing == REQ else zmq.DEALER)
         self.socket.linger = 0
-        self.socket.rcvtimeo = self.socket.sndtimeo = int(1000 * PATIENCE)
+        self.socket.rcvtimeo = self.socket.sndtimeo = int(1000 * TIMEOUT_SECONDS)
         for option, value in (options or {}).items():
             self.socket.set(option, value)
         self.socket.connect(endpoint)
-        self.made: dict[str, Any] = {}
-        """What this client has put on the board, for those of its checks that only read it."""
+        self.fixtures: dict[str, Any] = {}
+        """Users, channels and posts that this client has created, cached for reuse by read-only checks."""
 
-    def made_once(self, what: str, make: Callable[[], Any]) -> Any:
-        """What ``make`` returns; it is called for the first who wants it."""
-        if what not in self.made:
-            self.made[what] = make()
-        return self.made[what]
+    def fixture(self, key: str, make: Callable[[], Any]) -> Any:
+        """Return the fixture cached under this key, calling ``make`` to create it on first use."""
+        if key not in self.fixtures:
+            self.fixtures[key] = make()
+        return self.fixtures[key]
 
     def send_body(self, *body: bytes) -> None:
-        """Send frames as they are, framed as this way does."""
-        self.socket.send_multipart([b"", *body] if self.way.framing == DELIMITED else list(body))
+        """Send raw body frames, preceded by the empty delimiter if the framing has one."""
+        self.socket.send_multipart([b"", *body] if self.wire_format.framing == DELIMITED else list(body))
 
     def receive_body(self) -> bytes:
-        """The body of the next reply, which must be framed as requests are."""
+        """Return the body of the next reply, and assert that it has the same framing as the requests."""
         try:
             frames = self.socket.recv_multipart()
         except zmq.Again:
-            raise UnansweredError(f"no reply within {PATIENCE} s ({self.way})") from None
-        if self.way.framing == DELIMITED:
+            raise UnansweredError(f"no reply within {TIMEOUT_SECONDS} s ({self.wire_format})") from None
+        if self.wire_format.framing == DELIMITED:
             assert frames[0] == b"", f"the empty frame is missing: {frames!r}"
             frames = frames[1:]
         assert len(frames) == 1, f"one frame is expected: {frames!r}"
         return frames[0]
 
-    def ask_bytes(self, *body: bytes) -> Reply:
-        """Send frames, and read the reply."""
+    def call_raw(self, *body: bytes) -> Reply:
+        """Send raw body frames and return the reply."""
         self.send_body(*body)
-        return reply_of(self.receive_body())
+        return parse_reply(self.receive_body())
 
     def request(self, name: object, fields: object, **outer: object) -> dict:
-        """A request as a value: an operation's name, the inner map, and what stands beside it."""
-        name_key, inner_key = KEYS[self.way.envelope]
+        """Build the envelope of a request from the operation's name, the inner map and extra outer fields."""
+        name_key, inner_key = ENVELOPE_KEYS[self.wire_format.envelope]
         return {name_key: name, inner_key: fields, **outer}
 
-    def ask(self, name: object, fields: object = None, /, **outer: object) -> Reply:
-        """Send one request, and read its reply; again where that is advised, and has no effect twice."""
+    def call(self, name: object, fields: object = None, /, **outer: object) -> Reply:
+        """Send a request and return the reply. Retry on ``tente_em`` if an id makes the request idempotent."""
         fields = {} if fields is None else fields
-        body = self.way.pack(self.request(name, fields, **outer))
+        body = self.wire_format.pack(self.request(name, fields, **outer))
         while True:
-            reply = self.ask_bytes(body)
+            reply = self.call_raw(body)
             if "tente_em" not in reply.inner or not isinstance(fields, dict) or "id" not in fields:
                 return reply
             time.sleep(reply["tente_em"])
@@ -145,60 +151,62 @@ class Asker:
         self.socket.close()
 
 
-class Reader:
+class Subscriber:
     """A plain SUB socket."""
 
     def __init__(self, context: zmq.Context, endpoint: str, *topics: bytes):
         self.socket = context.socket(zmq.SUB)
         self.socket.linger = 0
-        self.socket.rcvtimeo = int(1000 * PATIENCE)
+        self.socket.rcvtimeo = int(1000 * TIMEOUT_SECONDS)
         for topic in topics:
             self.socket.subscribe(topic)
         self.socket.connect(endpoint)
 
     def follow(self, channel: str, publish: Callable[[str], Reply]) -> None:
-        """Wait until what was subscribed to arrives, whichever server publishes it.
+        """Subscribe to a channel and wait until publications arrive from every server.
 
-        :param publish: posts to a channel; its reply says the post's number.
+        :param publish: a function that posts to the given channel and returns the reply.
         """
         self.socket.subscribe(channel.encode())
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         arrived = 0
         while time.monotonic() < deadline:
-            arrived = arrived + 1 if self._shows(channel, publish(channel)["seq"]) else 0
-            if arrived == IN_A_ROW:
+            arrived = arrived + 1 if self._receives_post(channel, publish(channel)["seq"]) else 0
+            if arrived == CONSECUTIVE_PUBLICATIONS:
                 return
-        raise UnansweredError(f"no {IN_A_ROW} publications of {channel} in a row within {PATIENCE} s")
+        raise UnansweredError(
+            f"no {CONSECUTIVE_PUBLICATIONS} publications of {channel} in a row within {TIMEOUT_SECONDS} s"
+        )
 
-    def _shows(self, channel: str, seq: int) -> bool:
-        """Whether this post comes; what comes before it is dropped."""
+    def _receives_post(self, channel: str, seq: int) -> bool:
+        """Return whether the post with this ``seq`` arrives, discarding earlier publications."""
         while self.socket.poll(500):
             topic, body = self.socket.recv_multipart()
             if topic == channel.encode() and msgpack.unpackb(body)["seq"] == seq:
                 return True
         return False
 
-    def next(self, patience: float = PATIENCE) -> tuple[bytes, dict]:
-        """Topic and value of the next publication, which must have two frames."""
-        if not self.socket.poll(1000 * patience):
-            raise UnansweredError(f"no publication within {patience} s")
+    def next(self, timeout: float = TIMEOUT_SECONDS) -> tuple[bytes, dict]:
+        """Return the topic and decoded body of the next publication, which must have two frames."""
+        if not self.socket.poll(1000 * timeout):
+            raise UnansweredError(f"no publication within {timeout} s")
         frames = self.socket.recv_multipart()
         assert len(frames) == 2, frames
         return frames[0], msgpack.unpackb(frames[1])
 
-    def next_of(self, topic: bytes, patience: float = PATIENCE) -> dict:
-        """The next publication of exactly this topic; others are dropped, as a reader must."""
-        deadline = time.monotonic() + patience
-        while (left := deadline - time.monotonic()) > 0:
-            seen, value = self.next(left)
-            if seen == topic:
+    def next_on_topic(self, topic: bytes, timeout: float = TIMEOUT_SECONDS) -> dict:
+        """Return the next publication with exactly this topic, discarding all others."""
+        deadline = time.monotonic() + timeout
+        while (remaining := deadline - time.monotonic()) > 0:
+            received_topic, value = self.next(remaining)
+            if received_topic == topic:
                 return value
-        raise UnansweredError(f"no publication of {topic!r} within {patience} s")
+        raise UnansweredError(f"no publication of {topic!r} within {timeout} s")
 
     def close(self) -> None:
         self.socket.close()
 
 
-def fresh(kind: str) -> str:
-    """A name that nobody else uses."""
-    return f"{kind}-{secrets.token_hex(4)}"
+def unique_name(prefix: str) -> str:
+    """Return a unique name with this prefix."""
+    return f"{prefix}-{secrets.token_hex(4)}"

@@ -1,17 +1,17 @@
-"""What docs/protocol.md says of every reply, held against the bytes of one."""
+"""Assertions that replies and publications conform to docs/protocol.md."""
 
 import math
 import re
 
-from tests.interop.plain import JSON, KEYS, NATIVE, SERVICE, Reply, Way
+from tests.interop.plain import ENVELOPE_KEYS, JSON, NATIVE, SERVICE, Reply, WireFormat
 
-SAYS_OK = {"publish", "message", "listar", "listarCanal", "cadastrarCanal"}
-"""Names whose success is OK in the service envelope."""
+OK_STATUS_OPERATIONS = {"publish", "message", "listar", "listarCanal", "cadastrarCanal"}
+"""Operation names whose success status is "OK" in the service envelope."""
 
-LISTS = {"lista", "messages"}
+LIST_FIELDS = {"lista", "messages"}
 
-REFERENCES = {"rank", "list", "heartbeat", "clock", "members"}
-"""What the reference answers."""
+REFERENCE_OPERATIONS = {"rank", "list", "heartbeat", "clock", "members"}
+"""Operations served by the reference role."""
 
 CLOCK_MAX = 2**53
 
@@ -19,20 +19,22 @@ _ESCAPED = re.compile(rb"\\u(?!00[01][0-9a-f]|007f)")
 _SPACED = re.compile(rb'"\s+:|:\s|,\s')
 
 
-def success_word(way: Way, name: str) -> str:
-    return "OK" if way.envelope == SERVICE and name in SAYS_OK else "sucesso"
+def success_status(wire_format: WireFormat, name: str) -> str:
+    return "OK" if wire_format.envelope == SERVICE and name in OK_STATUS_OPERATIONS else "sucesso"
 
 
-def check_envelope(reply: Reply, way: Way, name: str) -> None:
-    """A reply's outer map, its stamps, and its encoding."""
-    name_key, inner_key = KEYS[way.envelope]
-    beside = set(reply.outer) - {name_key, inner_key, "timestamp", "clock"}
-    if way.envelope == NATIVE or name in REFERENCES:
-        assert not beside, beside
+def check_envelope(reply: Reply, wire_format: WireFormat, name: str) -> None:
+    """Check the outer map, timestamps, clocks and encoding of a reply."""
+    name_key, inner_key = ENVELOPE_KEYS[wire_format.envelope]
+    extra_keys = set(reply.outer) - {name_key, inner_key, "timestamp", "clock"}
+    if wire_format.envelope == NATIVE or name in REFERENCE_OPERATIONS:
+        assert not extra_keys, extra_keys
     else:
         assert reply.outer["success"] is (reply.inner["status"] != "erro")
-        assert beside <= {"success", "users", "channels", "messages", "publications", "message"}, beside
-        assert all(reply.outer[key] == reply.inner[key] for key in beside - {"success"})
+        assert extra_keys <= {"success", "users", "channels", "messages", "publications", "message"}, (
+            extra_keys
+        )
+        assert all(reply.outer[key] == reply.inner[key] for key in extra_keys - {"success"})
     assert reply.outer[name_key] == name, reply.outer[name_key]
     for stamps in (reply.outer, reply.inner):
         assert type(stamps["timestamp"]) is float, stamps["timestamp"]
@@ -41,19 +43,21 @@ def check_envelope(reply: Reply, way: Way, name: str) -> None:
         assert 0 < stamps["clock"] <= CLOCK_MAX
     assert reply.outer["timestamp"] == reply.inner["timestamp"]
     assert reply.outer["clock"] == reply.inner["clock"]
-    assert (reply.body[:1] == b"{") == (way.encoding == JSON), reply.body[:1]
-    if way.encoding == JSON:
+    assert (reply.body[:1] == b"{") == (wire_format.encoding == JSON), reply.body[:1]
+    if wire_format.encoding == JSON:
         assert not _ESCAPED.search(reply.body), reply.body
         assert not _SPACED.search(re.sub(rb'"(?:[^"\\]|\\.)*"', b'""', reply.body)), reply.body
 
 
-def check_success(reply: Reply, way: Way, name: str, id_: str | None, fields: set[str]) -> None:
-    """A reply of success: exactly these fields beside the common ones, and no word that means an error."""
-    check_envelope(reply, way, name)
+def check_success(
+    reply: Reply, wire_format: WireFormat, name: str, id_: str | None, fields: set[str]
+) -> None:
+    """Check that a reply is a success with exactly these extra fields, and does not contain "erro"."""
+    check_envelope(reply, wire_format, name)
     inner = reply.inner
-    assert inner["status"] == success_word(way, name), inner["status"]
+    assert inner["status"] == success_status(wire_format, name), inner["status"]
     expected = {"status", "timestamp", "clock", *fields}
-    if way.envelope == NATIVE:
+    if wire_format.envelope == NATIVE:
         expected.add("msg")
         assert isinstance(inner["msg"], str)
         assert inner["msg"]
@@ -61,18 +65,24 @@ def check_success(reply: Reply, way: Way, name: str, id_: str | None, fields: se
         expected.add("id")
         assert inner["id"] == id_, inner["id"]
     assert set(inner) == expected, f"{sorted(inner)}, not {sorted(expected)}"
-    if way.encoding == JSON and not fields & LISTS:  # names and texts in them are repeated as they are
+    if wire_format.encoding == JSON and not fields & LIST_FIELDS:  # lists echo user-supplied names and texts
         assert b"erro" not in reply.body, reply.body
 
 
 def check_error(
-    reply: Reply, way: Way, name: str, code: str, *, field: str | None = None, reason: str | None = None
+    reply: Reply,
+    wire_format: WireFormat,
+    name: str,
+    code: str,
+    *,
+    field: str | None = None,
+    reason: str | None = None,
 ) -> None:
-    """A reply of error with this code: its fields, its sentence under both names, no word that means success.
+    """Check that a reply is a well-formed error with this code, and does not contain "OK" or "sucesso".
 
     ``field`` and ``reason`` are compared where they are given.
     """
-    check_envelope(reply, way, name)
+    check_envelope(reply, wire_format, name)
     inner = reply.inner
     assert inner["status"] == "erro"
     assert inner["erro"] == code, f"{inner['erro']}, not {code}"
@@ -80,18 +90,18 @@ def check_error(
     assert isinstance(inner["description"], str)
     assert inner["description"]
     assert inner["message"] == inner["description"]
-    assert ("msg" in inner) == (way.envelope == NATIVE)
+    assert ("msg" in inner) == (wire_format.envelope == NATIVE)
     if field is not None:
         assert inner.get("campo") == field, f"campo {inner.get('campo')}, not {field}"
     if reason is not None:
         assert inner.get("motivo") == reason, f"motivo {inner.get('motivo')}, not {reason}"
-    if way.encoding == JSON:  # in MessagePack the bytes of a number may be such a word
+    if wire_format.encoding == JSON:  # in MessagePack, a number's bytes could spell "OK"
         assert b"OK" not in reply.body, reply.body
         assert b"sucesso" not in reply.body, reply.body
 
 
 def check_receipt(reply: Reply, seq: int) -> None:
-    """The receipt of a post, and its number."""
+    """Check the sequence number and receipt in the reply to a post."""
     assert type(reply["seq"]) is int
     assert reply["seq"] == seq, f"seq {reply['seq']}, not {seq}"
     receipt = reply["recibo"]
@@ -114,7 +124,7 @@ PRIVATE_POST = {
 
 
 def check_post(item: dict, *, user: str, stream: str, message: str, seq: int, private: bool = False) -> None:
-    """One post, as it stands in a history, and as the first half of a publication."""
+    """Check the fields of a post from a history page."""
     assert set(item) - {"enviado"} == (PRIVATE_POST if private else CHANNEL_POST), sorted(item)
     assert item["type"] == ("user" if private else "channel")
     assert item["topic"] == stream
@@ -134,7 +144,7 @@ def check_post(item: dict, *, user: str, stream: str, message: str, seq: int, pr
 
 
 def check_publication(value: dict, item: dict) -> None:
-    """A publication is the post of the history, and the other shape beside it."""
+    """Check that a publication equals the post from the history, plus the ``service`` envelope."""
     private = value["type"] == "user"
     expected = PRIVATE_POST if private else CHANNEL_POST
     assert set(value) - {"enviado"} == {*expected, "service", "data"}, sorted(value)

@@ -1,4 +1,4 @@
-"""A program of somebody's, as a test runs it."""
+"""Run an external program in a test and wait for its output."""
 
 import os
 import queue
@@ -9,11 +9,11 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from tests.interop.plain import PATIENCE, UnansweredError
+from tests.interop.plain import TIMEOUT_SECONDS, UnansweredError
 
 
 class Running:
-    """A program that runs, and the lines that it has printed."""
+    """A subprocess and the lines that it has printed."""
 
     def __init__(self, command: list[str], folder: Path | None = None) -> None:
         self.process = subprocess.Popen(
@@ -26,49 +26,49 @@ class Running:
             start_new_session=True,
         )
         self.lines: list[str] = []
-        self._arriving: queue.SimpleQueue[str | None] = queue.SimpleQueue()
-        self._reading = threading.Thread(target=self._read)
-        self._reading.start()
+        self._line_queue: queue.SimpleQueue[str | None] = queue.SimpleQueue()
+        self._reader_thread = threading.Thread(target=self._read)
+        self._reader_thread.start()
 
     def _read(self) -> None:
         for line in self.process.stdout:
-            self._arriving.put(line.rstrip("\n"))
-        self._arriving.put(None)
+            self._line_queue.put(line.rstrip("\n"))
+        self._line_queue.put(None)
 
     def wait_for(self, *texts: str) -> None:
-        """Read until each of these texts has stood in a line."""
-        deadline = time.monotonic() + PATIENCE
+        """Read output until each of these texts has appeared in a line."""
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while not all(any(text in line for line in self.lines) for text in texts):
             try:
-                line = self._arriving.get(timeout=max(0.0, deadline - time.monotonic()))
+                line = self._line_queue.get(timeout=max(0.0, deadline - time.monotonic()))
             except queue.Empty:
                 line = None
             if line is None:
                 raise UnansweredError(f"{texts} were awaited, these lines came: {self.lines}")
             self.lines.append(line)
 
-    def end(self, number: int = signal.SIGKILL) -> int:
-        """Send a signal to it and all that it has started; its status, with all its lines read."""
+    def end(self, signal_number: int = signal.SIGKILL) -> int:
+        """Signal the process group, read the remaining output and return the exit status."""
         if self.process.poll() is None:
-            os.killpg(self.process.pid, number)
-        status = self.process.wait(PATIENCE)
-        self._reading.join(PATIENCE)
+            os.killpg(self.process.pid, signal_number)
+        status = self.process.wait(TIMEOUT_SECONDS)
+        self._reader_thread.join(TIMEOUT_SECONDS)
         self.process.stdout.close()
-        while not self._arriving.empty():
-            line = self._arriving.get()
+        while not self._line_queue.empty():
+            line = self._line_queue.get()
             if line is not None:
                 self.lines.append(line)
         return status
 
     def wait_for_posts(self, post: Callable[[str], object], word: str) -> None:
-        """Post until it prints one: until then its subscription may be on its way."""
-        deadline = time.monotonic() + PATIENCE
+        """Keep posting until the program prints a post, because its subscription takes effect with a delay."""
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         number = 0
         while time.monotonic() < deadline:
             number += 1
             post(f"post {number}")
             try:
-                line = self._arriving.get(timeout=0.2)
+                line = self._line_queue.get(timeout=0.2)
             except queue.Empty:
                 continue
             if line is None:

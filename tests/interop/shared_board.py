@@ -1,6 +1,6 @@
-"""One board for all tests of a process: started by the first that asks, destroyed once nobody has asked for a while.
+"""A board shared by all tests in a process, started on first use and destroyed when idle or at exit.
 
-At the latest that is when the process ends; trial has no way to say which test of a package is the last.
+An idle timer is needed because trial has no teardown hook for a package.
 """
 
 import atexit
@@ -12,18 +12,18 @@ from pathlib import Path
 from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import EtcdMembers
 
-MEMORY = Path("/dev/shm")
-MEMORY_BYTES = 512 * 2**20
-"""What must be free there: the servers of these tests write a tenth of it."""
+RAM_DISK = Path("/dev/shm")
+RAM_DISK_MIN_FREE_BYTES = 512 * 2**20
+"""Free space required on the RAM disk. These tests write about a tenth of it."""
 
-IDLE_SECONDS = 5.0
-"""Other tests of the same run should not share the machine with a board that nobody talks to."""
+IDLE_TIMEOUT_SECONDS = 5.0
+"""How long an unused board keeps running. After that it would only slow down other tests."""
 
 
 class SharedBoard:
-    """Starts a board for whoever needs one, and ends it.
+    """A lazily started, reference-counted board.
 
-    :param etcd: whether its log is in etcd.
+    :param etcd: whether the board keeps its log in etcd.
     """
 
     def __init__(self, *, etcd: bool = False) -> None:
@@ -36,65 +36,65 @@ class SharedBoard:
         atexit.register(self.destroy)
 
     def acquire(self) -> Board:
-        """The board, ready.  A start that failed is not tried again by the next test."""
+        """Return the board, starting it if necessary. After a failed start, every call raises the same error."""
         with self._lock:
-            self._forget_timer()
+            self._cancel_timer()
             if self._failure is not None:
                 raise self._failure
             if self._board is None:
-                folder = Path(tempfile.mkdtemp(prefix="bulletin-interop-", dir=_memory()))
+                folder = Path(tempfile.mkdtemp(prefix="bulletin-interop-", dir=_ram_disk()))
                 board = Board(folder, log=EtcdMembers(folder) if self.etcd else None)
                 try:
                     board.start()
                 except BaseException as error:
                     self._failure = error
-                    _end(board)
+                    _destroy_and_delete(board)
                     raise
                 self._board = board
             self._users += 1
             return self._board
 
     def release(self) -> None:
-        """Nobody needs it at the moment."""
+        """Release the board and restart the idle timer."""
         with self._lock:
             self._users -= 1
-            self._forget_timer()
-            self._timer = threading.Timer(IDLE_SECONDS, self._destroy_unused)
+            self._cancel_timer()
+            self._timer = threading.Timer(IDLE_TIMEOUT_SECONDS, self._destroy_unused)
             self._timer.daemon = True
             self._timer.start()
 
     def _destroy_unused(self) -> None:
-        """Somebody may have asked for it while this timer fired."""
+        """Destroy the board, unless a test acquired it while the timer was firing."""
         with self._lock:
             if not self._users:
                 self._destroy()
 
     def destroy(self) -> None:
-        """End it now; whoever asks later gets a new one."""
+        """Destroy the board now. The next `acquire` starts a new one."""
         with self._lock:
             self._destroy()
 
     def _destroy(self) -> None:
-        self._forget_timer()
+        self._cancel_timer()
         board, self._board = self._board, None
         if board is not None:
-            _end(board)
+            _destroy_and_delete(board)
 
-    def _forget_timer(self) -> None:
+    def _cancel_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
 
 
-def _memory() -> Path | None:
-    """Where no busy disk delays an answer, on machines that have it: these tests are about the wire."""
+def _ram_disk() -> Path | None:
+    """Return the RAM disk if it exists and has room, so that a busy disk cannot delay replies."""
     try:
-        return MEMORY if shutil.disk_usage(MEMORY).free >= MEMORY_BYTES else None
+        return RAM_DISK if shutil.disk_usage(RAM_DISK).free >= RAM_DISK_MIN_FREE_BYTES else None
     except FileNotFoundError:
         return None
 
 
-def _end(board: Board) -> None:
+def _destroy_and_delete(board: Board) -> None:
     board.destroy()
     shutil.rmtree(board.folder, ignore_errors=True)
 

@@ -1,23 +1,23 @@
-"""What is wrong is answered with its code, its field and its reason, stores nothing, and hangs no REQ socket."""
+"""Invalid requests get an error with code, field and reason, store nothing and never block a REQ socket."""
 
 import json
 
 import zmq
 
 from tests.interop.base import BoardTestCase
-from tests.interop.operations import page
+from tests.interop.operations import fetch_page
 from tests.interop.plain import (
     DELIMITED,
     JSON,
     MSGPACK,
     NATIVE,
-    PATIENCE,
     REQ,
     SERVICE,
-    Asker,
-    Way,
-    fresh,
-    reply_of,
+    TIMEOUT_SECONDS,
+    PlainClient,
+    WireFormat,
+    parse_reply,
+    unique_name,
 )
 from tests.interop.rules import check_error, check_success
 
@@ -47,55 +47,59 @@ UNDECODABLE = (
     (b"{" + b" " * MIB + b"}", "grande_demais"),
     (b"{" + b" " * (4 * MIB - 2), "grande_demais"),
 )
-"""Bodies, and the code of the answer; None where either will do."""
+"""Malformed bodies and their expected error codes. None accepts any code."""
 
 
 class ErrorTests(BoardTestCase):
-    def test_what_cannot_be_decoded_is_answered(self):
+    def test_undecodable_body_gets_a_definitive_error(self):
         for framing in (REQ, DELIMITED):
-            asker = self.asker(Way(framing, MSGPACK, SERVICE))
+            client = self.client(WireFormat(framing, MSGPACK, SERVICE))
             for body, code in UNDECODABLE:
-                reply = asker.ask_bytes(body)
+                reply = client.call_raw(body)
                 encoding = JSON if body[:1] == b"{" else MSGPACK
-                way = Way(framing, encoding, SERVICE)
-                check_error(reply, way, "error", code or reply["erro"])
+                wire_format = WireFormat(framing, encoding, SERVICE)
+                check_error(reply, wire_format, "error", code or reply["erro"])
                 self.assertIs(reply["definitivo"], True)
 
-    def test_several_body_frames_are_answered(self):
-        for way in (Way(REQ, MSGPACK, SERVICE), Way(DELIMITED, MSGPACK, SERVICE)):
-            asker = self.asker(way)
-            body = way.pack(asker.request("users", {}))
+    def test_request_with_several_body_frames_is_refused(self):
+        for wire_format in (WireFormat(REQ, MSGPACK, SERVICE), WireFormat(DELIMITED, MSGPACK, SERVICE)):
+            client = self.client(wire_format)
+            body = wire_format.pack(client.request("users", {}))
             for frames in ((body, body), (body, b""), (b"", body), (body, *[b"x"] * 200)):
-                reply = asker.ask_bytes(*frames)
+                reply = client.call_raw(*frames)
                 self.assertEqual((reply["status"], reply["erro"]), ("erro", "formato_invalido"))
                 self.assertEqual(reply["motivo"], "quadros")
 
-    def test_a_client_survives_its_mistakes(self):
-        asker = self.asker()
-        user = self.user(asker)
+    def test_connection_stays_usable_after_malformed_requests(self):
+        client = self.client()
+        user = self.user(client)
         for body, _ in UNDECODABLE:
-            asker.ask_bytes(body)
-            check_success(asker.ask("login", {"user": user}), asker.way, "login", None, {"existente"})
+            client.call_raw(body)
+            check_success(
+                client.call("login", {"user": user}), client.wire_format, "login", None, {"existente"}
+            )
 
-    def test_unknown_operations(self):
-        for asker in self.askers():
+    def test_unknown_operation_is_refused(self):
+        for client in self.clients():
             for name in ("remover", "LOGIN", "login ", "Listar usuarios"):
-                check_error(asker.ask(name), asker.way, name, "operacao_desconhecida")
+                check_error(client.call(name), client.wire_format, name, "operacao_desconhecida")
             for name in (5, ["login"], {"a": 1}, True):
-                check_error(asker.ask(name), asker.way, "error", "operacao_desconhecida")
+                check_error(client.call(name), client.wire_format, "error", "operacao_desconhecida")
             for name in (None, ""):
-                reply = asker.ask(name)
+                reply = client.call(name)
                 self.assertEqual(reply["status"], "erro")
 
-    def _refused(self, asker: Asker, name: str, fields: dict, field: str, reason: str) -> None:
-        id_ = fresh("id")
-        reply = asker.ask(name, {"id": id_, **fields})
-        check_error(reply, asker.way, name, "campo_invalido", field=field, reason=reason)
+    def assert_invalid_field(
+        self, client: PlainClient, name: str, fields: dict, field: str, reason: str
+    ) -> None:
+        id_ = unique_name("id")
+        reply = client.call(name, {"id": id_, **fields})
+        check_error(reply, client.wire_format, name, "campo_invalido", field=field, reason=reason)
         self.assertIs(reply["definitivo"], True)
         if "id" not in fields:
             self.assertEqual(reply["id"], id_)
 
-    def test_fields_of_a_wrong_kind(self):
+    def test_invalid_field_is_refused_with_its_name_and_reason(self):
         wrong = (
             ("tipo", (5, 1.5, True, ["ana"], {"a": "b"})),
             ("longo", ("a" * 65, "é" * 33)),
@@ -103,117 +107,148 @@ class ErrorTests(BoardTestCase):
             ("vazio", ("",)),
             ("ausente", (None,)),
         )
-        for asker in self.askers():
-            good = {"user": "ana", "canal": self.channel(asker), "message": "Oi"}
+        for client in self.clients():
+            good = {"user": "ana", "canal": self.channel(client), "message": "Oi"}
             for reason, values in wrong:
                 for value in values:
-                    self._refused(asker, "login", {"user": value}, "user", reason)
-                    self._refused(asker, "cadastrar canal", {"canal": value}, "canal", reason)
-                    self._refused(asker, "publish", {**good, "user": value}, "user", reason)
-                    self._refused(asker, "publish", {**good, "canal": value}, "canal", reason)
+                    self.assert_invalid_field(client, "login", {"user": value}, "user", reason)
+                    self.assert_invalid_field(client, "cadastrar canal", {"canal": value}, "canal", reason)
+                    self.assert_invalid_field(client, "publish", {**good, "user": value}, "user", reason)
+                    self.assert_invalid_field(client, "publish", {**good, "canal": value}, "canal", reason)
                     if reason not in {"longo", "controle"}:
-                        self._refused(asker, "publish", {**good, "message": value}, "message", reason)
+                        self.assert_invalid_field(
+                            client, "publish", {**good, "message": value}, "message", reason
+                        )
             for reason, value in (("longo", "a" * 65537), ("longo", "é" * 32769), ("controle", "a\x00b")):
-                self._refused(asker, "publish", {**good, "message": value}, "message", reason)
+                self.assert_invalid_field(client, "publish", {**good, "message": value}, "message", reason)
             for value, reason in ((5, "tipo"), ("a" * 65, "longo"), ("a\nb", "controle")):
-                self._refused(asker, "publish", {**good, "id": value}, "id", reason)
-            self.assertEqual(page(asker, "history", {"canal": good["canal"]}), ([], False))
+                self.assert_invalid_field(client, "publish", {**good, "id": value}, "id", reason)
+            self.assertEqual(fetch_page(client, "history", {"canal": good["canal"]}), ([], False))
 
-    def test_binary_is_no_string(self):
-        asker = self.asker(Way(REQ, MSGPACK, NATIVE))
-        self._refused(asker, "login", {"user": b"ana"}, "user", "tipo")
+    def test_binary_value_is_refused_in_a_string_field(self):
+        client = self.client(WireFormat(REQ, MSGPACK, NATIVE))
+        self.assert_invalid_field(client, "login", {"user": b"ana"}, "user", "tipo")
 
-    def test_what_is_no_unicode(self):
-        packed = self.asker(Way(REQ, MSGPACK, NATIVE))
-        body = packed.way.pack(packed.request("login", {"user": "XXXX"})).replace(
+    def test_invalid_unicode_is_refused(self):
+        msgpack_client = self.client(WireFormat(REQ, MSGPACK, NATIVE))
+        body = msgpack_client.wire_format.pack(msgpack_client.request("login", {"user": "XXXX"})).replace(
             b"XXXX", b"\xff\xfe\xc3\x28"
         )
         check_error(
-            packed.ask_bytes(body), packed.way, "login", "campo_invalido", field="user", reason="unicode"
+            msgpack_client.call_raw(body),
+            msgpack_client.wire_format,
+            "login",
+            "campo_invalido",
+            field="user",
+            reason="unicode",
         )
-        text = self.asker(Way(REQ, JSON, SERVICE))
+        json_client = self.client(WireFormat(REQ, JSON, SERVICE))
         for raw in (b"\xff\xfe", b"\\ud800", b"\xed\xa0\x80"):
             body = b'{"service":"login","data":{"user":"' + raw + b'"}}'
             check_error(
-                text.ask_bytes(body), text.way, "login", "campo_invalido", field="user", reason="unicode"
+                json_client.call_raw(body),
+                json_client.wire_format,
+                "login",
+                "campo_invalido",
+                field="user",
+                reason="unicode",
             )
 
-    def test_pages_that_nobody_can_turn(self):
-        for asker in self.askers():
-            channel = self.channel(asker)
+    def test_invalid_paging_fields_are_refused(self):
+        for client in self.clients():
+            channel = self.channel(client)
             for name in ("desde", "since", "antes", "before", "limite", "limit"):
                 for value in ("1", [1], 1.5, True):
-                    self._refused(asker, "history", {"canal": channel, name: value}, name, "tipo")
-                self._refused(asker, "history", {"canal": channel, name: -1}, name, "intervalo")
-            self._refused(asker, "history", {"canal": channel, "limite": 0}, "limite", "intervalo")
-            self._refused(asker, "history", {"canal": channel, "leitura": "forte"}, "leitura", "valor")
-            self._refused(asker, "history", {}, "canal", "ausente")
-            huge = asker.ask("history", {"canal": channel, "desde": 2**62})
+                    self.assert_invalid_field(
+                        client, "history", {"canal": channel, name: value}, name, "tipo"
+                    )
+                self.assert_invalid_field(client, "history", {"canal": channel, name: -1}, name, "intervalo")
+            self.assert_invalid_field(
+                client, "history", {"canal": channel, "limite": 0}, "limite", "intervalo"
+            )
+            self.assert_invalid_field(
+                client, "history", {"canal": channel, "leitura": "forte"}, "leitura", "valor"
+            )
+            self.assert_invalid_field(client, "history", {}, "canal", "ausente")
+            huge = client.call("history", {"canal": channel, "desde": 2**62})
             self.assertEqual((huge["status"], huge["messages"]), ("sucesso", []))
 
-    def test_names(self):
-        for asker in self.askers():
-            channel, user = self.channel(asker), self.user(asker)
-            way = asker.way
+    def test_reserved_taken_and_unknown_names_are_refused(self):
+        for client in self.clients():
+            channel, user = self.channel(client), self.user(client)
+            wire_format = client.wire_format
             for name in ("servers", "replication", "replicate", "replica"):
-                check_error(asker.ask("login", {"user": name}), way, "login", "nome_reservado")
-                check_error(asker.ask("channel", {"channel": name}), way, "channel", "nome_reservado")
-            check_error(asker.ask("login", {"user": channel}), way, "login", "nome_em_uso")
-            check_error(asker.ask("channel", {"channel": user}), way, "channel", "nome_em_uso")
-            reply = asker.ask("publish", {"user": channel, "canal": channel, "message": "Oi"})
-            check_error(reply, way, "publish", "nome_em_uso")
+                check_error(client.call("login", {"user": name}), wire_format, "login", "nome_reservado")
+                check_error(
+                    client.call("channel", {"channel": name}), wire_format, "channel", "nome_reservado"
+                )
+            check_error(client.call("login", {"user": channel}), wire_format, "login", "nome_em_uso")
+            check_error(client.call("channel", {"channel": user}), wire_format, "channel", "nome_em_uso")
+            reply = client.call("publish", {"user": channel, "canal": channel, "message": "Oi"})
+            check_error(reply, wire_format, "publish", "nome_em_uso")
             for name in ("history", "history_channel"):
-                check_error(asker.ask(name, {"canal": fresh("nenhum")}), way, name, "canal_inexistente")
-                check_error(asker.ask(name, {"user": fresh("nada")}), way, name, "usuario_inexistente")
-            reply = asker.ask("message", {"src": "ana", "dst": fresh("nada"), "message": "Oi"})
-            check_error(reply, way, "message", "usuario_inexistente")
-            stranger, lost = fresh("nada"), fresh("nenhum")
-            reply = asker.ask("publish", {"user": stranger, "canal": lost, "message": "Oi"})
-            check_error(reply, way, "publish", "canal_inexistente")
-            self.assertNotIn(stranger, asker.ask("users", {"desde": user})["users"], "nothing was stored")
+                check_error(
+                    client.call(name, {"canal": unique_name("nenhum")}),
+                    wire_format,
+                    name,
+                    "canal_inexistente",
+                )
+                check_error(
+                    client.call(name, {"user": unique_name("nada")}), wire_format, name, "usuario_inexistente"
+                )
+            reply = client.call("message", {"src": "ana", "dst": unique_name("nada"), "message": "Oi"})
+            check_error(reply, wire_format, "message", "usuario_inexistente")
+            unknown_user, unknown_channel = unique_name("nada"), unique_name("nenhum")
+            reply = client.call("publish", {"user": unknown_user, "canal": unknown_channel, "message": "Oi"})
+            check_error(reply, wire_format, "publish", "canal_inexistente")
+            self.assertNotIn(
+                unknown_user, client.call("users", {"desde": user})["users"], "nothing was stored"
+            )
 
-    def test_a_claim_of_replication_is_refused(self):
-        for asker in self.askers():
-            stranger = fresh("nada")
+    def test_request_marked_as_replicated_is_refused(self):
+        for client in self.clients():
+            unknown_user = unique_name("nada")
             for claim in (True, 1, "true", {"a": 1}):
-                reply = asker.ask("login", {"user": stranger}, replicado=claim)
-                check_error(reply, asker.way, "login", "replicado_proibido")
-                reply = asker.ask("login", {"user": stranger, "replicado": claim})
-                check_error(reply, asker.way, "login", "replicado_proibido")
-            self.assertIs(asker.ask("login", {"user": stranger})["existente"], False)
+                reply = client.call("login", {"user": unknown_user}, replicado=claim)
+                check_error(reply, client.wire_format, "login", "replicado_proibido")
+                reply = client.call("login", {"user": unknown_user, "replicado": claim})
+                check_error(reply, client.wire_format, "login", "replicado_proibido")
+            self.assertIs(client.call("login", {"user": unknown_user})["existente"], False)
 
-    def test_a_request_just_below_the_limit_is_read(self):
-        for asker in self.askers():
-            fields = {"user": self.user(asker), "cor": "a" * (MIB - 200)}
-            check_success(asker.ask("login", fields), asker.way, "login", None, {"existente"})
+    def test_request_is_accepted_below_the_size_limit_and_refused_above(self):
+        for client in self.clients():
+            fields = {"user": self.user(client), "cor": "a" * (MIB - 200)}
+            check_success(client.call("login", fields), client.wire_format, "login", None, {"existente"})
             fields["cor"] = "a" * MIB
-            reply = asker.ask("login", fields)
+            reply = client.call("login", fields)
             self.assertEqual((reply["status"], reply["erro"]), ("erro", "grande_demais"))
 
-    def test_a_frame_that_is_far_too_long_costs_the_connection_and_no_more(self):
-        asker = self.asker(Way(DELIMITED, MSGPACK, SERVICE))
-        events = asker.socket.get_monitor_socket(zmq.EVENT_DISCONNECTED)
-        asker.send_body(bytes(4 * MIB + 1))
-        self.assertTrue(events.poll(1000 * PATIENCE), "the connection was not cut")
-        asker.socket.disable_monitor()
-        self.assertFalse(asker.socket.poll(0))
-        other = self.asker()
-        check_success(other.ask("login", {"user": self.user(other)}), other.way, "login", None, {"existente"})
+    def test_oversized_frame_disconnects_only_its_sender(self):
+        client = self.client(WireFormat(DELIMITED, MSGPACK, SERVICE))
+        events = client.socket.get_monitor_socket(zmq.EVENT_DISCONNECTED)
+        client.send_body(bytes(4 * MIB + 1))
+        self.assertTrue(events.poll(1000 * TIMEOUT_SECONDS), "the connection was not cut")
+        client.socket.disable_monitor()
+        self.assertFalse(client.socket.poll(0))
+        other = self.client()
+        check_success(
+            other.call("login", {"user": self.user(other)}), other.wire_format, "login", None, {"existente"}
+        )
 
-    def test_an_integer_of_many_digits_in_json(self):
-        asker = self.asker(Way(REQ, JSON, SERVICE))
+    def test_json_integer_with_100000_digits_gets_a_reply(self):
+        client = self.client(WireFormat(REQ, JSON, SERVICE))
         body = b'{"service":"history","data":{"canal":"geral","limite":' + b"9" * 100_000 + b"}}"
-        self.assertIn(reply_of_bytes(asker, body), {"sucesso", "erro"})
+        self.assertIn(reply_status(client, body), {"sucesso", "erro"})
 
-    def test_a_key_twice(self):
-        asker = self.asker(Way(REQ, JSON, SERVICE))
-        user = self.user(asker)
+    def test_last_value_of_a_duplicate_json_key_wins(self):
+        client = self.client(WireFormat(REQ, JSON, SERVICE))
+        user = self.user(client)
         body = json.dumps({"service": "login", "data": {"user": user}}).replace(
             '"user"', '"user": "outro", "user"'
         )
-        check_success(asker.ask_bytes(body.encode()), asker.way, "login", None, {"existente"})
+        check_success(client.call_raw(body.encode()), client.wire_format, "login", None, {"existente"})
 
 
-def reply_of_bytes(asker: Asker, body: bytes) -> object:
-    asker.send_body(body)
-    return reply_of(asker.receive_body())["status"]
+def reply_status(client: PlainClient, body: bytes) -> object:
+    client.send_body(body)
+    return parse_reply(client.receive_body())["status"]

@@ -1,11 +1,11 @@
-"""A board whose log is in etcd looks the same to its clients."""
+"""Clients see the same behaviour when the board keeps its log in etcd."""
 
 from bulletin.torture.etcd import WITHOUT, installed
 from tests.interop import test_once, test_servers
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import WAYS
+from tests.interop.plain import WIRE_FORMATS
 from tests.interop.shared_board import ON_ETCD
-from tests.interop.test_operations import faults
+from tests.interop.test_operations import find_violations
 
 
 class _OnEtcd:
@@ -14,14 +14,14 @@ class _OnEtcd:
 
 
 class OperationTests(_OnEtcd, BoardTestCase):
-    def test_every_operation(self):
-        """In one framing and encoding, since the log sees none of them."""
-        self.assertEqual(faults(self.context, self.board.broker_endpoint, WAYS[:1]), [])
+    def test_every_operation_conforms_to_the_protocol(self):
+        """One wire format is enough, because the log does not depend on it."""
+        self.assertEqual(find_violations(self.context, self.board.broker_endpoint, WIRE_FORMATS[:1]), [])
 
 
-class OnceTests(_OnEtcd, test_once.OnceTests):
+class IdempotencyTests(_OnEtcd, test_once.IdempotencyTests):
     pass
 
 
-class AnyServerTests(_OnEtcd, test_servers.AnyServerTests):
+class ConsistencyTests(_OnEtcd, test_servers.ConsistencyTests):
     pass

@@ -1,6 +1,6 @@
-"""The clients under examples/, each as its README has it run, against a real board and beside a proxy that misbehaves.
+"""Run the clients in examples/ against a real board and against an unreliable proxy.
 
-One whose language or libraries are not at hand is skipped, with what to install.
+An example whose toolchain or libraries are missing is skipped, with a hint on what to install.
 """
 
 import atexit
@@ -23,29 +23,29 @@ import zmq
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from tests.interop.base import BoardTestCase
-from tests.interop.operations import page
-from tests.interop.plain import PATIENCE, Asker, UnansweredError, fresh, unpacked
+from tests.interop.operations import fetch_page
+from tests.interop.plain import TIMEOUT_SECONDS, PlainClient, UnansweredError, decode_body, unique_name
 from tests.interop.running import Running
 
 EXAMPLES = Path(__file__).parent.parent.parent / "examples"
 LINES_MAX = 80
-UNANSWERED_SECONDS = 2.5
-"""Each waits 5 s for an answer before it asks again; what comes sooner than this was told to."""
+MIN_RETRY_TIMEOUT_SECONDS = 2.5
+"""Examples retry after 5 s without a reply, so a retry sooner than this must have been requested."""
 
 PROGRAMS = ("board.py", "board.js", "go/board.go", "board.c", "board.sh")
 
 TEXT = 'olá, "mundo" \\ },{ ]'
-"""What has to be quoted in JSON, and what a careless reader of it would stumble on."""
+"""A message with characters that need escaping in JSON and would break a naive parser."""
 
 
 def python() -> list[str]:
-    """How to start the client in Python."""
+    """Return the command line of the Python client."""
     return [sys.executable, "board.py"]
 
 
 @functools.cache
 def javascript() -> list[str]:
-    """How to start the client in JavaScript; raises SkipTest where its libraries are not installed."""
+    """Return the command line of the JavaScript client, or skip the test if its libraries are missing."""
     node = shutil.which("node")
     if node is None:
         raise SkipTest("apt-get install nodejs npm: board.js needs Node.js")
@@ -56,15 +56,15 @@ def javascript() -> list[str]:
 
 
 @functools.cache
-def _folder() -> Path:
-    """Where programs are built, to the end of this process."""
+def _build_directory() -> Path:
+    """Return the build directory, which is removed when this process exits."""
     folder = Path(tempfile.mkdtemp(prefix="bulletin-examples-"))
     atexit.register(shutil.rmtree, folder, ignore_errors=True)
     return folder
 
 
 def _compiler_for(*headers: str, install: str) -> str:
-    """The C compiler, if it finds these headers."""
+    """Return the C compiler, or skip the test if it or these headers are missing."""
     compiler = shutil.which("cc")
     source = "".join(f"#include <{header}>\n" for header in headers).encode()
     if (
@@ -77,47 +77,49 @@ def _compiler_for(*headers: str, install: str) -> str:
     return compiler
 
 
-def _built(command: list[str], folder: Path) -> None:
-    cache = {"GOCACHE": str(_folder() / "go-cache")}  # unless several runs are to share one
+def _build(command: list[str], folder: Path) -> None:
+    cache = {"GOCACHE": str(_build_directory() / "go-cache")}  # GOCACHE in the environment overrides this
     environment = cache | os.environ | {"GOFLAGS": "-mod=mod", "GOPROXY": "off"}
-    done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
-    if done.returncode or done.stderr:
-        raise AssertionError(f"{' '.join(command)}: status {done.returncode}\n{done.stdout}{done.stderr}")
+    result = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    if result.returncode or result.stderr:
+        raise AssertionError(
+            f"{' '.join(command)}: status {result.returncode}\n{result.stdout}{result.stderr}"
+        )
 
 
 @functools.cache
 def go() -> list[str]:
-    """Build the client in Go."""
+    """Build the Go client and return its command line."""
     install = "golang-go gcc libzmq3-dev: board.go needs Go and libzmq's header"
     if shutil.which("go") is None:
         raise SkipTest(f"apt-get install {install}")
     _compiler_for("zmq.h", install=install)
-    program = str(_folder() / "board-go")
-    _built(["go", "build", "-o", program, "."], EXAMPLES / "go")
+    program = str(_build_directory() / "board-go")
+    _build(["go", "build", "-o", program, "."], EXAMPLES / "go")
     return [program]
 
 
 @functools.cache
 def c() -> list[str]:
-    """Build the client in C; a warning of the compiler is a failure."""
+    """Build the C client, with warnings as errors, and return its command line."""
     install = "gcc libzmq3-dev libjansson-dev: board.c needs a C compiler and two headers"
     compiler = _compiler_for("zmq.h", "jansson.h", install=install)
-    program = str(_folder() / "board-c")
+    program = str(_build_directory() / "board-c")
     warnings = ("-Wall", "-Wextra", "-Werror")
-    _built([compiler, *warnings, "-O1", "-o", program, "board.c", "-lzmq", "-ljansson"], EXAMPLES)
+    _build([compiler, *warnings, "-O1", "-o", program, "board.c", "-lzmq", "-ljansson"], EXAMPLES)
     return [program]
 
 
 def shell() -> list[str]:
-    """How to start the client in shell."""
+    """Return the command line of the shell client."""
     bash = shutil.which("bash")
     if bash is None:
         raise SkipTest("apt-get install bash: board.sh is written for it")
     return [bash, "board.sh"]
 
 
-class Careless:
-    """A proxy that publishes what it is told to: twice, out of order, or not at all."""
+class FakeProxy:
+    """A proxy that lets a test duplicate, reorder or drop publications."""
 
     def __init__(self, context: zmq.Context) -> None:
         self.socket = context.socket(zmq.XPUB)
@@ -125,7 +127,7 @@ class Careless:
         self.endpoint = f"tcp://127.0.0.1:{self.socket.bind_to_random_port('tcp://127.0.0.1')}"
 
     def wait_for_subscription(self, channel: str) -> None:
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while self.socket.poll(max(0, 1000 * (deadline - time.monotonic()))):
             if self.socket.recv() == b"\x01" + channel.encode():
                 return
@@ -137,32 +139,32 @@ class Careless:
 
 @attrs.define
 class Exchange:
-    """All that was said under one id."""
+    """The requests and replies that share one id."""
 
     service: str
     clock: int = 0
-    """The last request's."""
-    sendings: int = 0
-    sent: float = 0.0
-    """When the client says that it sent that."""
+    """The Lamport clock of the latest request."""
+    attempts: int = 0
+    sent_at: float = 0.0
+    """The timestamp in the latest request."""
     replies: list[dict] = attrs.Factory(list)
 
-    def answer(self) -> dict | None:
-        """The first reply that settled it: of later ones nobody knows whether they were read."""
+    def final_reply(self) -> dict | None:
+        """Return the first final reply. The client may never have read later ones."""
         return next((reply for reply in self.replies if "tente_em" not in reply), None)
 
-    def refusal(self) -> dict | None:
-        """The first that says to ask again; each is returned once."""
-        found = next((reply for reply in self.replies if "tente_em" in reply), None)
-        if found:
-            self.replies.remove(found)
-        return found
+    def pop_retry_reply(self) -> dict | None:
+        """Remove and return the first reply that asks for a retry."""
+        retry_reply = next((reply for reply in self.replies if "tente_em" in reply), None)
+        if retry_reply:
+            self.replies.remove(retry_reply)
+        return retry_reply
 
 
-class Tap:
-    """Stands between a client and the broker, and notes what both say.
+class RecordingRelay:
+    """A relay that records the traffic between a client and the broker.
 
-    It keeps the first reply to a login to itself, and answers the first post: not now, ask again.
+    To force retries, it drops the first login reply and answers the first post with a retryable error.
     """
 
     def __init__(self, context: zmq.Context, broker: str) -> None:
@@ -172,98 +174,105 @@ class Tap:
             socket.linger = 0
         self.endpoint = f"tcp://127.0.0.1:{self.front.bind_to_random_port('tcp://127.0.0.1')}"
         self.back.connect(broker)
-        self.began = time.time()
-        self.said: list[tuple[str, dict]] = []
-        """("request" or "reply", its outer map), in the order in which the client sent and got them."""
-        self.kept = False
-        self.put_off = False
+        self.started_at = time.time()
+        self.traffic: list[tuple[str, dict]] = []
+        """Pairs of "request" or "reply" and the outer map, in the order that the client saw them."""
+        self.dropped_login_reply = False
+        self.deferred_post = False
         self.routes: dict[str, bytes] = {}
-        """Where an id was last asked from: clients connect anew after silence, and the one in shell for each request."""
+        """The latest routing id for each request id. Clients reconnect after a timeout, board.sh every time."""
 
-    def turn(self) -> None:
-        """Pass on one message in each direction, if there is one."""
+    def forward(self) -> None:
+        """Forward at most one pending message in each direction."""
         if self.front.poll(0):
             frames = self.front.recv_multipart()
-            request = unpacked(frames[-1])
-            self.said.append(("request", request))
-            if request["service"] == "publish" and not self.put_off:
-                self.put_off = True
-                self._answer(frames, request)
+            request = decode_body(frames[-1])
+            self.traffic.append(("request", request))
+            if request["service"] == "publish" and not self.deferred_post:
+                self.deferred_post = True
+                self._send_retry_reply(frames, request)
             else:
                 self.routes[request["data"]["id"]] = frames[0]
                 self.back.send_multipart(frames[1:])
         if self.back.poll(0):
             frames = self.back.recv_multipart()
-            reply = unpacked(frames[-1])
-            if reply["service"] == "login" and not self.kept:
-                self.kept = True
+            reply = decode_body(frames[-1])
+            if reply["service"] == "login" and not self.dropped_login_reply:
+                self.dropped_login_reply = True
                 return
-            self.said.append(("reply", reply))
+            self.traffic.append(("reply", reply))
             self.front.send_multipart([self.routes[reply["data"]["id"]], *frames])
 
-    def _answer(self, frames: list[bytes], request: dict) -> None:
-        why = "O resultado não é conhecido a tempo."
+    def _send_retry_reply(self, frames: list[bytes], request: dict) -> None:
+        description = "O resultado não é conhecido a tempo."
         common = {"id": request["data"]["id"], "clock": request["data"]["clock"] + 1000, "timestamp": 1.5}
-        refusal = {"status": "erro", "erro": "tempo_esgotado", "description": why, "message": why}
+        refusal = {
+            "status": "erro",
+            "erro": "tempo_esgotado",
+            "description": description,
+            "message": description,
+        }
         inner = {**refusal, "definitivo": False, "tente_em": 0.2, **common}
         reply = {"service": "publish", "data": inner, "clock": common["clock"], "timestamp": 1.5}
-        self.said.append(("reply", reply))
+        self.traffic.append(("reply", reply))
         is_json = frames[-1][:1] == b"{"
         body = json.dumps(reply, separators=(",", ":")).encode() if is_json else msgpack.packb(reply)
         self.front.send_multipart([*frames[:-1], body])
 
-    def faults(self) -> list[str]:
-        """What a client does wrong with its clock and its ids, however long the board took to answer it."""
-        found: list[str] = []
+    def violations(self) -> list[str]:
+        """Return the client's violations of the rules for clocks and ids, whatever the board's latency was."""
+        violations: list[str] = []
         exchanges: dict[str, Exchange] = {}
         last = None
-        for kind, message in self.said:
+        for kind, message in self.traffic:
             service, inner = message["service"], message["data"]
             if kind == "reply":
                 exchanges[inner["id"]].replies.append(inner)
                 continue
             exchange = exchanges.get(inner["id"])
             if exchange is None:
-                heard = last and last.answer()
-                if last and not heard:
-                    found.append(f"{service}: asked before {last.service} was answered")
+                last_reply = last and last.final_reply()
+                if last and not last_reply:
+                    violations.append(f"{service}: asked before {last.service} was answered")
                 exchange = exchanges[inner["id"]] = Exchange(service)
-            elif inner["timestamp"] - exchange.sent >= UNANSWERED_SECONDS:
-                heard = None
+            elif inner["timestamp"] - exchange.sent_at >= MIN_RETRY_TIMEOUT_SECONDS:
+                last_reply = None
             else:
-                heard = exchange.refusal()
-                # Node.js takes a slow start for a part of the first 5 s.
-                if not heard and exchange.sendings > 1:
-                    found.append(f"{service}: asked again at once, and nobody had said so")
-            clock = max(last.clock if last else 0, heard["clock"] if heard else 0)
+                last_reply = exchange.pop_retry_reply()
+                # Node.js counts a slow start towards the first 5 s timeout.
+                if not last_reply and exchange.attempts > 1:
+                    violations.append(f"{service}: asked again at once, and nobody had said so")
+            clock = max(last.clock if last else 0, last_reply["clock"] if last_reply else 0)
             if type(inner["clock"]) is not int or inner["clock"] <= clock:
-                found.append(f"{service}: clock {inner['clock']} after {clock}")
-            if not self.began - 1 <= inner["timestamp"] <= time.time() + 1:  # in whole seconds, for some
-                found.append(f"{service}: timestamp {inner['timestamp']}")
-            exchange.clock, exchange.sent = inner["clock"], inner["timestamp"]
-            exchange.sendings += 1
+                violations.append(f"{service}: clock {inner['clock']} after {clock}")
+            if (
+                not self.started_at - 1 <= inner["timestamp"] <= time.time() + 1
+            ):  # some clients send whole seconds
+                violations.append(f"{service}: timestamp {inner['timestamp']}")
+            exchange.clock, exchange.sent_at = inner["clock"], inner["timestamp"]
+            exchange.attempts += 1
             last = exchange
         order = [exchange.service for exchange in exchanges.values()]
         if order[:4] != ["login", "channel", "publish", "history"] or set(order[4:]) - {"history"}:
-            found.append(f"it asked, each with an id of its own: {order}")
-        return found
+            violations.append(f"it asked, each with an id of its own: {order}")
+        return violations
 
 
 class SizeTests(SynchronousTestCase):
-    def test_each_is_short(self):
+    def test_each_example_stays_within_the_line_limit(self):
         lengths = {name: len((EXAMPLES / name).read_text().splitlines()) for name in PROGRAMS}
         self.assertEqual({name: lines for name, lines in lengths.items() if lines > LINES_MAX}, {})
 
-    def test_the_readme_has_each(self):
+    def test_readme_links_to_each_example(self):
         readme = (EXAMPLES / "README.md").read_text()
         self.assertEqual([name for name in PROGRAMS if f"({name})" not in readme], [])
 
-    def test_the_binding_of_go_is_short_too(self):
+    def test_go_binding_has_at_most_100_lines(self):
         self.assertLessEqual(len((EXAMPLES / "go/zmq4/zmq4.go").read_text().splitlines()), 100)
 
 
-class _Example:
-    """What each of the five must do; a class below for each language."""
+class _ExampleTestsMixin:
+    """Tests that every example client must pass. There is one subclass for each language."""
 
     command: ClassVar
 
@@ -273,102 +282,106 @@ class _Example:
         self.addCleanup(running.end)
         return running
 
-    def post(self, asker: Asker, channel: str, text: str) -> None:
-        asker.ask("publish", {"user": "bia", "canal": channel, "message": text})
+    def post(self, client: PlainClient, channel: str, text: str) -> None:
+        client.call("publish", {"user": "bia", "canal": channel, "message": text})
 
-    def test_it_posts_and_prints_the_history_and_what_others_post(self):
-        asker, channel, user = self.asker(), fresh("praça"), fresh("ana")
-        asker.ask("channel", {"channel": channel})
-        self.post(asker, channel, "antes")
-        reader = self.reader(channel)
+    def test_example_posts_then_prints_history_and_live_posts(self):
+        client, channel, user = self.client(), unique_name("praça"), unique_name("ana")
+        client.call("channel", {"channel": channel})
+        self.post(client, channel, "antes")
+        subscriber = self.subscriber(channel)
         running = self.start(user, channel, TEXT)
         running.wait_for("#1 bia: antes (clock ", f"#2 {user}: {TEXT} (clock ")
-        published = reader.next_of(channel.encode())
+        published = subscriber.next_on_topic(channel.encode())
         self.assertEqual((published["user"], published["message"], published["seq"]), (user, TEXT, 2))
-        self.post(asker, channel, TEXT + " depois")
+        self.post(client, channel, TEXT + " depois")
         running.wait_for(f"#3 bia: {TEXT} depois (clock ")
-        items, _ = page(asker, "history", {"canal": channel})
+        items, _ = fetch_page(client, "history", {"canal": channel})
         self.assertEqual([item["message"] for item in items], ["antes", TEXT, TEXT + " depois"])
-        self.assertIn(user, asker.ask("users", {})["users"])
+        self.assertIn(user, client.call("users", {})["users"])
         running.end(signal.SIGINT)
         expected = [f"#{i['seq']} {i['user']}: {i['message']} (clock {i['clock']})" for i in items]
         self.assertEqual(running.lines, expected, "each post once, in order, and no word at the end")
 
-    def test_it_prints_each_post_once_and_in_order_whatever_the_proxy_does(self):
-        asker, channel, user = self.asker(), fresh("canal"), fresh("ana")
-        proxy = Careless(self.context)
+    def test_example_prints_each_post_once_and_in_order_with_an_unreliable_proxy(self):
+        client, channel, user = self.client(), unique_name("canal"), unique_name("ana")
+        proxy = FakeProxy(self.context)
         running = self.start(user, channel, "um", proxy.endpoint)
         proxy.wait_for_subscription(channel)
         running.wait_for("#1 ")
         for text in ("dois", "três", "quatro"):
-            self.post(asker, channel, text)
-        items, _ = page(asker, "history", {"canal": channel})
-        bell = {key: value for key, value in items[2].items() if key != "message"}
-        for post in (items[0], items[3], items[1], bell, items[3], items[2]):
+            self.post(client, channel, text)
+        items, _ = fetch_page(client, "history", {"canal": channel})
+        without_text = {key: value for key, value in items[2].items() if key != "message"}
+        for post in (items[0], items[3], items[1], without_text, items[3], items[2]):
             proxy.publish(channel, post)
         proxy.publish(
             channel + "2", {**items[0], "seq": 5, "topic": channel + "2", "message": "de outro canal"}
         )
-        self.post(asker, channel, "cinco, e nada se publica")
+        self.post(client, channel, "cinco, e nada se publica")
         running.wait_for("#5 ")
         running.end(signal.SIGINT)
-        items, _ = page(asker, "history", {"canal": channel})
+        items, _ = fetch_page(client, "history", {"canal": channel})
         expected = [f"#{i['seq']} {i['user']}: {i['message']} (clock {i['clock']})" for i in items]
         self.assertEqual(running.lines, expected)
 
-    def test_it_says_why_it_is_refused_and_ends(self):
-        name = fresh("ana")
+    def test_example_prints_the_error_and_exits_when_refused(self):
+        name = unique_name("ana")
         running = self.start(name, name, "Oi")
         running.wait_for("nome")
-        self.assertEqual(running.process.wait(PATIENCE), 1)
+        self.assertEqual(running.process.wait(TIMEOUT_SECONDS), 1)
 
 
-class PersistenceTests(BoardTestCase):
-    """All that can be started, at the same time: each waits 5 s for an answer."""
+class RetryTests(BoardTestCase):
+    """Runs all available examples concurrently, because each waits 5 s before it retries."""
 
-    def test_unanswered_each_asks_again_with_the_same_id_and_a_later_clock(self):
+    def test_examples_retry_with_the_same_id_and_a_higher_clock(self):
         available = {}
         for command in (python, javascript, go, c, shell):
             with contextlib.suppress(SkipTest):
                 available[command.__name__] = command()
-        taps, clients, users = {}, {}, {}
-        channel = self.channel(self.asker())
+        relays, clients, users = {}, {}, {}
+        channel = self.channel(self.client())
         for name, command in available.items():
-            taps[name] = Tap(self.context, self.board.broker_endpoint)
-            users[name] = fresh(name)
-            endpoints = [taps[name].endpoint, self.board.proxy_endpoint]
+            relays[name] = RecordingRelay(self.context, self.board.broker_endpoint)
+            users[name] = unique_name(name)
+            endpoints = [relays[name].endpoint, self.board.proxy_endpoint]
             clients[name] = Running([*command, users[name], channel, "Oi", *endpoints], EXAMPLES)
             self.addCleanup(clients[name].end)
-        deadline = time.monotonic() + 2 * PATIENCE
+        deadline = time.monotonic() + 2 * TIMEOUT_SECONDS
         while time.monotonic() < deadline and not all(
-            any(message["service"] == "history" for kind, message in tap.said if kind == "reply")
-            for tap in taps.values()
+            any(message["service"] == "history" for kind, message in relay.traffic if kind == "reply")
+            for relay in relays.values()
         ):
-            for tap in taps.values():
-                tap.turn()
-            zmq.select([socket for tap in taps.values() for socket in (tap.front, tap.back)], [], [], 0.1)
+            for relay in relays.values():
+                relay.forward()
+            zmq.select(
+                [socket for relay in relays.values() for socket in (relay.front, relay.back)], [], [], 0.1
+            )
         for client in clients.values():
             client.end()
-        self.assertEqual({name: tap.faults() for name, tap in taps.items()}, {name: [] for name in taps})
-        items, _ = page(self.asker(), "history", {"canal": channel})
+        self.assertEqual(
+            {name: relay.violations() for name, relay in relays.items()}, {name: [] for name in relays}
+        )
+        items, _ = fetch_page(self.client(), "history", {"canal": channel})
         self.assertEqual(sorted(item["user"] for item in items), sorted(users.values()), "each posted once")
 
 
-class PythonTests(_Example, BoardTestCase):
+class PythonTests(_ExampleTestsMixin, BoardTestCase):
     command = python
 
 
-class JavaScriptTests(_Example, BoardTestCase):
+class JavaScriptTests(_ExampleTestsMixin, BoardTestCase):
     command = javascript
 
 
-class GoTests(_Example, BoardTestCase):
+class GoTests(_ExampleTestsMixin, BoardTestCase):
     command = go
 
 
-class CTests(_Example, BoardTestCase):
+class CTests(_ExampleTestsMixin, BoardTestCase):
     command = c
 
 
-class ShellTests(_Example, BoardTestCase):
+class ShellTests(_ExampleTestsMixin, BoardTestCase):
     command = shell

@@ -8,7 +8,7 @@ from pathlib import Path
 from unittest import SkipTest
 
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import fresh
+from tests.interop.plain import unique_name
 from tests.interop.running import Running
 
 MANUAL = Path(__file__).parent.parent.parent / "docs/http.md"
@@ -17,8 +17,8 @@ VARYING = re.compile(r"\b(?:[0-9a-f]{16,}|\d+(?:\.\d+)?(?:e-\d+)?|null)\b")
 
 
 class HttpTests(BoardTestCase):
-    def test_examples(self):
-        """Each prints what stands below it; numbers and hashes may differ."""
+    def test_curl_examples_print_the_documented_output(self):
+        """Numbers and hashes may differ."""
         if shutil.which("curl") is None:
             raise SkipTest("curl is not installed")
         twistd = [str(Path(sys.executable).with_name("twistd")), "-n", "--pidfile=", "bulletin-web"]
@@ -31,10 +31,10 @@ class HttpTests(BoardTestCase):
         }
         manual = MANUAL.read_text()
         for name in ("ana", "caio", "geral", "José"):  # other tests may have used them on this board
-            manual = re.sub(rf"\b{name}\b", fresh(name), manual)
+            manual = re.sub(rf"\b{name}\b", unique_name(name), manual)
         examples = EXAMPLES.findall(manual)
         self.assertGreater(len(examples), 2)
         for commands, expected in examples:
             script = f"board={address}\n" + commands.replace("board=http://127.0.0.1:5559\n", "")
-            done = subprocess.run(["bash", "-euc", script], capture_output=True, text=True, check=True)
-            self.assertEqual(VARYING.sub("…", done.stdout), VARYING.sub("…", expected), commands)
+            result = subprocess.run(["bash", "-euc", script], capture_output=True, text=True, check=True)
+            self.assertEqual(VARYING.sub("…", result.stdout), VARYING.sub("…", expected), commands)

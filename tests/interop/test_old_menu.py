@@ -1,42 +1,41 @@
-"""A client of the course that reads everything beside ``data``, and asks for histories by their old names."""
+"""A legacy client from the course still works: it reads only outer fields and uses old operation names."""
 
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import MSGPACK, REQ, SERVICE, Way, fresh
+from tests.interop.plain import MSGPACK, REQ, SERVICE, WireFormat, unique_name
 
 
-class OldMenuTests(BoardTestCase):
-    """What each entry of its menu reads, by the names that it uses."""
+class LegacyClientTests(BoardTestCase):
+    """Each test sends the requests of one entry in the legacy client's menu."""
 
     def setUp(self):
         super().setUp()
-        self.asking = self.asker(Way(REQ, MSGPACK, SERVICE))
-        self.ana, self.bia, self.channel_ = fresh("ana"), fresh("bia"), fresh("geral")
+        self.legacy_client = self.client(WireFormat(REQ, MSGPACK, SERVICE))
+        self.ana, self.bia, self.channel_ = unique_name("ana"), unique_name("bia"), unique_name("geral")
         for user in (self.ana, self.bia):
-            self.assertIs(self.ask("login", user=user)["success"], True)
+            self.assertIs(self.call("login", user=user)["success"], True)
 
-    def ask(self, service, **data):
-        return self.asking.ask(service, {**data, "timestamp": 1764000001.5, "clock": 3}).outer
+    def call(self, service, **data):
+        return self.legacy_client.call(service, {**data, "timestamp": 1764000001.5, "clock": 3}).outer
 
-    def test_channels(self):
-        self.assertIs(self.ask("channel", channel=self.channel_, user=self.ana)["success"], True)
+    def test_channel_post_appears_in_history_channel(self):
+        self.assertIs(self.call("channel", channel=self.channel_, user=self.ana)["success"], True)
         post = {"user": self.ana, "channel": self.channel_, "message": "Bom dia!"}
-        self.assertIs(self.ask("publish", **post)["success"], True)
-        (shown,) = self.ask("history_channel", channel=self.channel_)["publications"]
+        self.assertIs(self.call("publish", **post)["success"], True)
+        (shown,) = self.call("history_channel", channel=self.channel_)["publications"]
         self.assertEqual(
             {key: shown[key] for key in ("user", "message", "timestamp")},
             {"user": self.ana, "message": "Bom dia!", "timestamp": 1764000001.5},
         )
 
-    def test_private_messages(self):
-        reader = self.reader(self.bia)
+    def test_private_message_has_from_and_to_fields(self):
+        subscriber = self.subscriber(self.bia)
         sent = {"from": self.ana, "to": self.bia, "message": "Oi"}
-        self.assertIs(self.ask("message", **sent)["success"], True)
-        (shown,) = self.ask("history_messages", user=self.bia)["messages"]
-        published = reader.next_of(self.bia.encode())
+        self.assertIs(self.call("message", **sent)["success"], True)
+        (shown,) = self.call("history_messages", user=self.bia)["messages"]
+        published = subscriber.next_on_topic(self.bia.encode())
         for message in (shown, published):
             self.assertEqual({key: message[key] for key in sent}, sent)
 
-    def test_errors(self):
-        """It prints the sentence, if there is one."""
-        refused = self.ask("publish", user=self.ana, channel=self.channel_, message="Oi")
+    def test_error_has_success_false_and_a_message_in_the_outer_map(self):
+        refused = self.call("publish", user=self.ana, channel=self.channel_, message="Oi")
         self.assertEqual((refused["success"], refused["message"]), (False, refused["data"]["description"]))

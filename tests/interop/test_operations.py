@@ -1,38 +1,38 @@
-"""Every operation of the protocol, by every name, in both envelopes and encodings, from each kind of socket."""
+"""Every operation works under each of its names, in every framing, encoding and envelope."""
 
 from collections.abc import Iterable
 
 import zmq
 
 from tests.interop.base import BoardTestCase
-from tests.interop.operations import OPERATIONS, attempt
-from tests.interop.plain import BARE, DELIMITED, REQ, WAYS, Asker, Way
+from tests.interop.operations import OPERATIONS, run_check
+from tests.interop.plain import BARE, DELIMITED, REQ, WIRE_FORMATS, PlainClient, WireFormat
 
 
-def faults(context: zmq.Context, endpoint: str, ways: Iterable[Way]) -> list[str]:
-    """What differs from the protocol, over all operations and names; empty where nothing does."""
-    found = []
-    for way in ways:
-        asker = Asker(context, endpoint, way)
+def find_violations(context: zmq.Context, endpoint: str, wire_formats: Iterable[WireFormat]) -> list[str]:
+    """Run every operation in these wire formats and return the protocol violations."""
+    violations = []
+    for wire_format in wire_formats:
+        client = PlainClient(context, endpoint, wire_format)
         for operation in OPERATIONS:
             for name in operation.names:
-                fault = attempt(operation, asker, name)
-                if fault is not None:
-                    found.append(fault)
-        asker.close()
-    return found
+                violation = run_check(operation, client, name)
+                if violation is not None:
+                    violations.append(violation)
+        client.close()
+    return violations
 
 
 class OperationTests(BoardTestCase):
     def _check(self, framing: str) -> None:
-        ways = [way for way in WAYS if way.framing == framing]
-        self.assertEqual(faults(self.context, self.board.broker_endpoint, ways), [])
+        wire_formats = [wire_format for wire_format in WIRE_FORMATS if wire_format.framing == framing]
+        self.assertEqual(find_violations(self.context, self.board.broker_endpoint, wire_formats), [])
 
-    def test_a_req_socket_does_every_operation(self):
+    def test_every_operation_works_over_a_req_socket(self):
         self._check(REQ)
 
-    def test_a_dealer_that_sends_the_body_alone_does_every_operation(self):
+    def test_every_operation_works_over_a_dealer_without_a_delimiter(self):
         self._check(BARE)
 
-    def test_a_dealer_that_sends_an_empty_frame_first_does_every_operation(self):
+    def test_every_operation_works_over_a_dealer_with_a_delimiter(self):
         self._check(DELIMITED)

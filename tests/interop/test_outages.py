@@ -1,4 +1,4 @@
-"""Several brokers are of use to clients that name them all, whatever became of the first."""
+"""Clients that know several brokers fail over when the first becomes unavailable."""
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -6,5 +6,5 @@ from tests.transport.namespaces import run_alone
 
 
 class OutageTests(SynchronousTestCase):
-    def test_a_broker_that_is_cut_off_or_stopped_or_killed_holds_no_client_up(self):
+    def test_clients_fail_over_when_a_broker_is_partitioned_paused_or_killed(self):
         self.assertEqual(run_alone("tests.interop.outages"), "")

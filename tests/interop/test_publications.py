@@ -1,23 +1,23 @@
-"""A plain SUB socket sees the posts, with exactly the fields of the protocol."""
+"""A plain SUB socket receives posts with exactly the documented fields."""
 
 import time
 
 from tests.interop.base import BoardTestCase
-from tests.interop.operations import page
-from tests.interop.plain import PATIENCE, fresh
+from tests.interop.operations import fetch_page
+from tests.interop.plain import TIMEOUT_SECONDS, unique_name
 from tests.interop.rules import check_post, check_publication
 
 
 class PublicationTests(BoardTestCase):
-    def test_a_post_is_published_as_the_history_has_it(self):
-        for asker in self.askers():
-            channel, user = self.channel(asker), fresh("ana")
-            reader = self.reader(channel)
+    def test_publication_matches_the_post_in_the_history(self):
+        for client in self.clients():
+            channel, user = self.channel(client), unique_name("ana")
+            subscriber = self.subscriber(channel)
             request = {"user": user, "canal": channel, "message": "Bom dia, ação!", "timestamp": 1764000000.5}
             before = time.time()
-            reply = asker.ask("publish", request)
-            value = reader.next_of(channel.encode())
-            items, _ = page(asker, "history", {"canal": channel})
+            reply = client.call("publish", request)
+            value = subscriber.next_on_topic(channel.encode())
+            items, _ = fetch_page(client, "history", {"canal": channel})
             check_publication(value, items[0])
             check_post(items[0], user=user, stream=channel, message="Bom dia, ação!", seq=1)
             self.assertEqual(value["timestamp"], 1764000000.5)
@@ -26,25 +26,25 @@ class PublicationTests(BoardTestCase):
             self.assertApproximates(value["recebido"], before, 30)
             self.assertLess(value["clock"], reply["clock"])
 
-    def test_a_private_message_is_published_under_its_receiver(self):
-        for asker in self.askers():
-            receiver, sender = self.user(asker), fresh("bia")
-            reader = self.reader(receiver)
-            request = {"src": sender, "dst": receiver, "message": "Oi", "id": fresh("id")}
-            asker.ask("message", request)
-            value = reader.next_of(receiver.encode())
-            items, _ = page(asker, "history", {"user": receiver})
+    def test_private_message_is_published_under_the_recipients_name(self):
+        for client in self.clients():
+            receiver, sender = self.user(client), unique_name("bia")
+            subscriber = self.subscriber(receiver)
+            request = {"src": sender, "dst": receiver, "message": "Oi", "id": unique_name("id")}
+            client.call("message", request)
+            value = subscriber.next_on_topic(receiver.encode())
+            items, _ = fetch_page(client, "history", {"user": receiver})
             check_publication(value, items[0])
             check_post(items[0], user=sender, stream=receiver, message="Oi", seq=1, private=True)
             self.assertEqual(value["id"], request["id"])
 
-    def test_posts_come_once_each_and_their_clocks_rise(self):
-        asker = self.asker()
-        channel = self.channel(asker)
-        reader = self.reader(channel)
+    def test_posts_are_published_once_each_with_increasing_clocks(self):
+        client = self.client()
+        channel = self.channel(client)
+        subscriber = self.subscriber(channel)
         for number in range(20):
-            asker.ask("publish", {"user": "ana", "canal": channel, "message": str(number)})
-        seen = [reader.next_of(channel.encode()) for _ in range(20)]
+            client.call("publish", {"user": "ana", "canal": channel, "message": str(number)})
+        seen = [subscriber.next_on_topic(channel.encode()) for _ in range(20)]
         self.assertEqual(sorted(value["seq"] for value in seen), list(range(1, 21)))
         seen.sort(key=lambda value: value["seq"])
         self.assertEqual([value["message"] for value in seen], [str(number) for number in range(20)])
@@ -53,36 +53,36 @@ class PublicationTests(BoardTestCase):
         received = [value["recebido"] for value in seen]
         self.assertEqual(received, sorted(received))
 
-    def test_topics_match_by_prefix_so_that_the_longer_name_arrives_too(self):
-        asker = self.asker()
-        channel = self.channel(asker)
-        asker.ask("channel", {"channel": channel + "2"})
-        reader = self.reader(channel)
-        asker.ask("publish", {"user": "ana", "channel": channel + "2", "message": "o outro"})
-        value = reader.next_of((channel + "2").encode())
+    def test_subscription_matches_topics_by_prefix(self):
+        client = self.client()
+        channel = self.channel(client)
+        client.call("channel", {"channel": channel + "2"})
+        subscriber = self.subscriber(channel)
+        client.call("publish", {"user": "ana", "channel": channel + "2", "message": "o outro"})
+        value = subscriber.next_on_topic((channel + "2").encode())
         self.assertEqual(value["channel"], channel + "2")
 
-    def test_the_form_in_which_a_time_was_sent_goes_along(self):
-        asker = self.asker()
-        channel = self.channel(asker)
-        reader = self.reader(channel)
+    def test_publication_includes_the_original_form_of_the_timestamp(self):
+        client = self.client()
+        channel = self.channel(client)
+        subscriber = self.subscriber(channel)
         request = {"user": "ana", "canal": channel, "message": "Oi", "timestamp": "2025-11-24T16:00:00Z"}
-        asker.ask("publish", request)
-        value = reader.next_of(channel.encode())
+        client.call("publish", request)
+        value = subscriber.next_on_topic(channel.encode())
         self.assertEqual((value["timestamp"], value["enviado"]), (1764000000.0, "2025-11-24T16:00:00Z"))
-        items, _ = page(asker, "history", {"canal": channel})
+        items, _ = fetch_page(client, "history", {"canal": channel})
         check_publication(value, items[0])
 
-    def test_the_head_beacon_names_the_last_post_of_a_channel_and_of_an_inbox(self):
-        asker = self.asker()
-        channel, receiver = self.channel(asker), self.user(asker)
-        reader = self.reader("\0heads")
+    def test_heads_beacon_reports_the_last_seq_of_channels_and_inboxes(self):
+        client = self.client()
+        channel, receiver = self.channel(client), self.user(client)
+        subscriber = self.subscriber("\0heads")
         for _ in range(3):
-            asker.ask("publish", {"user": "ana", "canal": channel, "message": "Oi"})
-        asker.ask("message", {"src": "ana", "dst": receiver, "message": "Oi"})
-        deadline = time.monotonic() + PATIENCE
+            client.call("publish", {"user": "ana", "canal": channel, "message": "Oi"})
+        client.call("message", {"src": "ana", "dst": receiver, "message": "Oi"})
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while time.monotonic() < deadline:
-            value = reader.next_of(b"\0heads")
+            value = subscriber.next_on_topic(b"\0heads")
             self.assertEqual(set(value), {"service", "data", "timestamp", "clock"})
             self.assertEqual(value["service"], "heads")
             self.assertEqual(set(value["data"]), {"channels", "users", "timestamp", "clock"})

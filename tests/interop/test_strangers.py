@@ -1,49 +1,49 @@
-"""A stranger with plain sockets reads no private text, and writes under no protected name, whatever token he sends."""
+"""An unauthorized client cannot read private text or write under a protected name, with any token."""
 
 import secrets
 import time
 
 from bulletin.core.wire.requests import BY_NAME
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import JSON, REQ, SERVICE, Way, fresh
+from tests.interop.plain import JSON, REQ, SERVICE, WireFormat, unique_name
 
 TEXT = "o cofre abre com 4711"
-REFUSED = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas"}
-HARMLESS = {"search", "settings", "users", "channels"}
+ACCESS_ERRORS = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas"}
+PUBLIC_OPERATIONS = {"search", "settings", "users", "channels"}
 
 
-class StrangerTests(BoardTestCase):
+class AccessControlTests(BoardTestCase):
     def setUp(self):
         super().setUp()
-        self.asking = self.asker(Way(REQ, JSON, SERVICE))
-        self.ana, self.bia, self.caio = fresh("ana"), fresh("bia"), fresh("caio")
+        self.json_client = self.client(WireFormat(REQ, JSON, SERVICE))
+        self.ana, self.bia, self.caio = unique_name("ana"), unique_name("bia"), unique_name("caio")
         self.tokens = {user: self.token(user) for user in (self.ana, self.bia, self.caio)}
         self.revoked = self.token(self.ana, device="perdido")
         shown = self.as_ana("settings")["settings"]
         (lost,) = (id_ for id_, about in shown["ficha"].items() if about["aparelho"] == "perdido")
         self.as_ana("set", setting="ficha", which=lost)
-        self.public, self.private = fresh("geral"), fresh("chefia")
+        self.public, self.private = unique_name("geral"), unique_name("chefia")
         for channel in (self.public, self.private):
             self.as_ana("channel", channel=channel)
         self.file = secrets.token_hex(16)
         self.as_ana("set", channel=self.private, setting="privado", value=True)
 
-    def ask(self, service, **data):
-        return self.asking.ask(service, data).inner
+    def call(self, service, **data):
+        return self.json_client.call(service, data).inner
 
-    def done(self, service, **data):
-        answer = self.ask(service, **data)
-        self.assertNotEqual(answer["status"], "erro", answer)
-        return answer
+    def call_ok(self, service, **data):
+        reply = self.call(service, **data)
+        self.assertNotEqual(reply["status"], "erro", reply)
+        return reply
 
     def token(self, user, **data):
-        return self.done("login", user=user, password="segredo", **data)["token"]
+        return self.call_ok("login", user=user, password="segredo", **data)["token"]
 
     def as_ana(self, service, **data):
-        return self.done(service, user=self.ana, token=self.tokens[self.ana], **data)
+        return self.call_ok(service, user=self.ana, token=self.tokens[self.ana], **data)
 
     def attempts(self):
-        """What a stranger may try, by operation."""
+        """Return unauthorized requests, keyed by operation."""
         ana, bia, caio, public, private = self.ana, self.bia, self.caio, self.public, self.private
         return {
             "login": (
@@ -51,7 +51,7 @@ class StrangerTests(BoardTestCase):
                 {"user": ana, "password": "errada"},
                 {"user": ana, "new_password": "x"},
             ),
-            "channel": ({"user": ana, "channel": fresh("novo")},),
+            "channel": ({"user": ana, "channel": unique_name("novo")},),
             "publish": (
                 {"user": ana, "channel": public, "message": "falso"},
                 {"user": caio, "channel": private, "message": "falso"},
@@ -80,13 +80,13 @@ class StrangerTests(BoardTestCase):
             "upload": ({"user": ana, "file": "0" * 32, "size": 0, "part": 1},),
             "cancel_upload": ({"user": ana, "file": self.file},),
             "create_webhook": (
-                {"user": caio, "channel": public, "name": fresh("falso"), "key": "bib_" + "k" * 32},
-                {"channel": private, "name": fresh("falso"), "key": "bib_" + "k" * 32},
+                {"user": caio, "channel": public, "name": unique_name("falso"), "key": "bib_" + "k" * 32},
+                {"channel": private, "name": unique_name("falso"), "key": "bib_" + "k" * 32},
             ),
             "webhooks": ({"channel": public}, {"user": ana, "channel": private}, {}),
             "revoke_webhook": ({"channel": public, "webhook": "0" * 32}, {"webhook": "0" * 32}),
             "hook": (
-                {"user": fresh("falso"), "channel": public, "message": "falso"},
+                {"user": unique_name("falso"), "channel": public, "message": "falso"},
                 {"user": caio, "channel": private, "message": "falso"},
             ),
             "download": ({"file": self.file}, {"user": ana, "file": self.file}),
@@ -110,46 +110,48 @@ class StrangerTests(BoardTestCase):
             "channels": ({},),
         }
 
-    def test_whatever_he_tries(self):
-        reader = self.reader("")
+    def test_unauthorized_requests_reveal_and_change_nothing(self):
+        subscriber = self.subscriber("")
         self.as_ana("publish", channel=self.public, message="para todos")
         self.as_ana("upload", file=self.file, size=3, part=1, data="YWJj")
         self.as_ana("publish", channel=self.private, message=TEXT, files=[{"id": self.file, "name": "a.txt"}])
-        self.done("message", src=self.ana, dst=self.bia, message=TEXT, token=self.tokens[self.ana])
+        self.call_ok("message", src=self.ana, dst=self.bia, message=TEXT, token=self.tokens[self.ana])
         attempts = self.attempts()
         self.assertEqual(set(attempts), {operation.names[1] for operation in BY_NAME.values()})
         for token in (None, self.revoked, self.tokens[self.caio], "bib_adivinhada"):
             for operation, requests in attempts.items():
                 for fields in requests:
                     with self.subTest(operation, fields=fields, token=token):
-                        self.try_one(operation, fields if token is None else {**fields, "token": token})
+                        self.assert_refused_or_public(
+                            operation, fields if token is None else {**fields, "token": token}
+                        )
         self.assertEqual(self.texts(channel=self.public), ["para todos"])
         self.assertEqual(self.texts(channel=self.private), [TEXT])
-        bias = self.done("history", user=self.bia, token=self.tokens[self.bia])["messages"]
-        self.assertEqual([post["message"] for post in bias], [TEXT])
+        inbox = self.call_ok("history", user=self.bia, token=self.tokens[self.bia])["messages"]
+        self.assertEqual([post["message"] for post in inbox], [TEXT])
         shown = self.as_ana("settings", channel=self.public)["settings"]
         self.assertEqual((shown["topico"], shown["papel"], shown["silenciado"]), ("", {self.ana: "dono"}, {}))
-        self.assert_published_without_the_text(reader)
+        self.assert_published_without_the_text(subscriber)
 
-    def try_one(self, operation, fields):
-        answer = self.ask(operation, **fields)
-        self.assertNotIn(TEXT, str(answer))
-        if answer["status"] == "erro":
-            self.assertIn(answer["erro"], REFUSED)
+    def assert_refused_or_public(self, operation, fields):
+        reply = self.call(operation, **fields)
+        self.assertNotIn(TEXT, str(reply))
+        if reply["status"] == "erro":
+            self.assertIn(reply["erro"], ACCESS_ERRORS)
         else:
-            self.assertIn(operation, HARMLESS)
-            self.assertNotIn("ficha", answer.get("settings", {}))
+            self.assertIn(operation, PUBLIC_OPERATIONS)
+            self.assertNotIn("ficha", reply.get("settings", {}))
 
     def texts(self, **data):
         return [post["message"] for post in self.as_ana("history", **data)["messages"]]
 
-    def assert_published_without_the_text(self, reader):
-        """Whatever was published since, up to a last post that everybody may read."""
-        end = fresh("fim")
+    def assert_published_without_the_text(self, subscriber):
+        """Assert that no publication contains the private text, reading up to a final public post."""
+        end = unique_name("fim")
         self.as_ana("publish", channel=self.public, message=end)
         deadline = time.monotonic() + 10
         while time.monotonic() < deadline:
-            _, value = reader.next()
+            _, value = subscriber.next()
             self.assertNotIn(TEXT, str(value))
             if value.get("message") == end:
                 return

@@ -1,4 +1,4 @@
-"""Tolerances that old clients rely on, as a client sees them."""
+"""The board keeps the behaviour that existing third-party clients rely on."""
 
 import secrets
 import time
@@ -9,7 +9,7 @@ import zmq
 
 from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
-from tests.interop.operations import page
+from tests.interop.operations import fetch_page
 from tests.interop.plain import (
     BARE,
     DELIMITED,
@@ -17,14 +17,14 @@ from tests.interop.plain import (
     JSON,
     MSGPACK,
     NATIVE,
-    PATIENCE,
     REQ,
     SERVICE,
-    Asker,
-    Reader,
-    Way,
-    fresh,
-    reply_of,
+    TIMEOUT_SECONDS,
+    PlainClient,
+    Subscriber,
+    WireFormat,
+    parse_reply,
+    unique_name,
 )
 from tests.interop.rules import check_envelope, check_error, check_success
 
@@ -35,11 +35,13 @@ PAGE_MAX = 500
 
 
 class ReplyTests(BoardTestCase):
-    def test_status_is_ok_for_some_names_of_the_service_envelope_and_for_no_others(self):
-        """`login` never says OK, which one of the clients would like; `existente` makes no error of a repetition."""
+    def test_status_is_ok_only_for_some_operations_in_the_service_envelope(self):
+        """``login`` never returns "OK", although one client expects it. Repeating a creation is not an error."""
         for encoding in (MSGPACK, JSON):
-            service, native = (self.asker(Way(REQ, encoding, envelope)) for envelope in (SERVICE, NATIVE))
-            user, channel = fresh("ana"), fresh("canal")
+            service, native = (
+                self.client(WireFormat(REQ, encoding, envelope)) for envelope in (SERVICE, NATIVE)
+            )
+            user, channel = unique_name("ana"), unique_name("canal")
             requests = (
                 ("login", {"user": user}, "sucesso"),
                 ("register_user", {"user": user}, "sucesso"),
@@ -59,21 +61,21 @@ class ReplyTests(BoardTestCase):
                 ("history", {"channel": channel}, "sucesso"),
             )
             for name, fields, word in requests:
-                self.assertEqual(service.ask(name, fields)["status"], word, name)
-                self.assertEqual(native.ask(name, fields)["status"], "sucesso", name)
+                self.assertEqual(service.call(name, fields)["status"], word, name)
+                self.assertEqual(native.call(name, fields)["status"], "sucesso", name)
 
-    def test_the_timestamps_of_a_reply_are_float64(self):
+    def test_reply_timestamps_are_float64(self):
         for envelope in (NATIVE, SERVICE):
-            asker = self.asker(Way(REQ, MSGPACK, envelope))
+            client = self.client(WireFormat(REQ, MSGPACK, envelope))
             for body in (
-                asker.ask("login", {"user": fresh("ana")}).body,
-                asker.ask("login", {"user": 5}).body,
+                client.call("login", {"user": unique_name("ana")}).body,
+                client.call("login", {"user": 5}).body,
             ):
                 self.assertEqual(body.count(b"\xa9timestamp\xcb"), 2, body)
 
-    def test_every_reply_to_a_request_with_an_id_has_it_errors_and_lists_included(self):
-        for asker in self.askers():
-            user, channel = self.user(asker), self.channel(asker)
+    def test_every_reply_echoes_the_request_id(self):
+        for client in self.clients():
+            user, channel = self.user(client), self.channel(client)
             for name, fields in (
                 ("users", {}),
                 ("channels", {}),
@@ -86,93 +88,101 @@ class ReplyTests(BoardTestCase):
                 ("login", {"user": user, "clock": -1}),
                 ("login", {"user": user, "replicado": True}),
                 ("channel", {"channel": user}),
-                ("publish", {"user": user, "canal": fresh("nenhum"), "message": "Oi"}),
-                ("message", {"src": user, "dst": fresh("nada"), "message": "Oi"}),
-                ("history", {"canal": fresh("nenhum")}),
+                ("publish", {"user": user, "canal": unique_name("nenhum"), "message": "Oi"}),
+                ("message", {"src": user, "dst": unique_name("nada"), "message": "Oi"}),
+                ("history", {"canal": unique_name("nenhum")}),
                 ("apagar", {}),
                 (None, {}),
             ):
-                id_ = fresh("id")
-                self.assertEqual(asker.ask(name, {**fields, "id": id_})["id"], id_, (name, fields))
+                id_ = unique_name("id")
+                self.assertEqual(client.call(name, {**fields, "id": id_})["id"], id_, (name, fields))
 
-    def test_an_id_may_have_64_bytes_and_any_characters(self):
-        for asker in self.askers():
+    def test_id_may_have_64_bytes_and_special_characters(self):
+        for client in self.clients():
             for id_ in (secrets.token_hex(32), f"{secrets.token_hex(4)} é OK sucesso erro \"'\\/"):
-                reply = asker.ask("login", {"user": fresh("ana"), "id": id_})
+                reply = client.call("login", {"user": unique_name("ana"), "id": id_})
                 self.assertEqual((reply["status"], reply["id"]), ("sucesso", id_))
 
-    def test_a_reply_is_in_the_framing_of_its_request_also_where_nothing_could_be_read(self):
+    def test_reply_to_an_undecodable_request_keeps_its_framing(self):
         for framing in FRAMINGS:
             for encoding in (MSGPACK, JSON):
-                asker = self.asker(Way(framing, encoding, SERVICE))
-                asker.send_body(b"{" if encoding == JSON else b"\xc1")
-                check_error(reply_of(asker.receive_body()), asker.way, "error", "formato_invalido")
+                client = self.client(WireFormat(framing, encoding, SERVICE))
+                client.send_body(b"{" if encoding == JSON else b"\xc1")
+                check_error(
+                    parse_reply(client.receive_body()), client.wire_format, "error", "formato_invalido"
+                )
 
     def test_both_framings_may_be_mixed_on_one_socket(self):
         socket = self.context.socket(zmq.DEALER)
-        socket.rcvtimeo = int(1000 * PATIENCE)
+        socket.rcvtimeo = int(1000 * TIMEOUT_SECONDS)
         socket.connect(self.board.broker_endpoint)
-        body = Way(DELIMITED, MSGPACK, SERVICE).pack({"service": "login", "data": {"user": fresh("ana")}})
+        body = WireFormat(DELIMITED, MSGPACK, SERVICE).pack(
+            {"service": "login", "data": {"user": unique_name("ana")}}
+        )
         for frames in ([body], [b"", body], [body]):
             socket.send_multipart(frames)
             self.assertEqual(len(socket.recv_multipart()), len(frames))
 
 
 class RequestTests(BoardTestCase):
-    def test_dates_as_libraries_of_messagepack_write_them_are_times(self):
-        """An extension type: what JavaScript's Date and Go's time.Time become."""
-        for way in (Way(REQ, MSGPACK, NATIVE), Way(REQ, MSGPACK, SERVICE)):
-            asker, channel = self.asker(way), self.channel(self.asker())
+    def test_messagepack_timestamp_extension_is_accepted(self):
+        """Libraries encode JavaScript's Date and Go's time.Time as this extension type."""
+        for wire_format in (WireFormat(REQ, MSGPACK, NATIVE), WireFormat(REQ, MSGPACK, SERVICE)):
+            client, channel = self.client(wire_format), self.channel(self.client())
             moment = msgpack.Timestamp(1764000000, 500_000_000)
             fields = {"user": "ana", "canal": channel, "message": "Oi", "timestamp": moment}
-            check_success(asker.ask("publish", fields), way, "publish", None, {"id", "seq", "recibo"})
-            ((post,), _) = page(asker, "history", {"canal": channel})
+            check_success(
+                client.call("publish", fields), wire_format, "publish", None, {"id", "seq", "recibo"}
+            )
+            ((post,), _) = fetch_page(client, "history", {"canal": channel})
             self.assertEqual((post["timestamp"], post.get("enviado")), (1764000000.5, None))
 
-    def test_extension_types_in_fields_that_nobody_reads_do_no_harm(self):
-        asker = self.asker()
+    def test_unknown_extension_type_is_ignored_in_stamps_but_refused_as_a_name(self):
+        client = self.client()
         fields = {
-            "user": fresh("ana"),
+            "user": unique_name("ana"),
             "timestamp": msgpack.ExtType(7, b"x"),
             "clock": msgpack.ExtType(1, b""),
         }
-        check_success(asker.ask("login", fields), asker.way, "login", None, {"existente"})
-        reply = asker.ask("login", {"user": msgpack.ExtType(7, b"ana")})
-        check_error(reply, asker.way, "login", "campo_invalido", field="user", reason="tipo")
+        check_success(client.call("login", fields), client.wire_format, "login", None, {"existente"})
+        reply = client.call("login", {"user": msgpack.ExtType(7, b"ana")})
+        check_error(reply, client.wire_format, "login", "campo_invalido", field="user", reason="tipo")
 
     def test_reserved_fields_are_ignored(self):
-        for asker in self.askers():
-            channel = self.channel(asker)
+        for client in self.clients():
+            channel = self.channel(client)
             extra = dict.fromkeys(RESERVED_FIELDS, "qualquer coisa")
-            reply = asker.ask("publish", {"user": "ana", "canal": channel, "message": "Oi", **extra})
-            check_success(reply, asker.way, "publish", None, {"id", "seq", "recibo"})
-            ((post,), _) = page(asker, "history", {"canal": channel})
+            reply = client.call("publish", {"user": "ana", "canal": channel, "message": "Oi", **extra})
+            check_success(reply, client.wire_format, "publish", None, {"id", "seq", "recibo"})
+            ((post,), _) = fetch_page(client, "history", {"canal": channel})
             self.assertEqual(set(post) & set(RESERVED_FIELDS), set())
 
-    def test_names_and_texts_of_the_greatest_length_are_taken(self):
-        for asker in self.askers():
+    def test_names_and_messages_of_maximum_length_are_accepted(self):
+        for client in self.clients():
             user, channel = ("é" * 28 + secrets.token_hex(4) for _ in range(2))
             self.assertEqual(len(user.encode()), 64)
-            check_success(asker.ask("login", {"user": user}), asker.way, "login", None, {"existente"})
-            reply = asker.ask("channel", {"channel": channel})
-            check_success(reply, asker.way, "channel", None, {"existente"})
-            reply = asker.ask("publish", {"user": user, "canal": channel, "message": "é" * 32768})
-            check_success(reply, asker.way, "publish", None, {"id", "seq", "recibo"})
+            check_success(
+                client.call("login", {"user": user}), client.wire_format, "login", None, {"existente"}
+            )
+            reply = client.call("channel", {"channel": channel})
+            check_success(reply, client.wire_format, "channel", None, {"existente"})
+            reply = client.call("publish", {"user": user, "canal": channel, "message": "é" * 32768})
+            check_success(reply, client.wire_format, "publish", None, {"id", "seq", "recibo"})
 
-    def test_who_posts_or_writes_without_a_login_is_registered_by_it(self):
-        for asker in self.askers():
-            channel, receiver = self.channel(asker), self.user(asker)
-            poster, writer = fresh("bia"), fresh("caio")
-            asker.ask("publish", {"user": poster, "canal": channel, "message": "Oi"})
-            asker.ask("message", {"from": writer, "to": receiver, "content": "Oi"})
-            users = asker.ask("users", {"desde": receiver})["users"]
+    def test_posting_without_a_login_registers_the_user(self):
+        for client in self.clients():
+            channel, receiver = self.channel(client), self.user(client)
+            poster, writer = unique_name("bia"), unique_name("caio")
+            client.call("publish", {"user": poster, "canal": channel, "message": "Oi"})
+            client.call("message", {"from": writer, "to": receiver, "content": "Oi"})
+            users = client.call("users", {"desde": receiver})["users"]
             self.assertEqual([user for user in users if user in {poster, writer}], [poster, writer])
 
-    def test_a_post_without_an_id_gets_one_of_the_boards_in_hexadecimal(self):
-        for asker in self.askers():
-            channel = self.channel(asker)
-            reply = asker.ask("publish", {"user": "ana", "canal": channel, "message": "Oi"})
-            ((post,), _) = page(asker, "history", {"canal": channel})
+    def test_post_without_an_id_gets_a_generated_hexadecimal_id(self):
+        for client in self.clients():
+            channel = self.channel(client)
+            reply = client.call("publish", {"user": "ana", "canal": channel, "message": "Oi"})
+            ((post,), _) = fetch_page(client, "history", {"canal": channel})
             self.assertEqual(post["id"], reply["id"])
             self.assertRegex(post["id"], r"\A[0-9a-f]+\Z")
 
@@ -180,15 +190,15 @@ class RequestTests(BoardTestCase):
 class PageTests(BoardTestCase):
     def setUp(self):
         super().setUp()
-        self.dealer = self.asker(Way(DELIMITED, MSGPACK, NATIVE))
-        self.many = self.channel(self.dealer)
+        self.dealer = self.client(WireFormat(DELIMITED, MSGPACK, NATIVE))
+        self.long_channel = self.channel(self.dealer)
         for _ in range(PAGE_MAX + 10):
-            fields = {"user": "ana", "canal": self.many, "message": "Oi"}
-            self.dealer.send_body(self.dealer.way.pack(self.dealer.request("publish", fields)))
+            fields = {"user": "ana", "canal": self.long_channel, "message": "Oi"}
+            self.dealer.send_body(self.dealer.wire_format.pack(self.dealer.request("publish", fields)))
         for _ in range(PAGE_MAX + 10):
-            self.assertEqual(reply_of(self.dealer.receive_body())["status"], "sucesso")
+            self.assertEqual(parse_reply(self.dealer.receive_body())["status"], "sucesso")
 
-    def test_a_page_has_50_posts_if_not_said_and_500_at_most(self):
+    def test_history_page_has_50_posts_by_default_and_500_at_most(self):
         last = PAGE_MAX + 10
         for request, first, count in (
             ({}, last - PAGE_DEFAULT + 1, PAGE_DEFAULT),
@@ -198,50 +208,50 @@ class PageTests(BoardTestCase):
             ({"limite": 501, "desde": 0}, 1, PAGE_MAX),
             ({"limit": 2**53, "since": 3}, 4, PAGE_MAX),
         ):
-            items, more = page(self.dealer, "history", {"canal": self.many, **request})
+            items, more = fetch_page(self.dealer, "history", {"canal": self.long_channel, **request})
             self.assertEqual([item["seq"] for item in items], list(range(first, first + count)))
             self.assertTrue(more)
 
 
 class PublicationTests(BoardTestCase):
-    def test_publications_are_messagepack_whatever_the_requests_are(self):
-        """Some readers want JSON; they get MessagePack, and live."""
-        asker = self.asker(Way(REQ, JSON, SERVICE))
-        channel = self.channel(asker)
-        reader = self.reader(channel)
-        asker.ask("publish", {"user": "ana", "channel": channel, "message": "Oi"})
+    def test_publication_is_messagepack_even_for_a_json_request(self):
+        """Some subscribers expect JSON, but they tolerate MessagePack."""
+        client = self.client(WireFormat(REQ, JSON, SERVICE))
+        channel = self.channel(client)
+        subscriber = self.subscriber(channel)
+        client.call("publish", {"user": "ana", "channel": channel, "message": "Oi"})
         topic, body = b"", b""
         while topic != channel.encode():
-            topic, body = reader.socket.recv_multipart()
+            topic, body = subscriber.socket.recv_multipart()
         self.assertEqual(body[0] & 0xF0, 0x80, "a small map")
         self.assertEqual(msgpack.unpackb(body)["message"], "Oi")
 
-    def test_the_type_of_a_private_message_is_user(self):
-        asker = self.asker()
-        receiver = self.user(asker)
-        reader = self.reader(receiver)
-        asker.ask("message", {"src": "ana", "dst": receiver, "message": "Oi"})
-        self.assertEqual(reader.next_of(receiver.encode())["type"], "user")
+    def test_private_message_is_published_with_type_user(self):
+        client = self.client()
+        receiver = self.user(client)
+        subscriber = self.subscriber(receiver)
+        client.call("message", {"src": "ana", "dst": receiver, "message": "Oi"})
+        self.assertEqual(subscriber.next_on_topic(receiver.encode())["type"], "user")
 
-    def test_nothing_but_posts_comes_under_a_name(self):
-        """Some readers die of anything else: it has topics that begin with a zero byte, but for `servers`."""
-        asker = self.asker()
-        channel, receiver = self.channel(asker), self.user(asker)
-        reader = Reader(self.context, self.board.proxy_endpoint, b"")
-        reader.follow(
-            channel, lambda name: asker.ask("publish", {"user": "ana", "canal": name, "message": "já?"})
+    def test_only_posts_are_published_under_channel_and_user_topics(self):
+        """Some subscribers crash on anything else, so other topics start with a zero byte, except ``servers``."""
+        client = self.client()
+        channel, receiver = self.channel(client), self.user(client)
+        subscriber = Subscriber(self.context, self.board.proxy_endpoint, b"")
+        subscriber.follow(
+            channel, lambda name: client.call("publish", {"user": "ana", "canal": name, "message": "já?"})
         )
-        others = fresh("canal")
-        asker.ask("login", {"user": fresh("bia")})
-        asker.ask("channel", {"channel": others})
+        others = unique_name("canal")
+        client.call("login", {"user": unique_name("bia")})
+        client.call("channel", {"channel": others})
         for _ in range(10):
-            asker.ask("publish", {"user": "ana", "canal": others, "message": "Oi"})
-            asker.ask("message", {"src": "ana", "dst": receiver, "message": "Oi"})
+            client.call("publish", {"user": "ana", "canal": others, "message": "Oi"})
+            client.call("message", {"src": "ana", "dst": receiver, "message": "Oi"})
         beacons, posts = 0, 0
-        deadline = time.monotonic() + PATIENCE
-        enough = 5  # of 20: a publication is a hint
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        enough = 5  # out of 20, because delivery is best effort
         while (beacons < 3 or posts < enough) and time.monotonic() < deadline:
-            topic, value = reader.next()
+            topic, value = subscriber.next()
             if topic[:1] == b"\0":
                 beacons += 1
             elif topic != b"servers":
@@ -254,68 +264,72 @@ class PublicationTests(BoardTestCase):
 
 
 class ReferenceTests(BoardTestCase):
-    """The reference, as a server of another team's asks it."""
+    """Tests of the reference role, as a third-party server would use it."""
 
     def setUp(self):
         super().setUp()
         self.endpoint = self.board.reference.arguments[2]
-        self.name = fresh("velho")
+        self.name = unique_name("velho")
 
-    def references(self) -> list[Asker]:
-        ways = [*self.ways, Way(BARE, MSGPACK, SERVICE), Way(BARE, JSON, NATIVE)]
-        return [Asker(self.context, self.endpoint, way) for way in ways]
+    def reference_clients(self) -> list[PlainClient]:
+        wire_formats = [
+            *self.wire_formats,
+            WireFormat(BARE, MSGPACK, SERVICE),
+            WireFormat(BARE, JSON, NATIVE),
+        ]
+        return [PlainClient(self.context, self.endpoint, wire_format) for wire_format in wire_formats]
 
-    def test_a_name_gets_the_same_rank_in_either_envelope_and_encoding(self):
+    def test_name_gets_the_same_rank_in_every_wire_format(self):
         ranks = set()
-        for asker in self.references():
+        for client in self.reference_clients():
             for fields in ({"user": self.name}, {"user": self.name, "clock": 7, "timestamp": 1764000000.5}):
-                reply = asker.ask("rank", fields)
-                check_envelope(reply, asker.way, "rank")
+                reply = client.call("rank", fields)
+                check_envelope(reply, client.wire_format, "rank")
                 ranks.add(reply["rank"])
         self.assertEqual(len(ranks), 1)
         self.assertGreater(ranks.pop(), 3, "the board's own servers have the first ones")
 
-    def test_the_list_has_who_is_alive(self):
-        for asker in self.references():
-            asker.ask("rank", {"user": self.name, "endereco": "tcp://127.0.0.1:9"})
-            reply = asker.ask("list")
-            check_envelope(reply, asker.way, "list")
+    def test_list_returns_live_servers_with_rank_and_address(self):
+        for client in self.reference_clients():
+            client.call("rank", {"user": self.name, "endereco": "tcp://127.0.0.1:9"})
+            reply = client.call("list")
+            check_envelope(reply, client.wire_format, "list")
             rows = {row["name"]: row for row in reply["list"]}
             self.assertEqual(set(rows[self.name]), {"name", "rank", "endereco"})
             self.assertEqual(rows[self.name]["endereco"], "tcp://127.0.0.1:9")
             own = sorted(rows[name]["rank"] for name in ("server1", "server2", "server3"))
             self.assertEqual(own, [1, 2, 3])
 
-    def test_a_heartbeat_is_ok_or_unknown_until_the_rank_was_asked_for(self):
-        for number, asker in enumerate(self.references()):
+    def test_heartbeat_is_unknown_until_the_server_has_a_rank(self):
+        for number, client in enumerate(self.reference_clients()):
             name = f"{self.name}-{number}"
-            self.assertEqual(asker.ask("heartbeat", {"user": name})["status"], "unknown")
-            asker.ask("rank", {"user": name})
-            reply = asker.ask("heartbeat", {"user": name})
-            check_envelope(reply, asker.way, "heartbeat")
+            self.assertEqual(client.call("heartbeat", {"user": name})["status"], "unknown")
+            client.call("rank", {"user": name})
+            reply = client.call("heartbeat", {"user": name})
+            check_envelope(reply, client.wire_format, "heartbeat")
             self.assertEqual(reply["status"], "OK")
 
-    def test_the_clock_is_the_time_in_seconds(self):
-        for asker in self.references():
+    def test_clock_returns_the_time_in_seconds(self):
+        for client in self.reference_clients():
             for inner in ({}, None, ""):
-                reply = asker.ask_bytes(asker.way.pack(asker.request("clock", inner)))
-                check_envelope(reply, asker.way, "clock")
+                reply = client.call_raw(client.wire_format.pack(client.request("clock", inner)))
+                check_envelope(reply, client.wire_format, "clock")
                 self.assertApproximates(reply["time"], time.time(), 60)
                 self.assertIs(type(reply["time"]), float)
 
-    def test_the_members_say_who_leads_and_how_far_their_logs_are(self):
-        def agreed(asker):
-            """The reference knows only what the last heartbeats said, and those may be from before an election."""
-            reply = asker.ask("members")
+    def test_members_reports_the_leader_and_each_servers_log_position(self):
+        def agreed(client):
+            """Return the reply once all members name one leader. Their last heartbeats may predate an election."""
+            reply = client.call("members")
             views = {
                 (row.get("termo"), row.get("coordinator"), row.get("confirmado", 0) > 0)
                 for row in reply["members"]
             }
             return len(views) == 1 and all(views.pop()) and reply
 
-        for asker in self.references():
-            reply = until(partial(agreed, asker), "all servers name the same leader")
-            check_envelope(reply, asker.way, "members")
+        for client in self.reference_clients():
+            reply = until(partial(agreed, client), "all servers name the same leader")
+            check_envelope(reply, client.wire_format, "members")
             rows = reply["members"]
             self.assertEqual({row["name"] for row in rows}, {"server1", "server2", "server3"})
             for row in rows:
@@ -325,13 +339,13 @@ class ReferenceTests(BoardTestCase):
                 self.assertIs(row["vivo"], True)
                 self.assertIn(row["coordinator"], {each["name"] for each in rows})
 
-    def test_what_it_does_not_know_is_an_error_and_no_silence(self):
-        for asker in self.references():
+    def test_invalid_request_to_the_reference_gets_an_error_reply(self):
+        for client in self.reference_clients():
             for name in ("election", "login", 5, None):
-                self.assertEqual(asker.ask(name, {"user": self.name})["status"], "erro")
-            self.assertEqual(asker.ask("rank", {"user": ""})["status"], "erro")
-            self.assertEqual(asker.ask_bytes(b"\xc1")["status"], "erro")
-            self.assertEqual(asker.ask_bytes(b"{")["status"], "erro")
+                self.assertEqual(client.call(name, {"user": self.name})["status"], "erro")
+            self.assertEqual(client.call("rank", {"user": ""})["status"], "erro")
+            self.assertEqual(client.call_raw(b"\xc1")["status"], "erro")
+            self.assertEqual(client.call_raw(b"{")["status"], "erro")
             self.assertEqual(
-                asker.ask("clock", {"clock": "tarde", "timestamp": "ontem"})["status"], "sucesso"
+                client.call("clock", {"clock": "tarde", "timestamp": "ontem"})["status"], "sucesso"
             )

@@ -5,8 +5,8 @@ import sys
 from pathlib import Path
 
 from tests.interop.base import BoardTestCase
-from tests.interop.operations import page
-from tests.interop.plain import fresh
+from tests.interop.operations import fetch_page
+from tests.interop.plain import unique_name
 from tests.interop.running import Running
 
 TUTORIAL = Path(__file__).parent.parent.parent / "docs/tutorial.md"
@@ -19,25 +19,25 @@ class TutorialTests(BoardTestCase):
             r"^```python\n(.*?)^```$", TUTORIAL.read_text(), re.MULTILINE | re.DOTALL
         )
 
-    def test_the_client_has_twenty_lines(self):
+    def test_tutorial_client_has_twenty_lines(self):
         self.assertEqual(len(self.program.splitlines()), 20)
 
-    def test_the_client_posts_and_prints_what_others_post(self):
-        asker, channel = self.asker(), fresh("geral")
-        asker.ask("channel", {"channel": channel})
+    def test_tutorial_client_posts_and_prints_other_users_posts(self):
+        client, channel = self.client(), unique_name("geral")
+        client.call("channel", {"channel": channel})
         program = self.program
-        for given, ours in (
+        for original, replacement in (
             ('"tcp://127.0.0.1:5555"', repr(self.board.broker_endpoint)),
             ('"tcp://127.0.0.1:5558"', repr(self.board.proxy_endpoint)),
             ('"geral"', repr(channel)),
         ):
-            self.assertIn(given, program)
-            program = program.replace(given, ours)
+            self.assertIn(original, program)
+            program = program.replace(original, replacement)
         running = Running([sys.executable, "-u", "-c", program])
         self.addCleanup(running.end)
         running.wait_for_posts(
-            lambda text: asker.ask("publish", {"user": "bia", "canal": channel, "message": text}), channel
+            lambda text: client.call("publish", {"user": "bia", "canal": channel, "message": text}), channel
         )
-        items, _ = page(asker, "history", {"canal": channel})
+        items, _ = fetch_page(client, "history", {"canal": channel})
         own = [item["message"] for item in items if item["user"] == "caio"]
         self.assertEqual(own, ["Escrevi um cliente!"])

@@ -1,4 +1,4 @@
-"""Real roles as real processes, while plain ZeroMQ clients, bots, people and strangers talk to them.
+"""End-to-end tests that run each role as a real process.
 
-What breaks them at random is ``python -m bulletin.torture``.
+For randomized fault injection, see ``python -m bulletin.torture``.
 """

@@ -1,14 +1,14 @@
-"""Ten bots keep a board busy while every role of it is killed in turn; then each is held to its own account.
+"""Run bots against a board while each role is killed in turn, then check their journals.
 
     python -m tests.processes.bots --bots 10 --rate 20 --minutes 5 --seed 1
 
-What is promised, and compared with the history as linearizable reads have it:
+These invariants are checked against a linearizable read of the history:
 
-- what a bot says that was acknowledged is what the history has from it: the same ids under the same numbers, no more, no less;
-- its reader saw every post of its channels and its inbox once and in order, from where it began to the end;
-- it knows the outcome of all that it wrote, and ends with status 0 when it is told to.
+- A bot's acknowledged posts are exactly its posts in the history, with the same ids and sequence numbers.
+- A bot reads every post of its channels and inbox once and in order, from where it started.
+- A bot knows the outcome of every write, and exits with status 0 on SIGTERM.
 
-Prints a JSON line of figures and every promise that was broken, and exits with 1 where one was.
+Prints a JSON line of statistics and each violation. Exits with status 1 if there is a violation.
 """
 
 import itertools
@@ -31,12 +31,12 @@ from bulletin.torture import waiting
 from bulletin.torture.calls import Caller
 from bulletin.torture.cluster import STOP_SECONDS, Board, RoleProcess, free_base_port
 
-PATIENCE = 120.0
-"""Seconds until a board without faults must have settled, and been read by, everybody."""
+SETTLE_TIMEOUT_SECONDS = 120.0
+"""How long the bots may take to finish their writes and reads once the faults have stopped."""
 
 
 class BotProcess(RoleProcess):
-    """A bot, and what it says of itself."""
+    """A bot process with access to its metrics and journal."""
 
     def __init__(self, number, board, http_port, *, rate, seconds, seed):
         self.journal = board.folder / f"bot{number}.journal"
@@ -52,16 +52,16 @@ class BotProcess(RoleProcess):
         )
 
     def metric(self, name):
-        """One of its numbers; None where it does not answer at the moment."""
-        found = re.search(rf"^bulletin_bot_{name} (\S+)$", self.get("/metrics", 5.0)[1], re.MULTILINE)
-        return None if found is None else float(found[1])
+        """Return the value of a metric, or None if the bot does not respond."""
+        match = re.search(rf"^bulletin_bot_{name} (\S+)$", self.get("/metrics", 5.0)[1], re.MULTILINE)
+        return None if match is None else float(match[1])
 
-    def account(self):
-        """The lines of its journal, by what they are, and the streams of each in order."""
+    def read_journal(self):
+        """Return the journal's entries in order, grouped by event type and then by stream."""
         lines = defaultdict(lambda: defaultdict(list))
         with self.journal.open(encoding="utf-8") as journal:
             for line in journal:
-                if line.endswith("\n"):  # the last one may be on its way
+                if line.endswith("\n"):  # the last line may be incomplete
                     entry = json.loads(line)
                     kind = "channel" if "channel" in entry else "inbox"
                     lines[entry["what"]][kind, entry[kind]].append(entry)
@@ -69,7 +69,7 @@ class BotProcess(RoleProcess):
 
 
 def kill_in_turn(board, seconds, rng):
-    """Kill every role in turn and start it again, over and over, until the time is up; how often each was."""
+    """Kill and restart each role repeatedly. Return the kills per role and the number of leaders killed."""
     kills = {role.name: 0 for role in board.roles}
     leaders = 0
     end = time.monotonic() + seconds
@@ -86,17 +86,17 @@ def kill_in_turn(board, seconds, rng):
             time.sleep(rng.uniform(0.2, 1.0))
 
 
-def until(condition, what):
-    """Wait for something that a board without faults brings about; a sentence if it does not."""
+def wait_or_report(condition, what):
+    """Wait for a condition. Return a list with the error message on timeout, or else an empty list."""
     try:
-        waiting.until(condition, what, PATIENCE, every=0.2)
+        waiting.until(condition, what, SETTLE_TIMEOUT_SECONDS, every=0.2)
     except waiting.InVainError as error:
         return [str(error)]
     return []
 
 
 def history(caller, kind, name):
-    """All posts of a stream."""
+    """Return all posts of a stream."""
     field = {"channel": "canal", "inbox": "user"}[kind]
     posts, more = [], True
     while more:
@@ -109,16 +109,16 @@ def history(caller, kind, name):
     return posts
 
 
-def whole(caller, bots):
-    """Every channel and every bot's inbox."""
+def read_all_streams(caller, bots):
+    """Return the posts of every channel and of every bot's inbox."""
     reply = caller.call("listar canais", {}, 30.0)
     assert reply is not None, "no list of channels"
     streams = [("channel", name) for name in reply["channels"]] + [("inbox", bot.name) for bot in bots]
     return {stream: history(caller, *stream) for stream in streams}
 
 
-def wrong_with_the_history(stored):
-    """Numbers without gaps in each stream, clocks that rise."""
+def check_history(stored):
+    """Yield a violation for each stream whose sequence numbers have gaps or whose clocks do not increase."""
     for stream, posts in stored.items():
         if [post["seq"] for post in posts] != list(range(1, len(posts) + 1)):
             yield f"{stream}: its numbers have gaps or come twice"
@@ -126,10 +126,10 @@ def wrong_with_the_history(stored):
             yield f"{stream}: its clocks do not rise"
 
 
-def wrong_with_what_it_wrote(bot, account, stored):
-    """Its own account against the history's."""
+def check_writes(bot, journal, stored):
+    """Yield the differences between the writes that a bot recorded and its posts in the history."""
     for kind, field, metric in (("channel", "user", "posts_total"), ("inbox", "src", "private_sent_total")):
-        there = {
+        expected = {
             (name, post["seq"], post["id"])
             for (stream_kind, name), posts in stored.items()
             if stream_kind == kind
@@ -138,21 +138,21 @@ def wrong_with_what_it_wrote(bot, account, stored):
         }
         lines = [
             (name, line["seq"], line["id"])
-            for (stream_kind, name), entries in account["wrote"].items()
+            for (stream_kind, name), entries in journal["wrote"].items()
             if stream_kind == kind
             for line in entries
         ]
         if len(lines) != len(set(lines)):
             yield f"{bot.name}: it counted a {kind} post twice"
-        for what, which in (("lost", set(lines) - there), ("not counted", there - set(lines))):
+        for what, which in (("lost", set(lines) - expected), ("not counted", expected - set(lines))):
             if which:
                 yield f"{bot.name}: {len(which)} of its {kind} posts are {what}, such as {min(which)}"
-        if bot.counted[metric] != len(there):
-            yield f"{bot.name}: {metric} is {bot.counted[metric]}, the history has {len(there)}"
+        if bot.counted[metric] != len(expected):
+            yield f"{bot.name}: {metric} is {bot.counted[metric]}, the history has {len(expected)}"
 
 
-def wrong_with_its_numbers(bot, stored):
-    """The numbers in its texts: each once."""
+def check_message_counters(bot, stored):
+    """Yield a violation unless the counters in a bot's messages run from 1 without gaps or duplicates."""
     numbers = sorted(
         int(re.search(r"\(#(\d+)\)$", post["message"])[1])
         for (kind, _), posts in stored.items()
@@ -164,25 +164,25 @@ def wrong_with_its_numbers(bot, stored):
         yield f"{bot.name}: its texts are not numbered 1 to {len(numbers)}"
 
 
-def wrong_with_what_it_read(bot, account, stored):
-    """Each post of its streams once and in order, from where it began to the end."""
-    if not account["began"]:
+def check_reads(bot, journal, stored):
+    """Yield a violation unless a bot read each post once and in order, from where it started."""
+    if not journal["began"]:
         yield f"{bot.name}: it read nothing"
-    for stream, (began, *again) in account["began"].items():
+    for stream, (began, *again) in journal["began"].items():
         if again:
             yield f"{bot.name}: it began {stream} twice"
-        seen = [(line["seq"], line["id"]) for line in account["read"][stream]]
-        there = [(post["seq"], post["id"]) for post in stored[stream] if post["seq"] > began["seq"]]
-        if seen != there:
-            missed, foreign = set(there) - set(seen), set(seen) - set(there)
+        seen = [(line["seq"], line["id"]) for line in journal["read"][stream]]
+        expected = [(post["seq"], post["id"]) for post in stored[stream] if post["seq"] > began["seq"]]
+        if seen != expected:
+            missed, foreign = set(expected) - set(seen), set(seen) - set(expected)
             yield (
-                f"{bot.name}: of {len(there)} posts of {stream} it read {len(seen)}; {len(missed)} missed, "
+                f"{bot.name}: of {len(expected)} posts of {stream} it read {len(seen)}; {len(missed)} missed, "
                 f"{len(foreign)} that are not there, {len(seen) - len(set(seen))} more than once"
             )
 
 
 def campaign(folder, *, count, rate, seconds, seed):
-    """The whole of it: figures, and what was broken."""
+    """Run the whole test and return its statistics and violations."""
     rng = Random(seed)
     board = Board(folder)
     ports = free_base_port()
@@ -198,12 +198,12 @@ def campaign(folder, *, count, rate, seconds, seed):
         for bot in bots:
             bot.wait_ready()
         kills, leaders = kill_in_turn(board, seconds, rng)
-        broken = until(
+        violations = wait_or_report(
             lambda: all(bot.metric("writing") == 0 and bot.metric("in_flight") == 0 for bot in bots),
             "every bot has settled what it wrote",
         )
-        stored = whole(Caller(context, board.broker_endpoint, 2.0), bots)
-        broken += wait_for_readers(bots, stored)
+        stored = read_all_streams(Caller(context, board.broker_endpoint, 2.0), bots)
+        violations += wait_for_readers(bots, stored)
         for bot in bots:
             bot.counted = {
                 name: bot.metric(name)
@@ -217,22 +217,22 @@ def campaign(folder, *, count, rate, seconds, seed):
             }
             bot.signal(signal.SIGTERM)
         statuses = {bot.name: bot.process.wait(STOP_SECONDS) for bot in bots}
-        broken += [f"{name} ended with {status}" for name, status in statuses.items() if status]
-        broken += wrong_with_the_history(stored)
+        violations += [f"{name} ended with {status}" for name, status in statuses.items() if status]
+        violations += check_history(stored)
         for bot in bots:
-            account = bot.account()
-            broken += [
-                f"{bot.name}: {what} {dict(account[what])}"
+            journal = bot.read_journal()
+            violations += [
+                f"{bot.name}: {what} {dict(journal[what])}"
                 for what in ("unsettled", "refused", "reset")
-                if account[what]
+                if journal[what]
             ]
-            broken += wrong_with_what_it_wrote(bot, account, stored)
-            broken += wrong_with_its_numbers(bot, stored)
-            broken += wrong_with_what_it_read(bot, account, stored)
-        return figures_of(bots, stored, kills, leaders, seconds) | {
+            violations += check_writes(bot, journal, stored)
+            violations += check_message_counters(bot, stored)
+            violations += check_reads(bot, journal, stored)
+        return collect_statistics(bots, stored, kills, leaders, seconds) | {
             "seed": seed,
-            "broken": len(broken),
-        }, broken
+            "broken": len(violations),
+        }, violations
     finally:
         for bot in bots:
             if bot.process is not None and bot.process.poll() is None:
@@ -242,28 +242,28 @@ def campaign(folder, *, count, rate, seconds, seed):
 
 
 def wait_for_readers(bots, stored):
-    """Until each bot has read its channels to their ends."""
+    """Wait until each bot has read all posts of its channels. Return the violations on timeout."""
     behind = {
         bot: sum(
             len(stored[stream]) - lines[0]["seq"]
-            for stream, lines in bot.account()["began"].items()
+            for stream, lines in bot.read_journal()["began"].items()
             if stream[0] == "channel"
         )
         for bot in bots
     }
 
-    def at_the_ends():
-        for bot, there in list(behind.items()):
-            if (bot.metric("read_total") or 0) >= there:
+    def all_caught_up():
+        for bot, expected in list(behind.items()):
+            if (bot.metric("read_total") or 0) >= expected:
                 del behind[bot]
         return not behind
 
-    vain = until(at_the_ends, "every reader is at the ends")
-    return vain and [f"{sentence}, but {', '.join(bot.name for bot in behind)}" for sentence in vain]
+    errors = wait_or_report(all_caught_up, "every reader is at the ends")
+    return errors and [f"{message}, but {', '.join(bot.name for bot in behind)}" for message in errors]
 
 
-def figures_of(bots, stored, kills, leaders, seconds):
-    """What there is to tell about a run."""
+def collect_statistics(bots, stored, kills, leaders, seconds):
+    """Return the statistics of a run."""
     posts = sum(bot.counted["posts_total"] for bot in bots)
     longest = max(
         float(found)
@@ -287,7 +287,6 @@ def figures_of(bots, stored, kills, leaders, seconds):
 
 
 def main() -> int:
-    """The command."""
     parser = Parser("python -m tests.processes.bots", __doc__)
     parser.add_argument("--bots", type=command_line.whole(1), default=10)
     parser.add_argument("--rate", type=above_zero(), default=20.0, help="posts a second of each")
@@ -301,17 +300,17 @@ def main() -> int:
         except OSError as error:
             parser.error(f"{options.folder} cannot be made ({error.strerror})")
     with tempfile.TemporaryDirectory(prefix="bulletin-bots-") as folder:
-        figures, broken = campaign(
+        statistics, violations = campaign(
             options.folder or Path(folder),
             count=options.bots,
             rate=options.rate,
             seconds=60 * options.minutes,
             seed=options.seed,
         )
-    print(json.dumps(figures))
-    for sentence in broken:
-        print(sentence)
-    return int(bool(broken))
+    print(json.dumps(statistics))
+    for message in violations:
+        print(message)
+    return int(bool(violations))
 
 
 if __name__ == "__main__":

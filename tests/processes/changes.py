@@ -1,10 +1,11 @@
-"""An operator changes the servers of a board while people write all the time, with real processes and the documented commands.
+"""Change a board's membership under continuous writes, with real processes and the documented commands.
 
-All three servers are replaced, one after the other, then the board grows to five and shrinks again, and a backup is taken and restored.
+All three servers are replaced in turn. Then the board grows to five and shrinks again, and a backup is taken
+and restored.
 
     python -m tests.processes.changes --rate 200
 
-Ends with status 1 if a request failed, or a post is missing or there twice.
+Exits with status 1 if a request failed or a post is missing or duplicated.
 """
 
 import itertools
@@ -23,18 +24,18 @@ from bulletin.torture.forked import run
 from bulletin.torture.reader import channels, whole_history
 
 WRITERS = 20
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 
 
 class Writers:
-    """People who write, each one post after the other.
+    """Threads that each publish one post at a time.
 
-    :param rate: posts a second, of all together.
+    :param rate: total posts per second.
     """
 
     def __init__(self, context: zmq.Context, endpoint: str, rate: float) -> None:
-        self.moments: list[float] = []
-        """When posts were acknowledged."""
+        self.ack_times: list[float] = []
+        """The monotonic time of each acknowledgement."""
         self.failures: list[object] = []
         self._stop = threading.Event()
         self._numbers = itertools.count(1)
@@ -45,38 +46,38 @@ class Writers:
         for thread in self._threads:
             thread.start()
 
-    def _write(self, caller: Caller, every: float) -> None:
+    def _write(self, caller: Caller, interval: float) -> None:
         due = time.monotonic()
         while not self._stop.is_set():
             fields = {"canal": "geral", "user": "ana", "message": f"post {next(self._numbers)}"}
-            reply = caller.call("publicar mensagem", fields, PATIENCE)
+            reply = caller.call("publicar mensagem", fields, TIMEOUT_SECONDS)
             if reply is None or reply["status"] != "sucesso":
                 self.failures.append(reply)
             else:
-                self.moments.append(time.monotonic())
-            due = max(due + every, time.monotonic() - 1)
+                self.ack_times.append(time.monotonic())
+            due = max(due + interval, time.monotonic() - 1)
             self._stop.wait(max(0.0, due - time.monotonic()))
         caller.close()
 
     def end(self) -> None:
-        """Have them stop."""
+        """Stop the writers and wait for them."""
         self._stop.set()
         for thread in self._threads:
             thread.join()
 
     @property
     def longest_pause(self) -> float:
-        """Seconds without an acknowledgement."""
-        return max(later - earlier for earlier, later in itertools.pairwise(sorted(self.moments)))
+        """The longest time between two acknowledgements, in seconds."""
+        return max(later - earlier for earlier, later in itertools.pairwise(sorted(self.ack_times)))
 
 
 class Operator:
-    """Changes the servers of a board.
+    """Runs membership changes and restores on a board.
 
-    :param folder: where everything goes.
-    :param servers: how many the board begins with.
-    :param log: what has its log, if the servers don't;
-    :param restored_log: and that of the board that is made from a backup.
+    :param folder: the directory for data and logs.
+    :param servers: the initial number of servers.
+    :param log: the board's external log, if it does not use Raft.
+    :param restored_log: the external log of the board restored from a backup.
     """
 
     def __init__(
@@ -88,56 +89,55 @@ class Operator:
         self.restored = Board(folder / "restored", servers=1, log=restored_log)
 
     def close(self) -> None:
-        """End all processes."""
+        """Stop all processes."""
         self.board.destroy()
         self.restored.destroy()
         self.context.destroy(0)
 
     def begin(self, rate: float) -> Writers:
-        """Start the board, and have people write."""
+        """Start the board and the writers."""
         self.board.start()
         caller = Caller(self.context, self.board.broker_endpoint, 2.0)
-        reply = caller.call("cadastrar canal", {"canal": "geral"}, PATIENCE)
+        reply = caller.call("cadastrar canal", {"canal": "geral"}, TIMEOUT_SECONDS)
         caller.close()
         assert reply is not None and reply["status"] == "sucesso", reply
         return Writers(self.context, self.board.broker_endpoint, rate)
 
     def run(self, server: RoleProcess, *words: str) -> None:
-        """A command on the machine of a server; it must succeed."""
+        """Run ``bulletin-admin`` on a server's data directory and check that it succeeds."""
         run("bulletin-admin", "--data", self.board.data(server), *words).check_returncode()
 
     def add(self) -> RoleProcess:
-        """One more server, which has joined."""
+        """Start a new server and wait until it has joined."""
         server = self.board.add_server()
         server.start()
         server.wait_ready()
         return server
 
     def replace(self, old: RoleProcess) -> RoleProcess:
-        """A new server gets the vote of an old one, which is stopped."""
+        """Replace a voter with a new server, stop the old one and return the new one."""
         new = self.add()
         self.run(new, "replace", old.name, new.name)
         assert old.stop() == 0
         return new
 
     def restore(self, backup: Path) -> None:
-        """Start another board from a backup."""
+        """Start a second board from a backup."""
         (server,) = self.restored.servers
         data = self.restored.data(server)
         run("bulletin-admin", "--data", data, "restore", "--name", server.name, backup).check_returncode()
         self.restored.start()
 
     def texts(self, board: Board) -> list[str]:
-        """The texts of the whole channel."""
+        """Return the text of every post in the test channel."""
         caller = Caller(self.context, board.broker_endpoint, 2.0)
         try:
-            return [post.text for post in whole_history(caller, channels("geral"), PATIENCE)]
+            return [post.text for post in whole_history(caller, channels("geral"), TIMEOUT_SECONDS)]
         finally:
             caller.close()
 
 
 def main() -> int:
-    """All of it; the exit status."""
     parser = Parser("python -m tests.processes.changes", __doc__)
     parser.add_argument("--rate", type=above_zero(), default=200.0, help="posts a second")
     arguments = parser.parse_args()
@@ -158,19 +158,19 @@ def main() -> int:
             finally:
                 writers.end()
             operator.restore(backup)
-            texts, kept = operator.texts(operator.board), operator.texts(operator.restored)
+            texts, restored_texts = operator.texts(operator.board), operator.texts(operator.restored)
         finally:
             operator.close()
-    sound = (
+    passed = (
         not writers.failures
-        and len(texts) == len(set(texts)) == len(writers.moments)
-        and kept == texts[: len(kept)] != []
+        and len(texts) == len(set(texts)) == len(writers.ack_times)
+        and restored_texts == texts[: len(restored_texts)] != []
     )
     print(
-        f"{len(writers.moments)} posts, {len(writers.failures)} failures, longest pause {writers.longest_pause:.2f} s"
+        f"{len(writers.ack_times)} posts, {len(writers.failures)} failures, longest pause {writers.longest_pause:.2f} s"
     )
-    print(f"{len(texts)} posts are there, {len(kept)} of them in the backup")
-    return 0 if sound else 1
+    print(f"{len(texts)} posts are there, {len(restored_texts)} of them in the backup")
+    return 0 if passed else 1
 
 
 if __name__ == "__main__":

@@ -1,11 +1,11 @@
-"""Attack a board on every port, and hold it against what docs/guarantees.md says of bad input.
+"""Attack a board on every port and check the guarantees on bad input in docs/guarantees.md.
 
     python -m tests.processes.hostile                   # each attack once
-    python -m tests.processes.hostile --seconds 600     # at random, again and again
-    python -m tests.processes.hostile flood http        # these alone
-    python -m tests.processes.hostile --messages 1000000 --seed 7    # so many messages of all kinds at all ports
+    python -m tests.processes.hostile --seconds 600     # random attacks for ten minutes
+    python -m tests.processes.hostile flood http        # only these attacks
+    python -m tests.processes.hostile --messages 1000000 --seed 7    # mixed messages at all ports
 
-Prints a row for each attack, or a line of figures, and every fault; exits with 1 where there is one.
+Prints a row for each attack, or a line of statistics, and each fault. Exits with status 1 on any fault.
 """
 
 import sys
@@ -25,32 +25,32 @@ from bulletin.torture.watch import above_their_bounds
 from tests.processes.hostile_attacks import ATTACKS, Arena, Attack
 from tests.processes.hostile_barrage import (
     Barrage,
+    check_recovery,
     connections_refused,
     peaks,
-    what_does_not_work,
 )
-from tests.processes.hostile_watch import Honest, Watch
+from tests.processes.hostile_watch import HonestClient, RoleMonitor
 
-PROGRESS = 100_000
-"""Messages between two lines that say how far it is."""
+PROGRESS_INTERVAL_MESSAGES = 100_000
+"""The number of messages between progress lines."""
 
 
 @attrs.frozen
 class Outcome:
-    """What one attack came to.
+    """The result of one attack.
 
-    :param posted: posts of the honest client that were acknowledged meanwhile.
-    :param asked_again: how often it had to ask again, with the same id.
-    :param slowest: seconds that it waited for a post at most.
-    :param peaks: bytes that each role grew by at most.
-    :param faults: what is wrong; empty where nothing is.
+    :param posted: the number of the honest client's posts that were acknowledged during the attack.
+    :param retries: the number of times that the honest client retried.
+    :param slowest: the honest client's longest wait for a post, in seconds.
+    :param peaks: each role's peak memory growth, in bytes.
+    :param faults: the violated guarantees.
     """
 
     attack: str
     seed: int
     seconds: float
     posted: int
-    asked_again: int
+    retries: int
     slowest: float
     peaks: dict[str, int]
     faults: list[str]
@@ -59,24 +59,24 @@ class Outcome:
         peaks = " ".join(f"{name}+{grown // MIB}" for name, grown in self.peaks.items() if grown >= MIB)
         return (
             f"{self.attack:20} seed {self.seed:<11} {self.seconds:5.1f} s  honest: {self.posted:4} posted, "
-            f"slowest {self.slowest:5.2f} s, asked again {self.asked_again:3}  peak MiB: {peaks or '-'}"
+            f"slowest {self.slowest:5.2f} s, asked again {self.retries:3}  peak MiB: {peaks or '-'}"
         )
 
 
 def run(arena: Arena, attack: Attack, seed: int) -> Outcome:
-    """One attack, with an honest client beside it, and what is wrong during it and right after."""
-    watch = Watch(arena.board)
-    honest = Honest(arena.context, arena.board.broker_endpoint)
+    """Run one attack alongside an honest client, and check the board during and right after it."""
+    watch = RoleMonitor(arena.board)
+    honest = HonestClient(arena.context, arena.board.broker_endpoint)
     honest.prepare()
     faults = []
-    begun = time.monotonic()
+    started_at = time.monotonic()
     honest.start()
     try:
         attack(arena, Random(seed))
     except AssertionError as error:
         faults.append(str(error))
     finally:
-        seconds = time.monotonic() - begun
+        seconds = time.monotonic() - started_at
         honest.finish()
     posted = len(honest.acknowledged)
     if not posted:
@@ -84,21 +84,21 @@ def run(arena: Arena, attack: Attack, seed: int) -> Outcome:
     if not honest.post():
         faults.append("the honest post right after the attack was not acknowledged")
     faults += [f"an honest post failed: {error}" for error in honest.errors]
-    faults += honest.lost()
+    faults += honest.lost_posts()
     honest.caller.close()
     faults += watch.faults()
     peaks = watch.growth("VmHWM")
-    return Outcome(attack.__name__, seed, seconds, posted, honest.asked_again, honest.slowest, peaks, faults)
+    return Outcome(attack.__name__, seed, seconds, posted, honest.retries, honest.slowest, peaks, faults)
 
 
-def once(arena: Arena, attacks: tuple[Attack, ...], seed: int) -> Iterator[Outcome]:
-    """Each attack once."""
+def run_each_once(arena: Arena, attacks: tuple[Attack, ...], seed: int) -> Iterator[Outcome]:
+    """Run each attack once."""
     for number, attack in enumerate(attacks):
         yield run(arena, attack, seed + number)
 
 
-def for_long(arena: Arena, attacks: tuple[Attack, ...], seed: int, seconds: float) -> Iterator[Outcome]:
-    """Attacks drawn by lot until the time is up."""
+def run_at_random(arena: Arena, attacks: tuple[Attack, ...], seed: int, seconds: float) -> Iterator[Outcome]:
+    """Run randomly chosen attacks until the time is up."""
     rng = Random(seed)
     end = time.monotonic() + seconds
     while time.monotonic() < end:
@@ -106,37 +106,37 @@ def for_long(arena: Arena, attacks: tuple[Attack, ...], seed: int, seconds: floa
 
 
 def barrage(arena: Arena, seed: int, count: int) -> tuple[str, list[str]]:
-    """So many hostile messages, beside an honest client; a line of figures, and what is wrong."""
+    """Send `count` hostile messages alongside an honest client. Return a summary line and the faults."""
     roles = arena.board.roles
-    watch = Watch(arena.board)
-    honest = Honest(arena.context, arena.board.broker_endpoint)
+    watch = RoleMonitor(arena.board)
+    honest = HonestClient(arena.context, arena.board.broker_endpoint)
     honest.prepare()
-    thrown = Barrage(arena, Random(seed))
-    begun = time.monotonic()
-    told = 0
+    sender = Barrage(arena, Random(seed))
+    started_at = time.monotonic()
+    last_reported = 0
     honest.start()
     try:
-        for total in thrown.throw(count):
-            if total >= told + PROGRESS:
-                told = total - total % PROGRESS
-                print(f"    {total} messages, {time.monotonic() - begun:.0f} s", flush=True)
+        for total in sender.send_volleys(count):
+            if total >= last_reported + PROGRESS_INTERVAL_MESSAGES:
+                last_reported = total - total % PROGRESS_INTERVAL_MESSAGES
+                print(f"    {total} messages, {time.monotonic() - started_at:.0f} s", flush=True)
     finally:
-        seconds = time.monotonic() - begun
-        thrown.end()
+        seconds = time.monotonic() - started_at
+        sender.end()
         honest.finish()
     peak = peaks(roles)
-    faults = above_their_bounds(peak) + watch.broken()
-    faults += connections_refused(arena) + what_does_not_work(arena)
-    faults += [f"an honest post failed: {error}" for error in honest.errors] + honest.lost()
+    faults = above_their_bounds(peak) + watch.health_faults()
+    faults += connections_refused(arena) + check_recovery(arena)
+    faults += [f"an honest post failed: {error}" for error in honest.errors] + honest.lost_posts()
     honest.caller.close()
-    kinds = ", ".join(f"{kind} {number}" for kind, number in sorted(thrown.sent.items()))
+    kinds = ", ".join(f"{kind} {number}" for kind, number in sorted(sender.sent.items()))
     memory = ", ".join(f"{name} {most // MIB}" for name, most in peak.items())
-    figures = (
-        f"{thrown.total} hostile messages (seed {seed}) in {seconds:.0f} s: {kinds}; {thrown.refused} not taken.  "
+    summary = (
+        f"{sender.total} hostile messages (seed {seed}) in {seconds:.0f} s: {kinds}; {sender.refused} not taken.  "
         f"Meanwhile {len(honest.acknowledged)} honest posts, the slowest {honest.slowest:.2f} s, "
-        f"asked again {honest.asked_again}.  Peak MiB: {memory}."
+        f"asked again {honest.retries}.  Peak MiB: {memory}."
     )
-    return figures, faults
+    return summary, faults
 
 
 def main() -> int:
@@ -168,15 +168,15 @@ def main() -> int:
             board.start()
             arena = Arena(board, context)
             if options.messages is not None:
-                figures, found = barrage(arena, options.seed, options.messages)
-                print("\n".join((figures, *found)), flush=True)
+                summary, found = barrage(arena, options.seed, options.messages)
+                print("\n".join((summary, *found)), flush=True)
                 faults += len(found)
             outcomes = (
                 ()
                 if options.messages is not None
-                else once(arena, attacks, options.seed)
+                else run_each_once(arena, attacks, options.seed)
                 if options.seconds is None
-                else for_long(arena, attacks, options.seed, options.seconds)
+                else run_at_random(arena, attacks, options.seed, options.seconds)
             )
             for outcome in outcomes:
                 print(outcome.row(), flush=True)

@@ -1,7 +1,9 @@
-"""The attacks.  Each talks to 127.0.0.1 alone, and is bounded in messages, bytes, connections and time.
+"""Scripted attacks. Each connects only to 127.0.0.1 and is bounded in messages, bytes, connections and time.
 
-An attack raises AssertionError where the board owes an answer and does not give it; whether the roles live, stay small
-and serve others is not its matter (`hostile_watch`).
+An attack raises AssertionError if a required reply is missing. `hostile_watch` checks that the roles stay
+alive, limit their memory and serve other clients.
+
+The function names are the attack names on the command line.
 """
 
 import json
@@ -17,19 +19,19 @@ import zmq
 from bulletin.torture.cluster import Board, RoleProcess
 from tests.processes import hostile_bytes as junk
 from tests.processes.hostile_bytes import KIB, MIB
-from tests.processes.hostile_zmtp import GREETING, MORE, RawPeer, frame, greetings, ready, sentences
+from tests.processes.hostile_zmtp import GREETING, MORE, RawPeer, frame, greetings, invalid_frames, ready
 
-PATIENCE = 60.0
-"""Seconds for what the board owes, behind one's own flood, on a machine that has other things to do."""
+TIMEOUT_SECONDS = 60.0
+"""Timeout for a required reply, which may be queued behind the attack's own flood on a busy machine."""
 
 
 @attrs.frozen
 class Port:
-    """A port of a role.
+    """A listening port of a role.
 
-    :param kind: who is meant to connect: the keys of `hostile_bytes.MAKERS`.
-    :param role: whose it is.
-    :param socket: what it is called in the role's metrics.
+    :param kind: the kind of peer that it is meant for; a key of `hostile_bytes.MAKERS`.
+    :param role: the process that listens on it.
+    :param socket: its label in the role's metrics.
     """
 
     kind: str
@@ -41,8 +43,8 @@ class Port:
     def endpoint(self) -> str:
         return f"tcp://127.0.0.1:{self.number}"
 
-    def counted(self) -> float:
-        """Messages that its socket dropped for their form, and connections that it cut."""
+    def rejection_count(self) -> float:
+        """Return the number of malformed messages and dropped connections that this socket has counted."""
         names = tuple(
             f'bulletin_socket_{what}_total{{socket="{self.socket}"}} ' for what in ("malformed", "cut")
         )
@@ -51,22 +53,22 @@ class Port:
 
 
 def ports_of(board: Board) -> list[Port]:
-    """Every port that a board listens on but those for HTTP."""
-    found = [
+    """Return all ports of a board except the HTTP ones."""
+    ports = [
         Port("clients", board.base, board.broker, "clients"),
         Port("servers", board.base + 1, board.broker, "servers"),
         Port("publishers", board.base + 2, board.proxy, "publishers"),
         Port("subscribers", board.base + 3, board.proxy, "subscribers"),
         Port("reference", board.base + 5, board.reference, "requests"),
     ]
-    found += [
+    ports += [
         Port("peers", board.base + 6 + number, server, "peers") for number, server in enumerate(board.servers)
     ]
-    return found
+    return ports
 
 
 class Arena:
-    """A board and what attacks it."""
+    """The board under test, its ports and a ZeroMQ context for attacking them."""
 
     def __init__(self, board: Board, context: zmq.Context) -> None:
         self.board = board
@@ -77,7 +79,7 @@ class Arena:
         return next(port for port in self.ports if port.kind == kind)
 
     def one_of_each_kind(self, rng: Random) -> list[Port]:
-        """All ports, but of the servers' one, drawn by lot."""
+        """Return one port of each kind, choosing the server's peer port at random."""
         peers = [port for port in self.ports if port.kind == "peers"]
         return [port for port in self.ports if port.kind != "peers"] + [rng.choice(peers)]
 
@@ -86,7 +88,7 @@ class Arena:
         socket = self.context.socket(type_)
         socket.linger = 0
         socket.sndtimeo = 5_000
-        socket.rcvtimeo = int(1000 * PATIENCE)
+        socket.rcvtimeo = int(1000 * TIMEOUT_SECONDS)
         for name, value in options.items():
             setattr(socket, name, value)
         socket.connect(endpoint)
@@ -96,8 +98,8 @@ class Arena:
             socket.close()
 
     @contextmanager
-    def towards(self, port: Port) -> Iterator["zmq.Socket | _RawSubscriber"]:
-        """Something that messages can be sent through to a port of any kind."""
+    def connect_to(self, port: Port) -> Iterator["zmq.Socket | _RawSubscriber"]:
+        """Open a socket of the right type for sending to this port."""
         if port.kind == "subscribers":
             subscriber = _RawSubscriber(port)
             try:
@@ -109,17 +111,17 @@ class Arena:
             with self.socket(zmq.DEALER, port.endpoint) as socket:
                 yield socket
             return
-        # The proxy subscribes at its publishers only to what a client has subscribed to.
+        # The proxy subscribes upstream only to topics that a client has subscribed to.
         with (
             self.socket(zmq.SUB, self.port("subscribers").endpoint, subscribe=b""),
             self.socket(zmq.XPUB, port.endpoint) as socket,
         ):
-            socket.recv()  # the proxy's subscription: before it, nothing would be sent
+            socket.recv()  # wait for the proxy's subscription; until then messages are dropped
             yield socket
 
 
 class _RawSubscriber:
-    """In place of an XSUB socket, which keeps what it sends in a tree so deep that libzmq does not survive its end."""
+    """A replacement for XSUB, which stores sent data in a trie so deep that libzmq crashes on close."""
 
     def __init__(self, port: Port) -> None:
         self.port = port
@@ -128,7 +130,7 @@ class _RawSubscriber:
     def send_multipart(self, frames: tuple[bytes, ...]) -> None:
         if self.peer is None:
             self.peer = RawPeer(self.port.number)
-            self.peer.shake_hands(self.port.kind)
+            self.peer.handshake(self.port.kind)
         data = b"".join(frame(body, MORE) for body in frames[:-1]) + frame(frames[-1])
         if not self.peer.send(data):
             self.close()
@@ -143,26 +145,26 @@ class _RawSubscriber:
 
 
 def _send(socket: zmq.Socket | _RawSubscriber, *frames: bytes) -> None:
-    """Send; a connection that was cut, or is full, takes no more, and that is all right."""
+    """Send a message, ignoring a timeout on a dropped or full connection."""
     try:
         socket.send_multipart(frames)
     except zmq.Again:
         return
 
 
-def _answers(socket: zmq.Socket, count: int) -> list[dict]:
-    """So many replies, in either encoding, as maps."""
-    found = []
+def _receive_replies(socket: zmq.Socket, count: int) -> list[dict]:
+    """Receive and decode `count` replies in either encoding."""
+    replies = []
     for _ in range(count):
         try:
             body = socket.recv_multipart()[-1]
         except zmq.Again:
-            raise AssertionError(f"{len(found)} of {count} requests were answered") from None
-        found.append(_outer(body))
-    return found
+            raise AssertionError(f"{len(replies)} of {count} requests were answered") from None
+        replies.append(_decode(body))
+    return replies
 
 
-def _outer(body: bytes) -> dict:
+def _decode(body: bytes) -> dict:
     return json.loads(body) if body[:1] == b"{" else msgpack.unpackb(body)
 
 
@@ -171,7 +173,7 @@ def _status(reply: dict) -> str:
 
 
 def _refusals(role: RoleProcess) -> float:
-    """All that a role has counted of what it refused or dropped for its form."""
+    """Return the sum of a role's counters for malformed messages, refusals and dropped connections."""
     lines = role.get("/metrics", 5.0)[1].splitlines()
     kinds = ("_malformed_total", "_refused_total", "_cut_total")
     return sum(
@@ -182,11 +184,11 @@ def _refusals(role: RoleProcess) -> float:
 
 
 def junk_bodies(arena: Arena, rng: Random) -> None:
-    """Messages that are none: not decodable, truncated, deep, of wrong types, forged, at every port; they are counted."""
+    """Send undecodable, truncated, deeply nested, mistyped and forged bodies, which each role must count."""
     for port in arena.ports:
         make = junk.MAKERS[port.kind]
         before = _refusals(port.role)
-        with arena.towards(port) as socket:
+        with arena.connect_to(port) as socket:
             for _ in range(120):
                 if port.kind in {"publishers", "subscribers"}:
                     _send(socket, *(make(rng) for _ in range(rng.choice((1, 1, 2, 2, 3, 20)))))
@@ -195,16 +197,16 @@ def junk_bodies(arena: Arena, rng: Random) -> None:
                 else:
                     _send(socket, make(rng))
             if port.kind in {"clients", "reference"}:
-                for reply in _answers(socket, 120):
+                for reply in _receive_replies(socket, 120):
                     _status(reply)
-            deadline = time.monotonic() + PATIENCE
+            deadline = time.monotonic() + TIMEOUT_SECONDS
             while _refusals(port.role) == before:
                 assert time.monotonic() < deadline, f"{port.role.name} counted nothing at its {port.socket}"
                 time.sleep(0.02)
 
 
 def odd_frames(arena: Arena, rng: Random) -> None:
-    """Several body frames, empty ones, envelopes of many frames: answered at the ports that answer requests."""
+    """Send extra frames, empty frames and long envelopes. Ports that serve requests must return an error."""
     body = msgpack.packb({"opcao": "listar canais", "dados": {}})
     shapes: list[tuple[bytes, ...]] = [
         (b"", body, body),
@@ -219,7 +221,7 @@ def odd_frames(arena: Arena, rng: Random) -> None:
         (b"x" * 70_000, b"", body),
     ]
     for port in arena.ports:
-        with arena.towards(port) as socket:
+        with arena.connect_to(port) as socket:
             for shape in shapes:
                 _send(socket, *shape)
             for _ in range(40):
@@ -228,58 +230,59 @@ def odd_frames(arena: Arena, rng: Random) -> None:
                     *(rng.choice((b"", b"x", body, rng.randbytes(40))) for _ in range(rng.randrange(1, 25))),
                 )
     for port in (arena.port("clients"), arena.port("reference")):
-        with arena.towards(port) as socket:
+        with arena.connect_to(port) as socket:
             for shape in ((b"", body, body), (b"", b"", body), (b"", *[b"x"] * 30)):
                 _send(socket, *shape)
-                (reply,) = _answers(socket, 1)
+                (reply,) = _receive_replies(socket, 1)
                 assert _status(reply) == "erro", reply
 
 
 def sizes(arena: Arena, rng: Random) -> None:
-    """Bodies just below and above 1, 4 and 8 MiB: answered up to 4 MiB at the clients' port, cut above."""
+    """Send bodies of about 1, 4 and 8 MiB. The client port must reply up to 4 MiB, the reference up to 8."""
     for port in arena.one_of_each_kind(rng):
         for size in junk.SIZES:
             filler = rng.choice((b"\0", b"{", b"\x91", b"a")) * size
-            with arena.towards(port) as socket:
+            with arena.connect_to(port) as socket:
                 _send(socket, b"", filler)
                 if (port.kind == "clients" and size <= 4 * MIB) or (
                     port.kind == "reference" and size <= 8 * MIB
                 ):
-                    assert _status(_answers(socket, 1)[0]) == "erro", f"{size} bytes"
+                    assert _status(_receive_replies(socket, 1)[0]) == "erro", f"{size} bytes"
                 else:
                     socket.poll(20)
 
 
 def million_frames(arena: Arena, rng: Random) -> None:
-    """One message of a million frames, or nearly, at each kind of port after the other; at the clients' it is answered.
+    """Send one message of up to a million frames to each kind of port. The client port must reply.
 
-    A socket reads it in slices, so that nothing else of its role stands still; what others sent to that socket waits.
+    A socket reads such a message in slices, so the rest of its role keeps running. Other messages to the same
+    socket have to wait.
     """
     for port in arena.one_of_each_kind(rng):
-        before = port.counted()
+        before = port.rejection_count()
         peer = RawPeer(port.number)
-        peer.shake_hands(port.kind)
+        peer.handshake(port.kind)
         first = b"" if port.kind in {"clients", "reference"} else b"x"
         count = 1_000_000 if port.kind == "clients" else rng.choice((10_000, 100_000, 1_000_000))
-        peer.send(frame(first, MORE) + frame(b"", MORE) * (count - 2) + frame(b""), patience=PATIENCE)
+        peer.send(frame(first, MORE) + frame(b"", MORE) * (count - 2) + frame(b""), timeout=TIMEOUT_SECONDS)
         if port.kind == "clients":
-            peer.socket.settimeout(PATIENCE)
+            peer.socket.settimeout(TIMEOUT_SECONDS)
             assert b"erro" in peer.socket.recv(4096)
-        deadline = time.monotonic() + PATIENCE
-        while port.counted() == before:
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while port.rejection_count() == before:
             assert time.monotonic() < deadline, f"{port.role.name} did not count it at its {port.socket}"
             time.sleep(0.05)
         peer.close()
 
 
 def unfinished(arena: Arena, rng: Random) -> None:
-    """Messages of which the end never comes, 24 MiB of each at most."""
+    """Send up to 24 MiB of a multipart message and never finish it."""
     for port in arena.one_of_each_kind(rng):
         peer = RawPeer(port.number)
-        peer.shake_hands(port.kind)
-        piece = frame(bytes(100 if port.kind == "subscribers" else 512 * KIB), MORE)
+        peer.handshake(port.kind)
+        part = frame(bytes(100 if port.kind == "subscribers" else 512 * KIB), MORE)
         for _ in range(48):
-            if not peer.send(piece, patience=1):
+            if not peer.send(part, timeout=1):
                 break
         peer.close()
 
@@ -289,7 +292,7 @@ def _request(name: str, fields: dict) -> bytes:
 
 
 def replies_unread(arena: Arena, rng: Random) -> None:
-    """20,000 requests from a peer that never reads."""
+    """Send 20,000 requests without reading any reply."""
     body = _request("listar canais", {})
     with arena.socket(zmq.DEALER, arena.port("clients").endpoint, rcvhwm=1, rcvbuf=4096) as socket:
         for _ in range(20_000):
@@ -302,7 +305,7 @@ def replies_unread(arena: Arena, rng: Random) -> None:
 
 
 def pages_unread(arena: Arena, rng: Random) -> None:
-    """Thousands of requests for the longest page of history from peers that never read: replies of half a MiB each."""
+    """Request thousands of history pages of half a MiB each without reading any reply."""
     endpoint = arena.port("clients").endpoint
     with arena.socket(zmq.DEALER, endpoint) as socket:
         socket.send(_request("cadastrar canal", {"canal": "longo"}))
@@ -326,17 +329,17 @@ def pages_unread(arena: Arena, rng: Random) -> None:
 
 
 def flood(arena: Arena, rng: Random) -> None:
-    """Two peers that send posts as fast as they can, and read what comes, but for what they were too slow to take."""
+    """Post as fast as possible from two peers that also read the replies."""
     endpoint = arena.port("clients").endpoint
     with (
         arena.socket(zmq.DEALER, endpoint, sndtimeo=0) as one,
         arena.socket(zmq.DEALER, endpoint, sndtimeo=0) as two,
     ):
         one.send(_request("cadastrar canal", {"canal": "enchente"}))
-        _answers(one, 1)
+        _receive_replies(one, 1)
         end = time.monotonic() + 2
         sent = dict.fromkeys((one, two), 0)
-        heard = dict.fromkeys((one, two), 0)
+        received = dict.fromkeys((one, two), 0)
         while time.monotonic() < end:
             for socket in (one, two):
                 for _ in range(50):
@@ -348,80 +351,82 @@ def flood(arena: Arena, rng: Random) -> None:
                     sent[socket] += 1
                 while socket.poll(0):
                     socket.recv()
-                    heard[socket] += 1
+                    received[socket] += 1
         for socket in (one, two):
-            owed = sent[socket] // 4 + 1  # the others' answers it may have been too slow to take
-            while heard[socket] < sent[socket] and socket.poll(
-                1000 * PATIENCE if heard[socket] < owed else 1000
+            required = sent[socket] // 4 + 1  # the other replies may be dropped for a slow reader
+            while received[socket] < sent[socket] and socket.poll(
+                1000 * TIMEOUT_SECONDS if received[socket] < required else 1000
             ):
                 socket.recv()
-                heard[socket] += 1
-            assert heard[socket] >= owed, f"{heard[socket]} of {sent[socket]} requests were answered"
+                received[socket] += 1
+            assert received[socket] >= required, (
+                f"{received[socket]} of {sent[socket]} requests were answered"
+            )
 
 
 def large_flood(arena: Arena, rng: Random) -> None:
-    """Requests of 1 MiB, and of 4 MiB which are too large, one after the other."""
+    """Send a series of 1 MiB requests, then a series of oversized 4 MiB requests."""
     with arena.socket(zmq.DEALER, arena.port("clients").endpoint) as socket:
-        whole = _request("login", {"user": "ana", "cor": "a" * (MIB - 200)})
-        for body, count in ((whole, 80), (bytes(4 * MIB), 30)):
+        valid_body = _request("login", {"user": "ana", "cor": "a" * (MIB - 200)})
+        for body, count in ((valid_body, 80), (bytes(4 * MIB), 30)):
             for _ in range(count):
                 _send(socket, body)
-            for reply in _answers(socket, count):
+            for reply in _receive_replies(socket, count):
                 _status(reply)
 
 
 def no_zmtp(arena: Arena, rng: Random) -> None:
-    """Connections that do not speak ZMTP, or begin to and then say what libzmq never says."""
+    """Send other protocols, and invalid ZMTP after a valid handshake."""
     for port in arena.one_of_each_kind(rng):
         for bytes_ in greetings(rng):
             peer = RawPeer(port.number)
             peer.send(bytes_)
             peer.close()
-        for bytes_ in sentences(rng, port.kind):
+        for bytes_ in invalid_frames(rng, port.kind):
             peer = RawPeer(port.number)
-            peer.shake_hands(port.kind)
+            peer.handshake(port.kind)
             peer.send(bytes_)
             peer.close()
 
 
 def half_open(arena: Arena, rng: Random) -> None:
-    """Connections that begin a handshake and go silent; those that do not finish are cut after 5 s."""
+    """Start handshakes and go silent. The roles must drop these connections, which they do after 5 s."""
     peers: list[RawPeer] = []
     first: list[RawPeer] = []
     try:
         for port in arena.one_of_each_kind(rng):
-            mine = [RawPeer(port.number) for _ in range(60)]
-            peers += mine
-            first.append(mine[0])
-            for peer in mine:
+            port_peers = [RawPeer(port.number) for _ in range(60)]
+            peers += port_peers
+            first.append(port_peers[0])
+            for peer in port_peers:
                 peer.send((GREETING + ready(port.kind))[: rng.randrange(1, 64)])
         for peer in first:
-            assert peer.wait_cut(PATIENCE), "a connection without a handshake is not cut"
+            assert peer.wait_for_disconnect(TIMEOUT_SECONDS), "a connection without a handshake is not cut"
     finally:
         for peer in peers:
             peer.close()
 
 
 def subscriptions(arena: Arena, rng: Random) -> None:
-    """A hundred thousand subscriptions; a subscriber that asks for what is right goes on hearing it."""
+    """Add 100,000 subscriptions. An honest subscriber must still receive its topic."""
     endpoint = arena.port("subscribers").endpoint
     with arena.socket(zmq.SUB, endpoint) as honest, arena.socket(zmq.SUB, endpoint) as greedy:
         honest.subscribe(b"honesto")
         for number in range(60_000):
             greedy.subscribe(b"%d-%d" % (rng.randrange(10**9), number))
         peer = RawPeer(arena.port("subscribers").number)
-        peer.shake_hands("subscribers")
+        peer.handshake("subscribers")
         block = b"".join(frame(b"\x01" + rng.randbytes(60)) for _ in range(1000))
         for _ in range(40):
             peer.send(block)
         peer.close()
-        assert honest.poll(1000 * PATIENCE), "the honest subscriber hears nothing"
+        assert honest.poll(1000 * TIMEOUT_SECONDS), "the honest subscriber hears nothing"
         topic, _ = honest.recv_multipart()
         assert topic == b"honesto", topic
 
 
 def false_servers(arena: Arena, rng: Random) -> None:
-    """Peers that say READY to the broker, take requests, and answer with junk or never."""
+    """Register fake servers with the broker that answer requests with garbage or not at all."""
     endpoint = arena.port("servers").endpoint
     sockets = []
     try:
@@ -435,7 +440,7 @@ def false_servers(arena: Arena, rng: Random) -> None:
             _send(socket, msgpack.packb({"service": "ready", "data": data}))
         for _ in range(40):
             for socket in sockets:
-                _send(socket, junk.a_server_frame(rng))
+                _send(socket, junk.random_server_frame(rng))
         for socket in sockets:
             for _ in range(50):
                 if not socket.poll(0):
@@ -447,11 +452,11 @@ def false_servers(arena: Arena, rng: Random) -> None:
 
 
 def false_fellows(arena: Arena, rng: Random) -> None:
-    """Frames of another cluster at the servers' ports: many, and the largest that are let through."""
+    """Send many frames from a foreign cluster to the peer ports, up to the largest accepted size."""
     for port in (port for port in arena.ports if port.kind == "peers"):
-        with arena.towards(port) as socket:
+        with arena.connect_to(port) as socket:
             for _ in range(300):
-                _send(socket, junk.a_peer_frame(rng))
+                _send(socket, junk.random_peer_frame(rng))
             entries = [[number, 1, 1, b"x" * 50_000, bytes(32), 1, 1] for number in range(1, 100)]
             data = {
                 "cluster": rng.randbytes(16),
@@ -470,24 +475,24 @@ def false_fellows(arena: Arena, rng: Random) -> None:
 
 
 def false_ranks(arena: Arena, rng: Random) -> None:
-    """Hundreds of names at the reference, and founding documents of nobody."""
-    with arena.towards(arena.port("reference")) as socket:
+    """Register hundreds of names at the reference, some with invalid bootstrap documents."""
+    with arena.connect_to(arena.port("reference")) as socket:
         for number in range(200):
             data = {"user": f"intruso{number}", "endereco": "tcp://127.0.0.1:1", "membro": rng.randbytes(16)}
             if number % 3 == 0:
                 data["documento"] = rng.randbytes(200)
             _send(socket, b"", msgpack.packb({"service": "rank", "data": data}))
             _send(socket, b"", msgpack.packb({"service": "heartbeat", "data": {"user": f"intruso{number}"}}))
-        for reply in _answers(socket, 400):
+        for reply in _receive_replies(socket, 400):
             _status(reply)
 
 
 def false_publications(arena: Arena, rng: Random) -> None:
-    """Large and odd publications, and a subscriber to all of them that never reads."""
+    """Publish large and malformed messages while a subscriber to all topics never reads."""
     endpoint = arena.port("subscribers").endpoint
     with (
         arena.socket(zmq.SUB, endpoint, rcvhwm=1, rcvbuf=4096) as slow,
-        arena.towards(arena.port("publishers")) as socket,
+        arena.connect_to(arena.port("publishers")) as socket,
     ):
         slow.subscribe(b"")
         for size in (100, 255 * KIB, 257 * KIB, 2 * MIB):
@@ -503,29 +508,29 @@ def false_publications(arena: Arena, rng: Random) -> None:
 
 
 def http(arena: Arena, rng: Random) -> None:
-    """Garbage, idle connections and large requests at the pages for operators."""
+    """Send garbage and oversized requests to the monitoring ports, and hold idle connections."""
     for role in arena.board.roles:
         peers = [RawPeer(role.http_port) for _ in range(70)]
         for peer in peers[:8]:
             peer.send(rng.choice((b"GET ", b"\0" * 100, b"GET / HTTP/1.1\r\n", rng.randbytes(300))))
         peers[8].send(b"GET /" + b"a" * 100_000 + b" HTTP/1.1\r\n\r\n")
         peers[9].send(
-            b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 100000000\r\n\r\n" + bytes(MIB), patience=1
+            b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 100000000\r\n\r\n" + bytes(MIB), timeout=1
         )
-        peers[10].send(b"GET / HTTP/1.1\r\n" + b"a: b\r\n" * 100_000 + b"\r\n", patience=1)
+        peers[10].send(b"GET / HTTP/1.1\r\n" + b"a: b\r\n" * 100_000 + b"\r\n", timeout=1)
         for peer in peers:
             peer.close()
 
 
 def scrapes(arena: Arena, rng: Random) -> None:
-    """For 3 s all the pages that an operator may ask for, twenty requests a packet, from everywhere."""
-    asked = b"GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n" * 20
+    """Request every role's metrics for 3 s, twenty pipelined requests at a time, over many connections."""
+    requests = b"GET /metrics HTTP/1.1\r\nHost: x\r\n\r\n" * 20
     end = time.monotonic() + 3
     while time.monotonic() < end:
         for role in arena.board.roles:
             peers = [RawPeer(role.http_port) for _ in range(5)]
             for peer in peers:
-                peer.send(asked)
+                peer.send(requests)
             for peer in peers:
                 peer.close()
 

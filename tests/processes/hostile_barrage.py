@@ -1,10 +1,10 @@
-"""Hostile messages by the hundred thousand, of all kinds, at every port of every role at once; and what must still work after.
+"""Send a random mix of hostile messages to all ports, then check that the board still works.
 
-The attacks of `hostile_attacks` are scenes, each with an end of its own.  Here a lot decides, message after message: a
-*volley* is a few of one kind at one port.  Nothing of it waits for an answer, except floods, which read what they are told.
+Unlike the scripted attacks in `hostile_attacks`, a barrage is a random sequence of *volleys*. A volley is a
+batch of messages of one kind sent to one port. Only floods wait for replies.
 
-Left out on purpose: a peer's own heartbeat requests (``PING``), with which libzmq 4.3.5 can be made to end the process
-(docs/guarantees.md).
+ZMTP heartbeat requests (``PING``) are left out on purpose, because they can make libzmq 4.3.5 abort the
+process (docs/guarantees.md).
 """
 
 import contextlib
@@ -37,24 +37,24 @@ SEEDS = {
     "reference": "reference_request",
     "peers": "peers",
 }
-"""Kind of port → the fuzzer's target whose corpus has what is said there."""
+"""The fuzzing target whose corpus has sample messages for each kind of port."""
 
-ANSWERING = {"clients", "reference"}
-"""Ports where an empty frame stands before the body."""
+REQUEST_PORTS = {"clients", "reference"}
+"""Kinds of port that serve requests and expect an empty delimiter frame before the body."""
 
-LORISES_MAX = 40
-"""Connections that say a byte now and then, at all pages for operators together."""
+MAX_SLOWLORIS_CONNECTIONS = 40
+"""The maximum number of slowloris connections across all monitoring ports."""
 
-STILL_WITHIN = 60.0
-"""Seconds after the last message until all must work that worked before."""
+RECOVERY_TIMEOUT_SECONDS = 60.0
+"""How long after the last hostile message the board may take to work normally again."""
 
 
 @attrs.define
 class Barrage:
-    """What is thrown, and how much of it was taken.
+    """Sends random volleys and counts the messages.
 
-    :param sent: messages, by kind: those that a connection took.
-    :param refused: messages that no connection took, since it was cut or full.
+    :param sent: the number of messages sent, by kind.
+    :param refused: the number of messages that could not be sent because the connection was dropped or full.
     """
 
     arena: Arena
@@ -62,16 +62,16 @@ class Barrage:
     sent: Counter[str] = attrs.Factory(Counter)
     refused: int = 0
     _peers: dict[int, RawPeer] = attrs.Factory(dict)
-    _lorises: list[RawPeer] = attrs.Factory(list)
+    _slow_connections: list[RawPeer] = attrs.Factory(list)
     _bodies: dict[str, list[bytes]] = attrs.Factory(dict)
-    _place: int = 0
+    _handshake_step: int = 0
 
     @property
     def total(self) -> int:
         return self.sent.total()
 
-    def throw(self, count: int) -> Iterator[int]:
-        """Volleys until so many messages were taken; how many so far, after each."""
+    def send_volleys(self, count: int) -> Iterator[int]:
+        """Send volleys until `count` messages are sent, yielding the running total after each."""
         kinds, weights = zip(*VOLLEYS.items(), strict=True)
         while self.total < count:
             (kind,) = self.rng.choices(kinds, weights)
@@ -80,13 +80,13 @@ class Barrage:
         self.end()
 
     def end(self) -> None:
-        for peer in (*self._peers.values(), *self._lorises):
+        for peer in (*self._peers.values(), *self._slow_connections):
             peer.close()
         self._peers.clear()
-        self._lorises.clear()
+        self._slow_connections.clear()
 
-    def took(self, kind: str, count: int, taken: bool) -> None:
-        if taken:
+    def tally(self, kind: str, count: int, was_sent: bool) -> None:
+        if was_sent:
             self.sent[kind] += count
         else:
             self.refused += count
@@ -94,70 +94,72 @@ class Barrage:
     # Connections
 
     def peer(self, port: Port) -> RawPeer:
-        """A connection with a finished handshake, which stays for many volleys; what it is told is read away."""
+        """Return an established connection that is reused across volleys, discarding its pending input."""
         peer = self._peers.get(port.number)
         if peer is not None:
-            _hear(peer)
+            _drain(peer)
         if peer is None or peer.cut or self.rng.random() < 0.02:
             if peer is not None:
                 peer.close()
             peer = self._peers[port.number] = RawPeer(port.number)
-            peer.shake_hands(port.kind)
+            peer.handshake(port.kind)
         return peer
 
-    def say(self, kind: str, port: Port, messages: list[tuple[bytes, ...]]) -> None:
-        """Messages of frames, through such a connection, all at once."""
+    def send_messages(self, kind: str, port: Port, messages: list[tuple[bytes, ...]]) -> None:
+        """Send several multipart messages to a port in one write."""
         data = bytearray()
         for frames in messages:
             for body in frames[:-1]:
                 data += frame(body, MORE)
             data += frame(frames[-1])
-        self.took(kind, len(messages), self.peer(port).send(bytes(data)))
+        self.tally(kind, len(messages), self.peer(port).send(bytes(data)))
 
     # Volleys
 
-    def bytes_that_are_no_zmtp(self, port: Port) -> None:
-        """Other protocols, and noise."""
+    def invalid_greetings(self, port: Port) -> None:
+        """Send other protocols and random bytes instead of a ZMTP greeting."""
         for beginning in self.rng.sample(greetings(self.rng), 4):
-            self._begin("no ZMTP", port, beginning)
+            self._connect_and_send("no ZMTP", port, beginning)
 
     def handshakes_broken_at_every_byte(self, port: Port) -> None:
-        """Cut at a byte, or with another one in its place: the next ones of all of them, round and round."""
-        whole = GREETING + ready(port.kind)
+        """Send handshakes that are truncated or corrupted at one byte, cycling through all positions."""
+        handshake = GREETING + ready(port.kind)
         for _ in range(4):
-            self._place += 1
-            place = self._place // 2 % len(whole)
-            broken = bytearray(whole)
-            broken[place] ^= self.rng.randrange(1, 256)
-            self._begin("broken handshakes", port, bytes(broken) if self._place % 2 else whole[:place])
+            self._handshake_step += 1
+            index = self._handshake_step // 2 % len(handshake)
+            broken = bytearray(handshake)
+            broken[index] ^= self.rng.randrange(1, 256)
+            self._connect_and_send(
+                "broken handshakes", port, bytes(broken) if self._handshake_step % 2 else handshake[:index]
+            )
 
-    def _begin(self, kind: str, port: Port, data: bytes) -> None:
+    def _connect_and_send(self, kind: str, port: Port, data: bytes) -> None:
         try:
             peer = RawPeer(port.number)
-        except OSError:  # no more connections for now
+        except OSError:  # the port accepts no more connections for now
             self.refused += 1
             return
-        self.took(kind, 1, peer.send(data))
+        self.tally(kind, 1, peer.send(data))
         peer.close()
 
     def garbage(self, port: Port) -> None:
-        """Bodies that are none, and some that nearly are."""
+        """Send invalid and nearly valid bodies."""
         make = junk.MAKERS[port.kind]
         bodies = [
             body if len(body) < 8 * KIB else body[: 8 * KIB] for body in (make(self.rng) for _ in range(100))
         ]
-        self.say("garbage", port, [self._wrapped(port, body) for body in bodies])
+        self.send_messages("garbage", port, [self._wrap(port, body) for body in bodies])
 
     def changed_fields(self, port: Port) -> None:
-        """Messages of ours in which a field is another one, is gone, or is there twice; or a byte."""
+        """Send valid messages with one field changed, removed or duplicated, or with corrupted bytes."""
         if port.kind not in self._bodies:
             self._bodies[port.kind] = [path.read_bytes() for path in corpus(SEEDS[port.kind])]
-        bodies = [changed(self.rng, self.rng.choice(self._bodies[port.kind])) for _ in range(200)]
-        self.say("changed fields", port, [self._wrapped(port, body) for body in bodies])
+        bodies = [mutate_body(self.rng, self.rng.choice(self._bodies[port.kind])) for _ in range(200)]
+        self.send_messages("changed fields", port, [self._wrap(port, body) for body in bodies])
 
-    def _wrapped(self, port: Port, body: bytes) -> tuple[bytes, ...]:
-        """The frames around a body that make it a message at that port."""
-        if port.kind in ANSWERING:
+    def _wrap(self, port: Port, body: bytes) -> tuple[bytes, ...]:
+        """Wrap a body in the frames that this kind of port expects."""
+        if port.kind in REQUEST_PORTS:
             return b"", body
         if port.kind == "publishers":
             return body[1 : 1 + body[0] % 70] if body else b"", body
@@ -166,52 +168,52 @@ class Barrage:
         return (body,)
 
     def odd_numbers_of_frames(self, port: Port) -> None:
-        """None, hundreds, empty ones, envelopes without a body."""
-        pieces = (b"", b"x", b"\0" * 20, msgpack.packb({"opcao": "login", "dados": {}}))
+        """Send messages of up to 300 frames, including empty frames and envelopes without a body."""
+        parts = (b"", b"x", b"\0" * 20, msgpack.packb({"opcao": "login", "dados": {}}))
         messages = [
-            tuple(self.rng.choice(pieces) for _ in range(self.rng.choice((1, 2, 3, 5, 17, 33, 300))))
+            tuple(self.rng.choice(parts) for _ in range(self.rng.choice((1, 2, 3, 5, 17, 33, 300))))
             for _ in range(40)
         ]
         if port.kind == "subscribers":
             messages = [frames[:1] for frames in messages]
-        self.say("odd numbers of frames", port, messages)
+        self.send_messages("odd numbers of frames", port, messages)
 
     def empty_and_huge(self, port: Port) -> None:
-        """Empty ones, one as large as may be, one that is larger, one that only says so."""
-        self.say("empty", port, [(b"",)] * 50)
+        """Send empty messages, messages around the size limits, and a header that claims a huge length."""
+        self.send_messages("empty", port, [(b"",)] * 50)
         for size in (self.rng.choice((300, MIB, 4 * MIB)), self.rng.choice(junk.SIZES)):
             if port.kind == "subscribers":
                 size //= 64 * KIB  # noqa: PLW2901 - there is nothing to send there but topics
-            self.say("huge", port, [self._wrapped(port, bytes(size))])
+            self.send_messages("huge", port, [self._wrap(port, bytes(size))])
         peer = self.peer(port)
-        self.took("huge", 1, peer.send(bytes([LONG]) + (2**63 - 1).to_bytes(8, "big") + b"x" * 100))
+        self.tally("huge", 1, peer.send(bytes([LONG]) + (2**63 - 1).to_bytes(8, "big") + b"x" * 100))
 
     def flood(self, port: Port) -> None:
-        """What is right and far too much of it, by a peer that reads the answers."""
+        """Send a flood of valid messages and read the replies."""
         if port.kind not in FLOODS:
             return
-        made = [FLOODS[port.kind](self.rng, number) for number in range(250)]
+        messages = [FLOODS[port.kind](self.rng, number) for number in range(250)]
         with self.arena.socket(
             zmq.XPUB if port.kind == "publishers" else zmq.DEALER, port.endpoint, sndtimeo=200, rcvtimeo=200
         ) as sender:
             if port.kind == "publishers":
                 with contextlib.suppress(zmq.Again):
                     sender.recv()
-            for frames in made:
+            for frames in messages:
                 try:
                     sender.send_multipart(frames)
                 except zmq.Again:
                     self.refused += 1
                     break
                 self.sent["floods"] += 1
-            for _ in made if port.kind in ANSWERING else ():
+            for _ in messages if port.kind in REQUEST_PORTS else ():
                 try:
                     sender.recv_multipart()
                 except zmq.Again:
                     break
 
     def subscriptions(self, port: Port) -> None:
-        """Subscriptions by message and by command, taken back or not, to what is there and to what never will be."""
+        """Subscribe to and unsubscribe from real and random topics, by message and by ZMTP command."""
         port = self.arena.port("subscribers")
         data = bytearray()
         for _ in range(300):
@@ -225,27 +227,27 @@ class Barrage:
                     data += command(b"SUBSCRIBE", topic)
                 case _:
                     data += command(b"CANCEL", topic)
-        self.took("subscriptions", 300, self.peer(port).send(bytes(data)))
+        self.tally("subscriptions", 300, self.peer(port).send(bytes(data)))
 
-    def pages(self, _port: Port) -> None:
-        """Noise and half requests at the pages for operators, and connections that take for ever."""
+    def malformed_http(self, _port: Port) -> None:
+        """Send garbage and partial requests to a monitoring port, and keep slowloris connections open."""
         role = self.rng.choice(self.arena.board.roles)
         for _ in range(4):
             with contextlib.suppress(OSError):
                 peer = RawPeer(role.http_port)
-                self.took("HTTP", 1, peer.send(self.rng.choice(_HTTP)(self.rng), patience=1))
+                self.tally("HTTP", 1, peer.send(self.rng.choice(_HTTP)(self.rng), timeout=1))
                 peer.close()
         with contextlib.suppress(OSError):
-            self._lorises.append(RawPeer(role.http_port))
-        if len(self._lorises) > LORISES_MAX:
-            self._lorises.pop(0).close()
-        for loris in self._lorises:
-            self.took(
+            self._slow_connections.append(RawPeer(role.http_port))
+        if len(self._slow_connections) > MAX_SLOWLORIS_CONNECTIONS:
+            self._slow_connections.pop(0).close()
+        for connection in self._slow_connections:
+            self.tally(
                 "slow HTTP",
                 1,
-                not loris.cut and loris.send(self.rng.choice((b"G", b"a: b\r\n", b"\r", b" "))),
+                not connection.cut and connection.send(self.rng.choice((b"G", b"a: b\r\n", b"\r", b" "))),
             )
-        self._lorises = [loris for loris in self._lorises if not loris.cut]
+        self._slow_connections = [connection for connection in self._slow_connections if not connection.cut]
 
 
 _HTTP: tuple[Callable[[Random], bytes], ...] = (
@@ -259,7 +261,7 @@ _HTTP: tuple[Callable[[Random], bytes], ...] = (
 )
 
 VOLLEYS: dict[Callable[[Barrage, Port], None], int] = {
-    Barrage.bytes_that_are_no_zmtp: 10,
+    Barrage.invalid_greetings: 10,
     Barrage.handshakes_broken_at_every_byte: 15,
     Barrage.garbage: 22,
     Barrage.changed_fields: 22,
@@ -267,9 +269,9 @@ VOLLEYS: dict[Callable[[Barrage, Port], None], int] = {
     Barrage.empty_and_huge: 3,
     Barrage.flood: 10,
     Barrage.subscriptions: 5,
-    Barrage.pages: 4,
+    Barrage.malformed_http: 4,
 }
-"""How often each comes, of all together."""
+"""The relative weight of each volley."""
 
 
 def _request(rng: Random, number: int) -> list[bytes]:
@@ -303,8 +305,8 @@ FLOODS: dict[str, Callable[[Random, int], list[bytes]]] = {
 }
 
 
-def _hear(peer: RawPeer) -> None:
-    """Read away what a peer was told, as far as it has come."""
+def _drain(peer: RawPeer) -> None:
+    """Discard a peer's pending input, and note whether the connection was closed."""
     peer.socket.setblocking(False)
     try:
         while peer.socket.recv(256 * KIB):
@@ -316,11 +318,11 @@ def _hear(peer: RawPeer) -> None:
         peer.cut = True
 
 
-def changed(rng: Random, body: bytes) -> bytes:
-    """The same with a value changed somewhere, if it is MessagePack; else with bytes changed."""
+def mutate_body(rng: Random, body: bytes) -> bytes:
+    """Mutate one value of a MessagePack body, or corrupt a few of its bytes."""
     if rng.random() < 0.7:
         with contextlib.suppress(ValueError, TypeError, OverflowError, msgpack.UnpackException):
-            packed: bytes = msgpack.packb(_changed(rng, msgpack.unpackb(body, strict_map_key=False)))
+            packed: bytes = msgpack.packb(_mutate_value(rng, msgpack.unpackb(body, strict_map_key=False)))
             return packed
     data = bytearray(body or b"\0")
     for _ in range(rng.randrange(1, 4)):
@@ -328,39 +330,39 @@ def changed(rng: Random, body: bytes) -> bytes:
     return bytes(data[: rng.randrange(1, len(data) + 1)] if rng.random() < 0.3 else data)
 
 
-def _changed(rng: Random, value: Any) -> Any:
+def _mutate_value(rng: Random, value: Any) -> Any:
     if isinstance(value, dict) and value and rng.random() < 0.85:
         key = rng.choice(list(value))
         if rng.random() < 0.1:
             return {name: each for name, each in value.items() if name != key}
-        return {**value, key: _changed(rng, value[key])}
+        return {**value, key: _mutate_value(rng, value[key])}
     if isinstance(value, list) and value and rng.random() < 0.85:
-        place = rng.randrange(len(value))
+        index = rng.randrange(len(value))
         if rng.random() < 0.1:
-            return value[:place] + value[place + 1 :]
+            return value[:index] + value[index + 1 :]
         if rng.random() < 0.1:
-            return [*value, *value[place : place + 1] * rng.choice((1, 30))]
-        return [*value[:place], _changed(rng, value[place]), *value[place + 1 :]]
-    return junk.a_value(rng, 1)
+            return [*value, *value[index : index + 1] * rng.choice((1, 30))]
+        return [*value[:index], _mutate_value(rng, value[index]), *value[index + 1 :]]
+    return junk.random_value(rng, 1)
 
 
-# What must still work.
+# Checks after the barrage
 
 
 def peaks(roles: list[RoleProcess]) -> dict[str, int]:
-    """The most resident bytes of each role so far."""
+    """Return each role's peak resident memory in bytes."""
     return {role.name: memory(role.process.pid, "VmHWM") for role in roles if role.process is not None}
 
 
-def what_does_not_work(arena: Arena) -> list[str]:
-    """Whoever comes now must be served: a post, the history, its publication, the clocks, every page for operators."""
-    found: list[str] = []
-    deadline = time.monotonic() + STILL_WITHIN
+def check_recovery(arena: Arena) -> list[str]:
+    """Check posting, history, publications, clocks and monitoring pages, and return the failures."""
+    failures: list[str] = []
+    deadline = time.monotonic() + RECOVERY_TIMEOUT_SECONDS
     with arena.socket(zmq.SUB, arena.port("subscribers").endpoint) as reader:
         reader.subscribe(CHANNEL.encode())
         caller = Caller(arena.context, arena.board.broker_endpoint, None)
         try:
-            found += _post_history_and_publication(caller, reader, deadline)
+            failures += _post_history_and_publication(caller, reader, deadline)
         finally:
             caller.close()
     with arena.socket(zmq.DEALER, arena.port("reference").endpoint) as asker:
@@ -372,50 +374,50 @@ def what_does_not_work(arena: Arena) -> list[str]:
         names = {row["name"] for row in clocks}
         missing = {server.name for server in arena.board.servers} - names
         if missing:
-            found.append(f"the clocks of {', '.join(sorted(missing))} are not told")
+            failures.append(f"the clocks of {', '.join(sorted(missing))} are not told")
     for role in arena.board.roles:
         status, page = role.get("/metrics", 5.0)
         if status != 200 or "bulletin_" not in page:
-            found.append(f"{role.name} has no metrics: {status}")
+            failures.append(f"{role.name} has no metrics: {status}")
         while (answer := role.get("/readyz", 5.0))[0] != 200 and time.monotonic() < deadline:
             time.sleep(0.2)
         if answer[0] != 200:
-            found.append(f"{role.name} is not ready: {answer[1].strip()}")
-    return found
+            failures.append(f"{role.name} is not ready: {answer[1].strip()}")
+    return failures
 
 
 def _post_history_and_publication(caller: Caller, reader: Any, deadline: float) -> list[str]:
-    found = []
+    failures = []
     posted: dict[str, Any] | None = None
-    heard: set[str] = set()
-    while time.monotonic() < deadline and (posted is None or posted["id"] not in heard):
+    published_ids: set[str] = set()
+    while time.monotonic() < deadline and (posted is None or posted["id"] not in published_ids):
         fields = {"canal": CHANNEL, "user": "honesta", "message": "Ainda?", "id": f"ainda{time.time_ns()}"}
         reply = caller.call("publicar mensagem", fields, 5.0)
         if reply is None or reply["status"] != "sucesso":
             time.sleep(0.2)
             continue
         posted = reply
-        while reader.poll(1000):  # a subscription takes a moment to get to the servers: the next post then
+        while reader.poll(1000):  # if the subscription has not reached the servers yet, post again
             with contextlib.suppress(ValueError, TypeError, AttributeError):
-                heard.add(msgpack.unpackb(reader.recv_multipart()[1]).get("id"))
-            if posted["id"] in heard:
+                published_ids.add(msgpack.unpackb(reader.recv_multipart()[1]).get("id"))
+            if posted["id"] in published_ids:
                 break
     if posted is None:
         return ["no post is acknowledged"]
-    if posted["id"] not in heard:
-        found.append("a post is not published")
+    if posted["id"] not in published_ids:
+        failures.append("a post is not published")
     page = caller.call("listar historico", {"canal": CHANNEL, "limite": 20}, 10.0)
     if page is None or posted["id"] not in {post["id"] for post in page.get("messages", ())}:
-        found.append("the history does not have a post that was acknowledged")
-    return found
+        failures.append("the history does not have a post that was acknowledged")
+    return failures
 
 
 def connections_refused(arena: Arena) -> list[str]:
-    """Ports that take no connection any more."""
-    found = []
+    """Return a failure for each port that no longer accepts connections."""
+    failures = []
     for port in arena.ports:
         try:
             socket.create_connection(("127.0.0.1", port.number), timeout=5).close()
         except OSError as error:
-            found.append(f"the port for {port.kind} of {port.role.name} takes no connection: {error}")
-    return found
+            failures.append(f"the port for {port.kind} of {port.role.name} takes no connection: {error}")
+    return failures

@@ -1,4 +1,4 @@
-"""Bytes that no honest peer sends, drawn from a seed: bodies for clients' ports, frames for the ports between the roles."""
+"""Seeded generators of malformed messages for the client ports and the internal ports."""
 
 import json
 import time
@@ -12,7 +12,7 @@ KIB = 1024
 MIB = 1024 * KIB
 
 SIZES = (MIB - 1, MIB, MIB + 1, 4 * MIB - 1, 4 * MIB, 4 * MIB + 1, 8 * MIB - 1, 8 * MIB, 8 * MIB + 1)
-"""Just below and above each bound of the wire."""
+"""Sizes at, just below and just above each message size limit."""
 
 CLOCKS = (2**64 - 1, 2**63, 2**53 + 1, 2**53, -1, -(2**63), 1e308, float("nan"), "7", True, None, [], {})
 NUMBERS = (-1, 0, -(2**63), 2**64 - 1, 2**31, 1.5, float("inf"), "1", True, [], {}, b"")
@@ -71,8 +71,8 @@ FIELDS = (
 )
 
 
-def a_value(rng: Random, depth: int = 3) -> Any:
-    """Some value that MessagePack can hold."""
+def random_value(rng: Random, depth: int = 3) -> Any:
+    """Return a random value that MessagePack can encode."""
     match rng.randrange(14 if depth else 11):
         case 0:
             return rng.choice(CLOCKS)
@@ -97,17 +97,17 @@ def a_value(rng: Random, depth: int = 3) -> Any:
         case 10:
             return rng.randrange(-3, 5)
         case 11:
-            return [a_value(rng, depth - 1) for _ in range(rng.choice((0, 1, 3, 40)))]
+            return [random_value(rng, depth - 1) for _ in range(rng.choice((0, 1, 3, 40)))]
         case _:
-            return {rng.choice(FIELDS): a_value(rng, depth - 1) for _ in range(rng.choice((0, 1, 4)))}
+            return {rng.choice(FIELDS): random_value(rng, depth - 1) for _ in range(rng.choice((0, 1, 4)))}
 
 
-def a_request(rng: Random) -> dict[str, Any]:
-    """A client's request, or nearly: known names, fields of any type."""
-    name = rng.choice((rng.choice(NATIVE_NAMES), rng.choice(SERVICE_NAMES), a_value(rng)))
-    inner: Any = {field: a_value(rng) for field in rng.sample(FIELDS, rng.randrange(8))}
+def random_request(rng: Random) -> dict[str, Any]:
+    """Return a nearly valid client request, with known field names but values of any type."""
+    name = rng.choice((rng.choice(NATIVE_NAMES), rng.choice(SERVICE_NAMES), random_value(rng)))
+    inner: Any = {field: random_value(rng) for field in rng.sample(FIELDS, rng.randrange(8))}
     if rng.random() < 0.1:
-        inner = a_value(rng)
+        inner = random_value(rng)
     keys = rng.choice((("opcao", "dados"), ("service", "data"), ("opcao", "data"), ("x", "y")))
     request = {keys[0]: name, keys[1]: inner}
     if rng.random() < 0.2:
@@ -117,19 +117,19 @@ def a_request(rng: Random) -> dict[str, Any]:
     return request
 
 
-def a_body(rng: Random) -> bytes:
-    """Bytes for a port that clients or servers send requests to."""
+def random_body(rng: Random) -> bytes:
+    """Return a malformed body for a port that serves requests."""
     match rng.randrange(12):
         case 0:
             return rng.randbytes(rng.choice((0, 1, 2, 20, 500, 5000)))
         case 1:
-            whole = msgpack.packb(a_request(rng))
-            return whole[: rng.randrange(len(whole))]
+            encoded = msgpack.packb(random_request(rng))
+            return encoded[: rng.randrange(len(encoded))]
         case 2:
-            whole = bytearray(msgpack.packb(a_request(rng)))
+            encoded = bytearray(msgpack.packb(random_request(rng)))
             for _ in range(rng.randrange(1, 4)):
-                whole[rng.randrange(len(whole))] = rng.randrange(256)
-            return bytes(whole)
+                encoded[rng.randrange(len(encoded))] = rng.randrange(256)
+            return bytes(encoded)
         case 3:
             head = rng.choice((b"\xdd", b"\xdf", b"\xdb", b"\xc6", b"\xc9"))
             return b"\x82\xa5opcao\xa5login\xa5dados" + head + rng.choice((b"\xff" * 4, b"\x7f\xff\xff\xff"))
@@ -140,9 +140,9 @@ def a_body(rng: Random) -> bytes:
             depth = rng.choice((9, 50, 1000, 100_000))
             return b'{"dados":' + b"[" * depth + rng.choice((b"]" * depth, b""))
         case 6:
-            return json.dumps(as_json(a_request(rng))).encode()
+            return json.dumps(as_json(random_request(rng))).encode()
         case 7:
-            text = json.dumps(as_json(a_request(rng))).encode()
+            text = json.dumps(as_json(random_request(rng))).encode()
             return text[: rng.randrange(len(text))]
         case 8:
             return b'{"service":"login","data":{"user":"' + rng.randbytes(8) + b'"}}'
@@ -155,11 +155,11 @@ def a_body(rng: Random) -> bytes:
                 + b"}}"
             )
         case _:
-            return msgpack.packb(a_request(rng))
+            return msgpack.packb(random_request(rng))
 
 
 def as_json(value: Any) -> Any:
-    """The same value with text in place of bytes."""
+    """Return the value with bytes converted to strings, so that JSON can encode it."""
     if isinstance(value, bytes):
         return value.decode("latin-1")
     if isinstance(value, dict):
@@ -169,10 +169,10 @@ def as_json(value: Any) -> Any:
     return value
 
 
-def a_server_frame(rng: Random) -> bytes:
-    """A frame for the broker's servers' side: nearly one of a server."""
+def random_server_frame(rng: Random) -> bytes:
+    """Return a nearly valid frame from a server to the broker."""
     if rng.random() < 0.3:
-        return a_body(rng)
+        return random_body(rng)
     service = rng.choice(("ready", "heartbeat", "disconnect", "reply", "request", "", 5))
     row = [
         rng.choice((rng.randbytes(16), b"", "x" * 16, 7)),
@@ -197,10 +197,10 @@ def a_server_frame(rng: Random) -> bytes:
     return msgpack.packb({"service": service, "data": data})
 
 
-def a_peer_frame(rng: Random) -> bytes:
-    """A frame for a server's peers' port: of another cluster, or nearly a frame."""
+def random_peer_frame(rng: Random) -> bytes:
+    """Return a frame for a server's peer port that is malformed or from a foreign cluster."""
     if rng.random() < 0.3:
-        return a_body(rng)
+        return random_body(rng)
     number = rng.choice((0, 1, 2**47, 2**63 - 1, 2**63, -1, "x", None))
     entry = [number, 1, rng.choice((0, 1, 9, -1)), rng.randbytes(20), rng.randbytes(32), 1, 1]
     messages = [
@@ -210,7 +210,7 @@ def a_peer_frame(rng: Random) -> bytes:
         [5, number],
         [6, number, [[rng.randbytes(16), rng.randbytes(30)]]],
         [9, number, number, number],
-        [rng.randrange(-1, 12), a_value(rng)],
+        [rng.randrange(-1, 12), random_value(rng)],
     ]
     data = {
         "cluster": rng.choice((rng.randbytes(16), rng.randbytes(15), "x" * 16, None)),
@@ -226,10 +226,10 @@ def a_peer_frame(rng: Random) -> bytes:
     return msgpack.packb(frame)
 
 
-def a_reference_request(rng: Random) -> bytes:
-    """A request to the reference, or nearly."""
+def random_reference_request(rng: Random) -> bytes:
+    """Return a nearly valid request to the reference."""
     if rng.random() < 0.4:
-        return a_body(rng)
+        return random_body(rng)
     data = {
         "user": rng.choice(("intruso", f"intruso-{rng.randrange(50)}", "", "x" * 65, 5, "a\nb")),
         "endereco": rng.choice(("tcp://127.0.0.1:1", "lixo", "x" * 300, 5, None)),
@@ -246,17 +246,17 @@ def a_reference_request(rng: Random) -> bytes:
     return msgpack.packb({keys[0]: rng.choice(("rank", "list", "heartbeat", "clock", "", 5)), keys[1]: data})
 
 
-def a_publication(rng: Random) -> bytes:
-    """The body of a publication, or nearly; also what a client could send to the port it subscribes at."""
-    return rng.choice((a_body, lambda _: rng.randbytes(rng.choice((0, 100, 300 * KIB)))))(rng)
+def random_publication(rng: Random) -> bytes:
+    """Return a malformed body for the proxy's publisher or subscriber port."""
+    return rng.choice((random_body, lambda _: rng.randbytes(rng.choice((0, 100, 300 * KIB)))))(rng)
 
 
 MAKERS: dict[str, Callable[[Random], bytes]] = {
-    "clients": a_body,
-    "servers": a_server_frame,
-    "publishers": a_publication,
-    "subscribers": a_publication,
-    "reference": a_reference_request,
-    "peers": a_peer_frame,
+    "clients": random_body,
+    "servers": random_server_frame,
+    "publishers": random_publication,
+    "subscribers": random_publication,
+    "reference": random_reference_request,
+    "peers": random_peer_frame,
 }
-"""What to send to which kind of port."""
+"""The message generator for each kind of port."""

@@ -1,4 +1,4 @@
-"""What a board must go on doing while it is attacked: live, keep quiet, stay small, and serve an honest client."""
+"""Check that a board under attack stays alive, bounds its logs and memory, and serves an honest client."""
 
 import threading
 import time
@@ -13,129 +13,135 @@ from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.watch import ALARMING, memory
 
-GROWTH_MAX = 160 * MIB
-"""Resident memory that a role may have gained once an attack is over: its bounded queues (docs/protocol.md), and what the
-allocator keeps of them.  After a message of a million frames that was between 0 and 121 MiB."""
+MAX_RETAINED_BYTES = 160 * MIB
+"""The resident memory that a role may retain after an attack.
 
-PEAK_MAX = 256 * MIB
-"""The same while an attack goes on."""
+It covers the bounded queues (docs/protocol.md) and what the allocator keeps of them. After a message of a
+million frames, the measured growth was between 0 and 121 MiB.
+"""
+
+MAX_PEAK_GROWTH_BYTES = 256 * MIB
+"""The resident memory that a role may gain during an attack."""
 
 LOG_BYTES_MAX = 64 * 1024
-"""What half a minute of an attack may add to a role's log: a few lines of each kind."""
+"""How much a role may log per `LOG_WINDOW_SECONDS` of an attack: a few lines of each kind."""
 
-LOG_SECONDS = 30.0
+LOG_WINDOW_SECONDS = 30.0
 
 CHANNEL = "honesto"
-PATIENCE = 5.0
-"""Seconds until the honest client asks again."""
+REPLY_TIMEOUT_SECONDS = 5.0
+"""How long the honest client waits for a reply before it retries."""
 
-SERVED_WITHIN = 60.0
-"""Seconds in which each of its posts must be acknowledged, by asking again where that is advised."""
+POST_DEADLINE_SECONDS = 60.0
+"""The time within which each honest post must be acknowledged, including retries."""
 
 
 @attrs.define
-class _Before:
+class _Baseline:
     pid: int
     resident: int
     log_bytes: int
 
 
-class Watch:
-    """All roles of a board, from one moment on."""
+class RoleMonitor:
+    """Compares the state of each role with a baseline taken at construction."""
 
     def __init__(self, board: Board) -> None:
         self.board = board
-        self.begun = time.monotonic()
+        self.started_at = time.monotonic()
         self.before = {role.name: self._state(role) for role in board.roles}
 
     @staticmethod
-    def _state(role: RoleProcess) -> _Before:
+    def _state(role: RoleProcess) -> _Baseline:
         pid = role.process.pid
-        Path(f"/proc/{pid}/clear_refs").write_text("5")  # the peak counts from here
-        return _Before(pid, memory(pid, "VmRSS"), role.log.stat().st_size)
+        Path(f"/proc/{pid}/clear_refs").write_text("5")  # reset the peak resident size (VmHWM)
+        return _Baseline(pid, memory(pid, "VmRSS"), role.log.stat().st_size)
 
     def growth(self, key: str) -> dict[str, int]:
-        """Bytes that each role has gained."""
-        return {name: memory(was.pid, key) - was.resident for name, was in self.before.items()}
+        """Return each role's memory growth in bytes, by the given field of ``/proc/PID/status``."""
+        return {name: memory(baseline.pid, key) - baseline.resident for name, baseline in self.before.items()}
 
-    def broken(self) -> list[str]:
-        """Which roles died, are not healthy, or wrote what they should not; empty where none is."""
-        found = []
+    def health_faults(self) -> list[str]:
+        """Return a fault for each role that died, is unhealthy, or logged too much or something alarming."""
+        faults = []
         for role in self.board.roles:
-            was = self.before[role.name]
-            if role.process.pid != was.pid or role.process.poll() is not None:
-                found.append(f"{role.name} died: {role.process.poll()}")
+            baseline = self.before[role.name]
+            if role.process.pid != baseline.pid or role.process.poll() is not None:
+                faults.append(f"{role.name} died: {role.process.poll()}")
                 continue
-            status, text = role.get("/healthz", PATIENCE)
+            status, text = role.get("/healthz", REPLY_TIMEOUT_SECONDS)
             if status != 200:
-                found.append(f"{role.name} is not healthy: {status} {text.strip()}")
-            found += self._log_faults(role, was)
-        return found
+                faults.append(f"{role.name} is not healthy: {status} {text.strip()}")
+            faults += self._log_faults(role, baseline)
+        return faults
 
     def faults(self) -> list[str]:
-        """What is wrong with the roles now, their growth included; empty where nothing is."""
-        found = self.broken()
-        for key, most, when in (("VmHWM", PEAK_MAX, "at most"), ("VmRSS", GROWTH_MAX, "afterwards")):
-            found += [
-                f"{name} grew by {grown // MIB} MiB {when}; {most // MIB} are allowed"
+        """Return all health faults and all violations of the memory limits."""
+        faults = self.health_faults()
+        for key, limit, when in (
+            ("VmHWM", MAX_PEAK_GROWTH_BYTES, "at most"),
+            ("VmRSS", MAX_RETAINED_BYTES, "afterwards"),
+        ):
+            faults += [
+                f"{name} grew by {grown // MIB} MiB {when}; {limit // MIB} are allowed"
                 for name, grown in self.growth(key).items()
-                if grown > most
+                if grown > limit
             ]
-        return found
+        return faults
 
-    def _log_faults(self, role: RoleProcess, was: _Before) -> list[str]:
-        found = []
-        allowed = LOG_BYTES_MAX * max(1.0, (time.monotonic() - self.begun) / LOG_SECONDS)
+    def _log_faults(self, role: RoleProcess, baseline: _Baseline) -> list[str]:
+        faults = []
+        allowed = LOG_BYTES_MAX * max(1.0, (time.monotonic() - self.started_at) / LOG_WINDOW_SECONDS)
         with role.log.open("rb") as log:
-            log.seek(was.log_bytes)
+            log.seek(baseline.log_bytes)
             text = log.read(16 * MIB).decode(errors="replace")
         if len(text) > allowed:
-            found.append(f"{role.name} wrote {len(text)} bytes into its log")
+            faults.append(f"{role.name} wrote {len(text)} bytes into its log")
         alarm = ALARMING.search(text)
         if alarm:
-            found.append(f"{role.name} logged: {text[max(0, alarm.start() - 200) : alarm.end() + 2000]}")
-        return found
+            faults.append(f"{role.name} logged: {text[max(0, alarm.start() - 200) : alarm.end() + 2000]}")
+        return faults
 
 
-class Honest(threading.Thread):
-    """A client that posts, one post at a time, and asks again with the same id as docs/protocol.md advises."""
+class HonestClient(threading.Thread):
+    """A client that sends one post at a time and retries with the same id, as docs/protocol.md advises."""
 
     def __init__(self, context: zmq.Context, endpoint: str) -> None:
         super().__init__(name="honest", daemon=True)
         self.caller = Caller(context, endpoint, None)
         self.stop = threading.Event()
         self.acknowledged: dict[str, int] = {}
-        self.asked_again = 0
+        self.retries = 0
         self.slowest = 0.0
         self.errors: list[str] = []
 
     def prepare(self) -> None:
-        """Make the channel that it posts to."""
-        if self._ask("cadastrar canal", {"canal": CHANNEL}) is None:
+        """Create the channel that this client posts to."""
+        if self._call_with_retries("cadastrar canal", {"canal": CHANNEL}) is None:
             raise AssertionError(f"there is no channel to post to: {self.errors}")
 
     def post(self) -> bool:
-        """One post; whether it was acknowledged."""
+        """Publish one post and return whether it was acknowledged."""
         fields = {"canal": CHANNEL, "user": "honesta", "message": "Oi", "id": f"h{time.time_ns()}"}
-        reply = self._ask("publicar mensagem", fields)
+        reply = self._call_with_retries("publicar mensagem", fields)
         if reply is not None:
             self.acknowledged[reply["id"]] = reply["seq"]
         return reply is not None
 
-    def _ask(self, operation: str, fields: dict) -> dict | None:
-        """A reply of success, after so many times of asking as it takes; None, and an error, where it takes too long."""
-        begun = time.monotonic()
+    def _call_with_retries(self, operation: str, fields: dict) -> dict | None:
+        """Retry a request until it succeeds. On a final error or timeout, record the error and return None."""
+        started_at = time.monotonic()
         while True:
-            reply = self.caller.call(operation, fields, PATIENCE)
-            waited = time.monotonic() - begun
+            reply = self.caller.call(operation, fields, REPLY_TIMEOUT_SECONDS)
+            waited = time.monotonic() - started_at
             self.slowest = max(self.slowest, waited)
             if reply is not None and reply["status"] == "sucesso":
                 return reply
-            if waited > SERVED_WITHIN or (reply is not None and "tente_em" not in reply):
+            if waited > POST_DEADLINE_SECONDS or (reply is not None and "tente_em" not in reply):
                 what = "no answer" if reply is None else reply["erro"]
                 self.errors.append(f"{what} after {waited:.2f} s")
                 return None
-            self.asked_again += 1
+            self.retries += 1
             if reply is not None:
                 time.sleep(reply["tente_em"] / 4)
 
@@ -146,11 +152,11 @@ class Honest(threading.Thread):
 
     def finish(self) -> None:
         self.stop.set()
-        self.join(2 * SERVED_WITHIN)
+        self.join(2 * POST_DEADLINE_SECONDS)
         assert not self.is_alive(), "the honest client hangs"
 
-    def lost(self) -> list[str]:
-        """Acknowledged posts that are not in the history once, where they were acknowledged."""
+    def lost_posts(self) -> list[str]:
+        """Return a fault for each acknowledged post that is not stored exactly once at its sequence number."""
         stored: dict[str, list[int]] = {}
         for post in whole_history(self.caller, channels(CHANNEL)):
             stored.setdefault(post.id, []).append(post.seq)

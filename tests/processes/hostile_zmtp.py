@@ -1,4 +1,4 @@
-"""A ZMTP peer made by hand over a TCP connection: it can say what libzmq would never say."""
+"""A raw ZMTP peer over TCP that can send bytes which libzmq would never produce."""
 
 import contextlib
 import socket
@@ -17,11 +17,11 @@ PEER_TYPES = {
     "publishers": b"PUB",
     "subscribers": b"SUB",
 }
-"""What a peer must call itself to get through the handshake at each kind of port."""
+"""The socket type that a peer must announce to complete the handshake at each kind of port."""
 
 
 def frame(body: bytes, flags: int = 0) -> bytes:
-    """One frame, with the long form of its length where that is needed."""
+    """Encode a frame, using the long length format if necessary."""
     if len(body) > 255:
         return bytes([flags | LONG]) + struct.pack(">Q", len(body)) + body
     return bytes([flags, len(body)]) + body
@@ -36,43 +36,43 @@ def metadata(name: bytes, value: bytes) -> bytes:
 
 
 def ready(kind: str) -> bytes:
-    """The command that ends the handshake."""
+    """Return the READY command that completes the handshake."""
     return command(b"READY", metadata(b"Socket-Type", PEER_TYPES.get(kind, b"DEALER")))
 
 
 class RawPeer:
-    """One TCP connection.  That the other side cuts it is its right, and no error here."""
+    """A TCP connection that records, instead of raising an error, when the other side drops it."""
 
     def __init__(self, port: int) -> None:
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=5)
         self.cut = False
 
-    def send(self, data: bytes, patience: float = 5.0) -> bool:
-        """Whether all of it was taken."""
-        self.socket.settimeout(patience)
+    def send(self, data: bytes, timeout: float = 5.0) -> bool:
+        """Send data and return whether all of it was sent."""
+        self.socket.settimeout(timeout)
         try:
             self.socket.sendall(data)
-        except OSError:  # cut, or full: nobody reads
+        except OSError:  # dropped, or the other side has stopped reading
             self.cut = True
         return not self.cut
 
-    def shake_hands(self, kind: str) -> None:
-        """Greeting and READY, and the other side's: whoever sends a message before it has come is cut."""
+    def handshake(self, kind: str) -> None:
+        """Send the greeting and READY, then wait for the other side's. Sending earlier causes a disconnect."""
         self.send(GREETING + ready(kind))
         self.socket.settimeout(5)
-        heard = b""
+        received = b""
         try:
-            while b"READY" not in heard and len(heard) < 4096:
+            while b"READY" not in received and len(received) < 4096:
                 more = self.socket.recv(4096)
                 if not more:
                     break
-                heard += more
+                received += more
         except OSError:
             self.cut = True
 
-    def wait_cut(self, patience: float) -> bool:
-        """Whether the other side closes the connection in time; what it sends meanwhile is read away."""
-        self.socket.settimeout(patience)
+    def wait_for_disconnect(self, timeout: float) -> bool:
+        """Return whether the other side closes the connection in time, discarding anything that it sends."""
+        self.socket.settimeout(timeout)
         try:
             while self.socket.recv(65536):
                 pass
@@ -88,7 +88,7 @@ class RawPeer:
 
 
 def greetings(rng: Random) -> list[bytes]:
-    """Beginnings of a conversation that is none."""
+    """Return byte strings that are invalid at the start of a ZMTP connection."""
     return [
         b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n",
         b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03" + rng.randbytes(200),
@@ -116,13 +116,13 @@ def greetings(rng: Random) -> list[bytes]:
     ]
 
 
-def sentences(rng: Random, kind: str) -> list[bytes]:
-    """What follows a proper handshake and is no message."""
+def invalid_frames(rng: Random, kind: str) -> list[bytes]:
+    """Return byte strings that are invalid or unexpected after a completed handshake."""
     identity = metadata(b"Identity", rng.randbytes(255)) + metadata(
         b"Socket-Type", PEER_TYPES.get(kind, b"DEALER")
     )
     return [
-        bytes([LONG]) + struct.pack(">Q", 2**64 - 1),  # minus one, to whoever reads it so
+        bytes([LONG]) + struct.pack(">Q", 2**64 - 1),  # -1 if read as a signed integer
         bytes([LONG]) + struct.pack(">Q", 2**63) + b"x" * 100,
         bytes([LONG]) + struct.pack(">Q", 2**32) + b"x" * 100,
         bytes([LONG | MORE]) + struct.pack(">Q", 16 * 1024 * 1024) + b"x" * 1000,

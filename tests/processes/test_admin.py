@@ -1,4 +1,4 @@
-"""``bulletin-admin`` on a real board, as an operator uses it."""
+"""Run ``bulletin-admin`` against a real board."""
 
 import json
 import re
@@ -12,12 +12,12 @@ from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 OPERATIONS = Path(__file__).parents[2] / "docs/operations.md"
 
 
 def documented(section):
-    """The commands in a section's table, and what one sees."""
+    """Return the commands in a docs section's table, each with a pattern for its expected output."""
     text = OPERATIONS.read_text().split(f"\n## {section}\n")[1].split("\n## ")[0]
     rows = re.findall(r"^\| .* \| `bulletin-admin (.*)` \| `(.*?)`.* \|$", text, re.MULTILINE)
     assert len(rows) > 3
@@ -35,22 +35,22 @@ class AdminTests(SynchronousTestCase):
         self.board.start()
 
     def admin(self, *words, data=None):
-        """The exit status of a command, and the objects that it prints."""
-        done = run("bulletin-admin", "--data", data or self.board.folder, "--json", *words)
-        return done.returncode, [json.loads(line) for line in done.stdout.splitlines()]
+        """Run a command and return its exit status and parsed JSON output."""
+        result = run("bulletin-admin", "--data", data or self.board.folder, "--json", *words)
+        return result.returncode, [json.loads(line) for line in result.stdout.splitlines()]
 
     def servers(self, **arguments):
         status, rows = self.admin("servers", **arguments)
         self.assertEqual(status, 0)
         return {row["name"]: row for row in rows}
 
-    def test_servers(self):
+    def test_servers_command_reports_the_leader_and_unreachable_servers(self):
         names = {server.name for server in self.board.servers}
-        leader = until(self.board.leader, "somebody leads", PATIENCE)
+        leader = until(self.board.leader, "somebody leads", TIMEOUT_SECONDS)
         lost = next(server for server in self.board.servers if server is not leader)
-        asked = next(server for server in self.board.servers if server not in {leader, lost})
+        follower = next(server for server in self.board.servers if server not in {leader, lost})
 
-        for data in (None, self.board.data(leader), self.board.data(asked)):
+        for data in (None, self.board.data(leader), self.board.data(follower)):
             rows = self.servers(data=data)
             self.assertEqual(rows.keys(), names)
             self.assertEqual([name for name, row in rows.items() if row["leads"]], [leader.name])
@@ -58,20 +58,20 @@ class AdminTests(SynchronousTestCase):
 
         lost.kill()
         until(
-            lambda: not self.servers(data=self.board.data(asked))[lost.name]["answers"],
+            lambda: not self.servers(data=self.board.data(follower))[lost.name]["answers"],
             "the server is missed",
-            PATIENCE,
+            TIMEOUT_SECONDS,
         )
         self.board.reference.kill()
-        self.assertFalse(self.servers(data=self.board.data(asked))[lost.name]["answers"])
+        self.assertFalse(self.servers(data=self.board.data(follower))[lost.name]["answers"])
         self.assertEqual(self.servers().keys(), names)
 
     def doctor(self, *words):
-        """The exit status, and what is wrong with whom."""
+        """Run ``doctor`` and return its exit status and findings as (code, subject) pairs."""
         status, findings = self.admin("doctor", *words)
         return status, {(finding["code"], finding["about"]) for finding in findings}
 
-    def test_doctor(self):
+    def test_doctor_reports_roles_that_are_down(self):
         web = RoleProcess(
             "web",
             ["bulletin-web", "--listen", "127.0.0.1:0", "--broker", self.board.broker_endpoint],
@@ -83,11 +83,11 @@ class AdminTests(SynchronousTestCase):
         until(
             lambda: self.doctor("--http", page) == (1, {("role_silent", page)}),
             "only the page is missed",
-            PATIENCE,
+            TIMEOUT_SECONDS,
         )
         web.start()
         web.wait_ready()
-        until(lambda: self.doctor("--http", page) == (0, set()), "all is well", PATIENCE)
+        until(lambda: self.doctor("--http", page) == (0, set()), "all is well", TIMEOUT_SECONDS)
 
         lost = self.board.servers[0]
         lost.kill()
@@ -95,44 +95,43 @@ class AdminTests(SynchronousTestCase):
         until(
             lambda: self.doctor() == (1, {("server_silent", lost.name), ("role_silent", "proxy")}),
             "both are missed",
-            PATIENCE,
+            TIMEOUT_SECONDS,
         )
 
     def voters(self):
-        """The ids of the servers that vote, by their names."""
+        """Return the member ids of the voters, keyed by name."""
         status, rows = self.admin("servers")
         self.assertEqual(status, 0)
         return {row["name"]: row["member"] for row in rows if row["votes"]}
 
-    def until_done(self, *words):
-        """Give a command until it is done: a server that was just started may not have joined yet."""
-        until(lambda: self.admin(*words)[0] == 0, f"{words} is done", PATIENCE)
+    def retry_until_success(self, *words):
+        """Retry a command until it succeeds, because a new server may not have joined yet."""
+        until(lambda: self.admin(*words)[0] == 0, f"{words} is done", TIMEOUT_SECONDS)
 
-    def test_votes(self):
-        """One more server, one less, and one that lost its disk; what would stop the board is refused."""
+    def test_voters_can_be_added_removed_and_replaced(self):
+        """Changes that would leave the board without a quorum are refused."""
         first, second, third = self.board.servers
         names = {server.name for server in self.board.servers}
-        self.assertEqual(self.admin("replace", first.name, second.name)[0], 1)  # that would cost a vote
+        self.assertEqual(self.admin("replace", first.name, second.name)[0], 1)  # both are voters already
         fourth = self.board.add_server()
         fourth.start()
-        self.until_done("add", f" {fourth.name.upper()}")
+        self.retry_until_success("add", f" {fourth.name.upper()}")
         self.assertEqual(self.voters().keys(), names | {fourth.name})
-        self.until_done("remove", first.name)
+        self.retry_until_success("remove", first.name)
         self.assertEqual(self.voters().keys(), names - {first.name} | {fourth.name})
         self.assertEqual(first.stop(), 0)
 
         before = self.voters()
         second.kill()
         shutil.rmtree(self.board.data(second))
-        self.assertEqual(self.admin("replace", second.name)[0], 1)  # nobody is there to take its place
+        self.assertEqual(self.admin("replace", second.name)[0], 1)  # no replacement has joined yet
         self.assertEqual(self.admin("remove", third.name)[0], 1)
         second.start()
-        self.until_done("replace", second.name)
+        self.retry_until_success("replace", second.name)
         after = self.voters()
         self.assertEqual({name for name in before if before[name] != after[name]}, {second.name})
 
-    def test_the_documented_commands(self):
-        """Each row of the table in docs/operations.md: what it says that one sees is there."""
+    def test_documented_membership_commands_print_the_documented_output(self):
         names = {"one": "server1", "two": "server2", "three": "server3", "four": "server4"}
         self.board.add_server().start()
         for command, pattern in documented("Add, replace and remove servers"):
@@ -142,19 +141,21 @@ class AdminTests(SynchronousTestCase):
                 lost.kill()
                 shutil.rmtree(self.board.data(lost))
                 lost.start()
-            self.until_seen(pattern, *words)
+            self.retry_until_output(pattern, *words)
 
-    def test_the_documented_commands_for_people(self):
+    def test_documented_user_and_file_commands_print_the_documented_output(self):
         for name in ("ana", "bia"):
-            self.until_done("users", name, "token", "--yes")
+            self.retry_until_success("users", name, "token", "--yes")
         for command, pattern in documented("People") + documented("Files and links"):
-            self.assertRegex(self.said(*command.split()), pattern)
+            self.assertRegex(self.output_of(*command.split()), pattern)
 
-    def until_seen(self, pattern, *words):
-        """Give a command until one sees that."""
-        until(lambda: pattern.search(self.said(*words)), f"{words} says {pattern.pattern}", PATIENCE)
+    def retry_until_output(self, pattern, *words):
+        """Retry a command until its output matches the pattern."""
+        until(
+            lambda: pattern.search(self.output_of(*words)), f"{words} says {pattern.pattern}", TIMEOUT_SECONDS
+        )
 
-    def said(self, *words):
-        """What a command prints for a person."""
-        done = run("bulletin-admin", "--data", self.board.folder, *words, folder=self.board.folder)
-        return " ".join(done.stdout.split())
+    def output_of(self, *words):
+        """Run a command and return its human-readable output, with whitespace collapsed."""
+        result = run("bulletin-admin", "--data", self.board.folder, *words, folder=self.board.folder)
+        return " ".join(result.stdout.split())

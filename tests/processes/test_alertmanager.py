@@ -1,4 +1,4 @@
-"""Alertmanager itself reports to a channel, by the address that `bulletin webhook` prints."""
+"""A real Alertmanager posts to a channel through the URL that ``bulletin webhook`` prints."""
 
 import json
 import shutil
@@ -17,7 +17,7 @@ from bulletin.torture.waiting import until
 from tests.browser.people import Page
 
 ALERTMANAGER = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 CONFIGURATION = """
 route: {{receiver: board, group_wait: 0s, group_interval: 1s, repeat_interval: 1h}}
 receivers:
@@ -41,12 +41,12 @@ class AlertmanagerTests(SynchronousTestCase):
         self.page = Page(self.board)
         self.board.start()
         self.page.write("channel", channel="avisos")
-        self.at = f"127.0.0.1:{self.board.base + 36}"
+        self.alertmanager_address = f"127.0.0.1:{self.board.base + 36}"
 
     def run_command(self, *words):
-        done = run(*words)
-        done.check_returncode()
-        return done.stdout
+        result = run(*words)
+        result.check_returncode()
+        return result.stdout
 
     def start(self):
         data = str(self.board.data(self.board.servers[0]))
@@ -58,7 +58,7 @@ class AlertmanagerTests(SynchronousTestCase):
         options = {
             "config.file": configuration,
             "storage.path": self.folder / "alerts",
-            "web.listen-address": self.at,
+            "web.listen-address": self.alertmanager_address,
             "cluster.listen-address": "",
         }
         log = (self.folder / "alertmanager.log").open("wb")
@@ -67,16 +67,16 @@ class AlertmanagerTests(SynchronousTestCase):
         process = subprocess.Popen([ALERTMANAGER, *words], stdout=log, stderr=log)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
-        until(lambda: self.tell([]), "Alertmanager takes alerts", PATIENCE)
+        until(lambda: self.send_alerts([]), "Alertmanager takes alerts", TIMEOUT_SECONDS)
 
-    def tell(self, alerts):
-        """What Prometheus sends."""
+    def send_alerts(self, alerts):
+        """Send alerts as Prometheus would, and return whether Alertmanager accepted them."""
         headers = {"Content-Type": "application/json"}
         request = urllib.request.Request(
-            f"http://{self.at}/api/v2/alerts", json.dumps(alerts).encode(), headers
+            f"http://{self.alertmanager_address}/api/v2/alerts", json.dumps(alerts).encode(), headers
         )
         try:
-            with urllib.request.urlopen(request, timeout=PATIENCE):
+            with urllib.request.urlopen(request, timeout=TIMEOUT_SECONDS):
                 return True
         except urllib.error.URLError:
             return False
@@ -84,18 +84,18 @@ class AlertmanagerTests(SynchronousTestCase):
     def posts(self):
         return self.page.write("history", channel="avisos")["messages"]
 
-    def test_an_alert_and_its_end(self):
+    def test_firing_and_resolved_alerts_are_each_posted_once(self):
         self.start()
         now = datetime.now(UTC)
         alert = {"labels": {"alertname": "DiscoCheio"}, "startsAt": (now - timedelta(minutes=1)).isoformat()}
-        self.tell([alert])
-        until(self.posts, "the alert is posted", PATIENCE)
-        self.tell([alert | {"endsAt": now.isoformat()}])
-        until(lambda: len(self.posts()) > 1, "its end is posted", PATIENCE)
-        # It would report the end again after the next interval if it had not understood the answer.
-        self.tell([alert | {"labels": {"alertname": "Outro"}}])
-        until(lambda: "Outro" in self.posts()[-1]["message"], "another alert is posted", PATIENCE)
-        begun, ended, _ = (post["message"] for post in self.posts())
-        self.assertRegex(begun, "FIRING.*DiscoCheio")
-        self.assertRegex(ended, "RESOLVED.*DiscoCheio")
+        self.send_alerts([alert])
+        until(self.posts, "the alert is posted", TIMEOUT_SECONDS)
+        self.send_alerts([alert | {"endsAt": now.isoformat()}])
+        until(lambda: len(self.posts()) > 1, "its end is posted", TIMEOUT_SECONDS)
+        # If Alertmanager had not understood the reply, it would repeat the resolution in the next interval.
+        self.send_alerts([alert | {"labels": {"alertname": "Outro"}}])
+        until(lambda: "Outro" in self.posts()[-1]["message"], "another alert is posted", TIMEOUT_SECONDS)
+        firing, resolved, _ = (post["message"] for post in self.posts())
+        self.assertRegex(firing, "FIRING.*DiscoCheio")
+        self.assertRegex(resolved, "RESOLVED.*DiscoCheio")
         self.assertEqual({post["user"] for post in self.posts()}, {"alertas"})

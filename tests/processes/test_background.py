@@ -1,4 +1,4 @@
-"""``twistd bulletin-board`` in the background, as a user or a start script has it."""
+"""Run ``twistd bulletin-board`` as a daemon."""
 
 import contextlib
 import os
@@ -20,7 +20,7 @@ from bulletin.torture.waiting import until
 
 TWISTD = [sys.executable, "-c", "from twisted.scripts.twistd import run; run()"]
 ROOT = Path(__file__).parents[2]
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 
 
 class BackgroundTests(SynchronousTestCase):
@@ -58,42 +58,42 @@ class BackgroundTests(SynchronousTestCase):
                 os.kill(int(self.pidfile.read_text()), signal.SIGKILL)
         os.close(lock_file(self.data / REMEMBERED, wait=True))
 
-    def ask(self, operation, **fields):
-        reply = self.caller.call(operation, fields, PATIENCE)
+    def call(self, operation, **fields):
+        reply = self.caller.call(operation, fields, TIMEOUT_SECONDS)
         self.assertEqual(reply["status"], "sucesso", reply)
         return reply
 
-    def opens(self):
-        """Whether a browser gets the page."""
+    def page_loads(self):
+        """Return whether the web page loads."""
         try:
-            with urlopen(f"http://127.0.0.1:{self.base + WEB_PORT_ON}/", timeout=PATIENCE) as answer:
-                return b"<html" in answer.read()
+            with urlopen(f"http://127.0.0.1:{self.base + WEB_PORT_ON}/", timeout=TIMEOUT_SECONDS) as response:
+                return b"<html" in response.read()
         except OSError:
             return False
 
-    def test_the_page_comes_back_after_its_process_was_killed(self):
+    def test_web_role_is_restarted_after_it_is_killed(self):
         self.start()
-        until(self.opens, "the page is there", PATIENCE)
+        until(self.page_loads, "the page is there", TIMEOUT_SECONDS)
         log = self.data / "logs" / "board.log"
         (pid,) = re.findall(r"web runs as pid (\d+)", log.read_text())
         os.kill(int(pid), signal.SIGKILL)
-        until(lambda: log.read_text().count("web runs as pid") == 2, "it is started again", PATIENCE)
-        until(self.opens, "the page is back", PATIENCE)
+        until(lambda: log.read_text().count("web runs as pid") == 2, "it is started again", TIMEOUT_SECONDS)
+        until(self.page_loads, "the page is back", TIMEOUT_SECONDS)
 
-    def test_it_starts_again_after_a_power_cut_and_right_after_it_was_killed(self):
-        # After a power cut another process may have the board's number.
+    def test_board_starts_despite_a_stale_pidfile_and_right_after_sigkill(self):
+        # After a power cut, the pid in the pidfile may belong to an unrelated process.
         other = subprocess.Popen(
             [sys.executable, "-c", "input()"], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL
         )
         self.addCleanup(other.communicate)
         self.pidfile.write_text(str(other.pid))
         self.start()
-        self.ask("cadastrar canal", canal="geral")
+        self.call("cadastrar canal", canal="geral")
         os.kill(int(self.pidfile.read_text()), signal.SIGKILL)
-        self.start()  # while the roles still have the ports
-        self.ask("publicar mensagem", canal="geral", user="ana", message="x")
+        self.start()  # the old roles still hold the ports
+        self.call("publicar mensagem", canal="geral", user="ana", message="x")
         log = self.data / "logs" / "board.log"
         log.unlink()
         os.kill(int(self.pidfile.read_text()), signal.SIGTERM)
-        until(lambda: not self.pidfile.exists(), "the board has stopped", PATIENCE)
+        until(lambda: not self.pidfile.exists(), "the board has stopped", TIMEOUT_SECONDS)
         self.assertTrue(log.read_text())

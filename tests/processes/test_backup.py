@@ -1,4 +1,4 @@
-"""A backup of a real board while people write, and the board that is made of it."""
+"""Back up, restore and rescue a real board."""
 
 import tempfile
 from pathlib import Path
@@ -13,7 +13,7 @@ from bulletin.torture.forked import run
 from bulletin.torture.reader import channels, posts_of
 from bulletin.torture.waiting import until
 
-PATIENCE = 120.0
+TIMEOUT_SECONDS = 120.0
 (GERAL,) = channels("geral")
 
 
@@ -37,12 +37,14 @@ class BackupTests(SynchronousTestCase):
         return Caller(self.context, board.broker_endpoint, 2.0)
 
     def admin(self, *words):
-        done = run("bulletin-admin", "--data", *words)
-        self.assertEqual((done.returncode, done.stderr), (0, ""))
+        result = run("bulletin-admin", "--data", *words)
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
 
     def post(self, caller):
-        """One more post in the only channel."""
-        reply = caller.call("publicar mensagem", {"canal": "geral", "user": "ana", "message": "oi"}, PATIENCE)
+        """Publish a post and record its sequence number."""
+        reply = caller.call(
+            "publicar mensagem", {"canal": "geral", "user": "ana", "message": "oi"}, TIMEOUT_SECONDS
+        )
         self.assertEqual(reply["status"], "sucesso", reply)
         self.acknowledged = reply["seq"]
 
@@ -53,23 +55,23 @@ class BackupTests(SynchronousTestCase):
         caller.close()
 
     def posts(self, board):
-        """All of them, with everything that the wire has."""
+        """Return all posts with all their protocol fields."""
         caller = self.caller(board)
         try:
-            return list(posts_of(caller, GERAL, PATIENCE))
+            return list(posts_of(caller, GERAL, TIMEOUT_SECONDS))
         finally:
             caller.close()
 
-    def test_a_board_comes_back_post_by_post(self):
+    def test_backup_taken_during_writes_restores_every_acknowledged_post(self):
         old, new, file = self.board("old"), self.board("new"), self.folder / "board.backup"
         old.start()
         caller = self.caller(old)
-        caller.call("cadastrar canal", {"canal": "geral"}, PATIENCE)
+        caller.call("cadastrar canal", {"canal": "geral"}, TIMEOUT_SECONDS)
         stop = Event()
         writer = Thread(target=self.write_until, args=(stop, old))
         writer.start()
         try:
-            until(lambda: self.acknowledged >= 50, "there are some posts", PATIENCE)
+            until(lambda: self.acknowledged >= 50, "there are some posts", TIMEOUT_SECONDS)
             before = self.acknowledged
             self.admin(old.folder, "backup", file)
         finally:
@@ -77,28 +79,30 @@ class BackupTests(SynchronousTestCase):
             writer.join()
 
         self.admin(new.data(new.servers[0]), "restore", "--name", new.servers[0].name, file)
-        new.start()  # the others join, with empty directories
+        new.start()  # the other servers join with empty directories
         posts = self.posts(new)
         self.assertGreaterEqual(len(posts), before)
         self.assertEqual(posts, self.posts(old)[: len(posts)])
         self.post(self.caller(new))
         self.assertEqual(self.acknowledged, len(posts) + 1)
 
-    def test_one_disk_is_left_of_a_board_that_was_killed(self):
+    def test_rescue_recovers_all_posts_from_one_surviving_disk(self):
         board = self.board("board")
         board.start()
         caller = self.caller(board)
-        caller.call("cadastrar canal", {"canal": "geral"}, PATIENCE)
+        caller.call("cadastrar canal", {"canal": "geral"}, TIMEOUT_SECONDS)
         for _ in range(30):
             self.post(caller)
         posts, acknowledged = self.posts(board), self.acknowledged
 
         def metric(server, name):
-            return values_of(server.get("/metrics", PATIENCE)[1])[f"bulletin_log_{name}"]
+            return values_of(server.get("/metrics", TIMEOUT_SECONDS)[1])[f"bulletin_log_{name}"]
 
-        # One server gets entries a moment after the others.
+        # One server may receive log entries slightly later than the others.
         committed = max(metric(server, "commit") for server in board.servers)
-        until(lambda: metric(board.servers[0], "synced") >= committed, "the disk has all posts", PATIENCE)
+        until(
+            lambda: metric(board.servers[0], "synced") >= committed, "the disk has all posts", TIMEOUT_SECONDS
+        )
         board.destroy()
         for server in board.servers[1:]:
             board.data(server).rename(self.folder / server.name)

@@ -1,4 +1,4 @@
-"""A short, seeded share of what ``python -m tests.processes.bots`` does at length; no bound on time is asserted."""
+"""A short, seeded run of ``python -m tests.processes.bots``, and tests of its checks."""
 
 import json
 import tempfile
@@ -10,23 +10,23 @@ from twisted.trial.unittest import SynchronousTestCase
 from tests.processes.bots import (
     BotProcess,
     campaign,
-    wrong_with_its_numbers,
-    wrong_with_the_history,
-    wrong_with_what_it_read,
-    wrong_with_what_it_wrote,
+    check_history,
+    check_message_counters,
+    check_reads,
+    check_writes,
 )
 
 
 class BotsTests(SynchronousTestCase):
     timeout = 300
 
-    def test_each_bots_account_is_the_historys(self):
+    def test_bot_journals_match_the_history_after_every_role_is_killed(self):
         with tempfile.TemporaryDirectory(prefix="bulletin-bots-") as folder:
-            figures, broken = campaign(Path(folder), count=2, rate=10.0, seconds=2.0, seed=3)
-        self.assertEqual(broken, [])
-        self.assertGreater(figures["acknowledged"], 0)
-        self.assertEqual(figures["acknowledged"], figures["stored"])
-        self.assertGreater(min(figures["kills"].values()), 0)
+            statistics, violations = campaign(Path(folder), count=2, rate=10.0, seconds=2.0, seed=3)
+        self.assertEqual(violations, [])
+        self.assertGreater(statistics["acknowledged"], 0)
+        self.assertEqual(statistics["acknowledged"], statistics["stored"])
+        self.assertGreater(min(statistics["kills"].values()), 0)
 
 
 GERAL = ("channel", "geral")
@@ -43,8 +43,8 @@ def post(seq, user="bot0", number=None):
     }
 
 
-class JudgeTests(SynchronousTestCase):
-    """What the campaign would say of a board or a bot that broke a promise."""
+class InvariantCheckTests(SynchronousTestCase):
+    """The checks detect a board or bot that violates an invariant."""
 
     def setUp(self):
         self.journal = Path(self.mktemp())
@@ -57,53 +57,53 @@ class JudgeTests(SynchronousTestCase):
         self.lines += [{"what": "wrote", "channel": "geral", "seq": seq, "id": f"k:{seq}"} for seq in (1, 2)]
         self.counted = {"posts_total": 2, "private_sent_total": 0}
 
-    def judged(self):
+    def violations_text(self):
         self.journal.write_text("".join(json.dumps(line) + "\n" for line in self.lines) + '{"what": "cut')
-        account = BotProcess.account(SimpleNamespace(journal=self.journal))
+        journal = BotProcess.read_journal(SimpleNamespace(journal=self.journal))
         bot = SimpleNamespace(name="bot0", counted=self.counted)
         return " ".join(
             [
-                *wrong_with_the_history(self.stored),
-                *wrong_with_what_it_wrote(bot, account, self.stored),
-                *wrong_with_its_numbers(bot, self.stored),
-                *wrong_with_what_it_read(bot, account, self.stored),
+                *check_history(self.stored),
+                *check_writes(bot, journal, self.stored),
+                *check_message_counters(bot, self.stored),
+                *check_reads(bot, journal, self.stored),
             ]
         )
 
-    def test_nothing(self):
-        self.assertEqual(self.judged(), "")
+    def test_consistent_run_has_no_violations(self):
+        self.assertEqual(self.violations_text(), "")
 
-    def test_an_acknowledged_post_is_lost(self):
+    def test_lost_acknowledged_post_is_reported(self):
         self.stored[GERAL][1]["id"] = "another"
-        self.assertIn("1 of its channel posts are lost, such as ('geral', 2, 'k:2')", self.judged())
+        self.assertIn("1 of its channel posts are lost, such as ('geral', 2, 'k:2')", self.violations_text())
 
-    def test_a_post_took_effect_twice(self):
+    def test_duplicated_post_is_reported(self):
         self.stored[GERAL].append(post(4, number=2))
-        said = self.judged()
-        self.assertIn("are not counted", said)
-        self.assertIn("posts_total is 2, the history has 3", said)
-        self.assertIn("not numbered 1 to 3", said)
+        report = self.violations_text()
+        self.assertIn("are not counted", report)
+        self.assertIn("posts_total is 2, the history has 3", report)
+        self.assertIn("not numbered 1 to 3", report)
 
-    def test_counted_twice(self):
+    def test_post_journaled_twice_is_reported(self):
         self.lines.append(self.lines[-1])
-        self.assertIn("counted a channel post twice", self.judged())
+        self.assertIn("counted a channel post twice", self.violations_text())
 
-    def test_a_post_was_missed(self):
+    def test_post_missed_by_the_reader_is_reported(self):
         del self.lines[2]
-        self.assertIn("it read 2; 1 missed, 0 that are not there, 0 more than once", self.judged())
+        self.assertIn("it read 2; 1 missed, 0 that are not there, 0 more than once", self.violations_text())
 
-    def test_a_post_was_read_twice(self):
+    def test_post_read_twice_is_reported(self):
         self.lines.append(self.lines[3])
-        self.assertIn("it read 4; 0 missed, 0 that are not there, 1 more than once", self.judged())
+        self.assertIn("it read 4; 0 missed, 0 that are not there, 1 more than once", self.violations_text())
 
-    def test_out_of_order(self):
+    def test_posts_read_out_of_order_are_reported(self):
         self.lines[1], self.lines[2] = self.lines[2], self.lines[1]
-        self.assertIn("it read 3; 0 missed", self.judged())
+        self.assertIn("it read 3; 0 missed", self.violations_text())
 
-    def test_a_gap(self):
+    def test_gap_in_sequence_numbers_is_reported(self):
         del self.stored[GERAL][0]
-        self.assertIn("its numbers have gaps", self.judged())
+        self.assertIn("its numbers have gaps", self.violations_text())
 
-    def test_a_clock_that_does_not_rise(self):
+    def test_clock_that_does_not_increase_is_reported(self):
         self.stored[GERAL][2]["clock"] = 20
-        self.assertIn("its clocks do not rise", self.judged())
+        self.assertIn("its clocks do not rise", self.violations_text())

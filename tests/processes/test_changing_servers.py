@@ -1,4 +1,4 @@
-"""A server is replaced, and one added and removed, while people write: `tests.processes.changes` has more of it."""
+"""Replace and remove a server under continuous writes: a short version of `tests.processes.changes`."""
 
 import tempfile
 from pathlib import Path
@@ -11,7 +11,7 @@ from tests.processes.changes import Operator
 class ChangingServersTests(SynchronousTestCase):
     timeout = 300
 
-    def test_the_leader_is_replaced(self) -> None:
+    def test_replacing_the_leader_loses_and_duplicates_no_post(self) -> None:
         folder = tempfile.TemporaryDirectory(prefix="bulletin-changes-")
         self.addCleanup(folder.cleanup)
         operator = Operator(Path(folder.name))
@@ -25,5 +25,5 @@ class ChangingServersTests(SynchronousTestCase):
         writers.end()
         self.assertEqual(writers.failures, [])
         texts = operator.texts(operator.board)
-        self.assertEqual(len(texts), len(writers.moments))
+        self.assertEqual(len(texts), len(writers.ack_times))
         self.assertEqual(len(set(texts)), len(texts), "a post is there twice")

@@ -1,4 +1,4 @@
-"""A day of a team of twenty: what each of them sees, whichever client he has."""
+"""An end-to-end scenario in which a team of twenty uses a board through different clients."""
 
 import json
 import os
@@ -12,58 +12,58 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.cluster import TWISTD, Board
-from tests.interop.plain import NATIVE, SERVICE, WAYS, Asker, Reader
+from tests.interop.plain import NATIVE, SERVICE, WIRE_FORMATS, PlainClient, Subscriber
 from tests.processes.test_upgrade import RELEASED, check_out
 
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 DELETED = "(mensagem apagada)"
-COURSE = Path(__file__).parents[2] / "examples" / "board.py"
+EXAMPLE_CLIENT = Path(__file__).parents[2] / "examples" / "board.py"
 PROTECTED = ("ana", "bia", "caio", "davi", "eva", "fabio", "gabi", "hugo", "iris")
 OPEN = ("joao", "kika", "lara", "mario", "nina", "otto", "paula", "quim", "spam")
 STAFF = ("ana", "bia", "caio")
 
 
 class Person:
-    """Somebody with a plain socket; each talks to the board in another way."""
+    """A user with a plain socket in one of the wire formats."""
 
-    def __init__(self, context, board, name, way):
+    def __init__(self, context, board, name, wire_format):
         self.name = name
-        self.asker = Asker(context, board.broker_endpoint, way)
+        self.client = PlainClient(context, board.broker_endpoint, wire_format)
         self.token = None
 
-    def ask(self, operation, **fields):
-        """What the board answers.
+    def call(self, operation, **fields):
+        """Send a request and return the inner map of the reply.
 
-        :param operation: its name in both envelopes.
+        :param operation: the operation's name in the native envelope and in the service envelope.
         """
-        name = dict(zip((NATIVE, SERVICE), operation, strict=True))[self.asker.way.envelope]
+        name = dict(zip((NATIVE, SERVICE), operation, strict=True))[self.client.wire_format.envelope]
         token = {} if self.token is None else {"ficha": self.token}
-        return self.asker.ask(name, {"user": self.name, "id": os.urandom(8).hex(), **token, **fields}).inner
+        return self.client.call(name, {"user": self.name, "id": os.urandom(8).hex(), **token, **fields}).inner
 
     def log_in(self, password=None):
-        answer = self.ask(("login", "login"), **({} if password is None else {"senha": password}))
-        return answer.get("ficha")
+        reply = self.call(("login", "login"), **({} if password is None else {"senha": password}))
+        return reply.get("ficha")
 
     def post(self, channel, text):
-        return self.ask(("publicar mensagem", "publish"), canal=channel, message=text)
+        return self.call(("publicar mensagem", "publish"), canal=channel, message=text)
 
     def delete(self, channel, seq):
-        return self.ask(("apagar", "delete"), canal=channel, seq=seq)
+        return self.call(("apagar", "delete"), canal=channel, seq=seq)
 
     def set(self, setting, **fields):
-        return self.ask(("ajustar", "set"), ajuste=setting, **fields)
+        return self.call(("ajustar", "set"), ajuste=setting, **fields)
 
     def texts(self, channel):
-        """What he reads, or why he may not."""
-        answer = self.ask(("listar historico", "history"), canal=channel, limite=500)
-        return answer.get("erro") or [post["message"] for post in answer["messages"]]
+        """Return the messages of a channel, or the error code if access is denied."""
+        reply = self.call(("listar historico", "history"), canal=channel, limite=500)
+        return reply.get("erro") or [post["message"] for post in reply["messages"]]
 
-    def found(self, text):
-        answer = self.ask(("buscar", "search"), texto=text)
-        return [post["message"] for post in answer["messages"]]
+    def search(self, text):
+        reply = self.call(("buscar", "search"), texto=text)
+        return [post["message"] for post in reply["messages"]]
 
 
-class DayTests(SynchronousTestCase):
+class TeamScenarioTests(SynchronousTestCase):
     timeout = 300
 
     def setUp(self):
@@ -76,21 +76,21 @@ class DayTests(SynchronousTestCase):
         self.board.start()
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
-        self.live = Reader(context, self.board.proxy_endpoint, b"")
+        self.live = Subscriber(context, self.board.proxy_endpoint, b"")
         self.people = {
-            name: Person(context, self.board, name, WAYS[number % len(WAYS)])
+            name: Person(context, self.board, name, WIRE_FORMATS[number % len(WIRE_FORMATS)])
             for number, name in enumerate(PROTECTED + OPEN)
         }
 
-    def done(self, answer):
-        self.assertNotEqual(answer["status"], "erro", answer)
-        return answer
+    def assert_ok(self, reply):
+        self.assertNotEqual(reply["status"], "erro", reply)
+        return reply
 
-    def refused(self, code, answer):
-        self.assertEqual(answer.get("erro"), code, answer)
+    def assert_refused(self, code, reply):
+        self.assertEqual(reply.get("erro"), code, reply)
 
-    def program(self, name, *command, **environment):
-        """A client that runs all day; the file that it prints to."""
+    def start_client(self, name, *command, **environment):
+        """Start a long-running client and return the path of its output file."""
         path = self.folder / name
         with path.open("wb") as output:
             process = subprocess.Popen(
@@ -105,88 +105,90 @@ class DayTests(SynchronousTestCase):
         return path
 
     def wait_for(self, path, text):
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while text not in (printed := path.read_text()):
             self.assertLess(time.monotonic(), deadline, printed)
             time.sleep(0.05)
         return printed
 
-    def test_the_day(self):
+    def test_permissions_and_moderation_hold_for_every_client_across_a_failover(self):
         people = self.people
         ana, bia, caio, joao, spam = (people[name] for name in ("ana", "bia", "caio", "joao", "spam"))
 
-        # Everybody comes. Half of them protect their names.
+        # Everyone logs in, and half of them set a password.
         for person in people.values():
             person.token = person.log_in("segredo" if person.name in PROTECTED else None)
             self.assertEqual(person.token is not None, person.name in PROTECTED)
         phone = caio.log_in("segredo")
         for channel in ("geral", "projeto", "chefia"):
-            self.done(ana.ask(("cadastrar canal", "channel"), canal=channel))
-        self.done(ana.set("papel", canal="geral", qual="bia", valor="moderador"))
-        self.done(ana.set("privado", canal="chefia", valor=True))
+            self.assert_ok(ana.call(("cadastrar canal", "channel"), canal=channel))
+        self.assert_ok(ana.set("papel", canal="geral", qual="bia", valor="moderador"))
+        self.assert_ok(ana.set("privado", canal="chefia", valor=True))
         for name in STAFF[1:]:
-            self.done(ana.set("papel", canal="chefia", qual=name, valor="membro"))
+            self.assert_ok(ana.set("papel", canal="chefia", qual=name, valor="membro"))
         addresses = self.board.broker_endpoint, self.board.proxy_endpoint
         options = ("--broker", addresses[0], "--proxy", addresses[1], "--json")
         client = *TWISTD, "bulletin-client", "--user", "raul", *options
         path = {"PYTHONPATH": str(self.folder / "released")}
-        released = self.program("released.out", *client, "tail", "geral", **path)
-        course = self.program("course.out", sys.executable, str(COURSE), "rita", "geral", "Oi!", *addresses)
-        for output in (released, course):
+        released = self.start_client("released.out", *client, "tail", "geral", **path)
+        example = self.start_client(
+            "course.out", sys.executable, str(EXAMPLE_CLIENT), "rita", "geral", "Oi!", *addresses
+        )
+        for output in (released, example):
             self.wait_for(output, "Oi!")
         subprocess.run((*client, "publish", "geral", "Cheguei."), env=os.environ | path, check=True)
 
-        # They talk; one of them is a nuisance.
+        # Everyone posts, and a moderator mutes a spammer.
         for person in people.values():
-            self.done(person.post("geral", f"Bom dia, {person.name}!"))
+            self.assert_ok(person.post("geral", f"Bom dia, {person.name}!"))
         for _ in range(3):
-            self.done(spam.post("geral", "Compre agora!"))
+            self.assert_ok(spam.post("geral", "Compre agora!"))
         greetings = ["Oi!", "Cheguei.", *(f"Bom dia, {name}!" for name in people)]
         for person in people.values():
             self.assertEqual(person.texts("geral"), [*greetings, *3 * ["Compre agora!"]])
-        for output in (released, course):
+        for output in (released, example):
             self.wait_for(output, "Compre agora!")
-        self.refused("sem_permissao", joao.set("silenciado", canal="geral", qual="spam", valor=3600))
-        self.done(bia.set("silenciado", canal="geral", qual="spam", valor=3600))
-        self.refused("silenciado", spam.post("geral", "Compre agora!"))
-        self.done(spam.post("projeto", "E aqui?"))
+        self.assert_refused("sem_permissao", joao.set("silenciado", canal="geral", qual="spam", valor=3600))
+        self.assert_ok(bia.set("silenciado", canal="geral", qual="spam", valor=3600))
+        self.assert_refused("silenciado", spam.post("geral", "Compre agora!"))
+        self.assert_ok(spam.post("projeto", "E aqui?"))
 
-        # A server dies, and nobody notices. What everybody has read is deleted.
+        # The leader dies without visible effect, and the moderator deletes the spam.
         self.board.leader().kill()
         for seq in range(len(greetings) + 1, len(greetings) + 4):
-            self.refused("sem_permissao", people["nina"].delete("geral", seq))
-            self.done(bia.delete("geral", seq))
+            self.assert_refused("sem_permissao", people["nina"].delete("geral", seq))
+            self.assert_ok(bia.delete("geral", seq))
         for person in people.values():
             self.assertEqual(person.texts("geral"), [*greetings, *3 * [DELETED]])
 
-        # The staff among themselves
-        self.done(caio.post("chefia", "O bônus sai na sexta."))
+        # Only members can read or search the private channel.
+        self.assert_ok(caio.post("chefia", "O bônus sai na sexta."))
         for person in people.values():
             staff = person.name in STAFF
             refusal = "sem_permissao" if person.name in PROTECTED else "nao_autorizado"
             self.assertEqual(person.texts("chefia"), ["O bônus sai na sexta."] if staff else refusal)
-            self.assertEqual(person.found("bonus"), ["O bônus sai na sexta."] if staff else [])
-            self.assertEqual(person.found("dia caio"), ["Bom dia, caio!"])
+            self.assertEqual(person.search("bonus"), ["O bônus sai na sexta."] if staff else [])
+            self.assertEqual(person.search("dia caio"), ["Bom dia, caio!"])
 
-        # Caio loses his phone.
-        tokens = caio.ask(("ajustes", "settings"))["ajustes"]["ficha"]
+        # Caio loses his phone and revokes its token.
+        tokens = caio.call(("ajustes", "settings"))["ajustes"]["ficha"]
         self.assertEqual(len(tokens), 2)
         lost = max(tokens, key=lambda id_: tokens[id_]["desde"])
-        self.done(caio.set("ficha", qual=lost))
-        mine, caio.token = caio.token, phone
+        self.assert_ok(caio.set("ficha", qual=lost))
+        own_token, caio.token = caio.token, phone
         self.assertEqual(caio.texts("chefia"), "nao_autorizado")
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while caio.post("projeto", "Sou eu.").get("erro") != "nao_autorizado":
-            self.assertLess(time.monotonic(), deadline)  # a server may hear of it a moment later
-        caio.token = mine
-        self.done(caio.post("geral", "Tchau!"))
+            self.assertLess(time.monotonic(), deadline)  # a server may apply the revocation slightly later
+        caio.token = own_token
+        self.assert_ok(caio.post("geral", "Tchau!"))
 
         # Both old clients have seen each public post once, in order, and nothing else.
         seen = [*greetings, *3 * ["Compre agora!"], "Tchau!"]
         printed = self.wait_for(released, "Tchau!")
         posts = [json.loads(line) for line in printed.splitlines() if line.startswith('{"type": "channel"')]
         self.assertEqual([post["message"] for post in posts], seen, printed)
-        printed = self.wait_for(course, "Tchau!")
+        printed = self.wait_for(example, "Tchau!")
         self.assertEqual([line.split(": ")[1].split(" (")[0] for line in printed.splitlines()], seen)
         while self.live.socket.poll(0):
             self.assertNotIn("bônus".encode(), b"".join(self.live.socket.recv_multipart()))

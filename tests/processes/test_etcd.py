@@ -1,4 +1,4 @@
-"""Boards of real processes whose log is in etcd: many servers come and go, and a board moves there."""
+"""Server failures and migration on real boards that keep their log in etcd."""
 
 import tempfile
 from pathlib import Path
@@ -22,13 +22,13 @@ class EtcdTests(SynchronousTestCase):
         self.folder = Path(folder.name)
 
     def check(self, operator: Operator, writers: Writers) -> None:
-        """Nobody saw an error, and each post is there once."""
+        """Assert that no write failed and that each post is stored exactly once."""
         self.assertEqual(writers.failures, [])
         texts = operator.texts(operator.board)
-        self.assertEqual(len(texts), len(writers.moments))
+        self.assertEqual(len(texts), len(writers.ack_times))
         self.assertEqual(len(set(texts)), len(texts), "a post is there twice")
 
-    def test_seven_servers_of_which_two_die_and_two_come(self) -> None:
+    def test_no_write_fails_when_two_of_seven_servers_are_replaced(self) -> None:
         operator = Operator(self.folder, 7, EtcdMembers(self.folder))
         self.addCleanup(operator.close)
         writers = operator.begin(rate=100.0)
@@ -39,13 +39,13 @@ class EtcdTests(SynchronousTestCase):
         writers.end()
         self.check(operator, writers)
 
-    def test_a_board_moves_to_etcd(self) -> None:
-        """By a backup: its server brings the board along, and others join it."""
+    def test_board_migrates_to_etcd_through_a_backup(self) -> None:
+        """The restored server provides the data, and other servers join it."""
         operator = Operator(self.folder, 1, restored_log=EtcdMembers(self.folder))
         self.addCleanup(operator.close)
         writers = operator.begin(rate=50.0)
         self.addCleanup(writers.end)
-        until(lambda: len(writers.moments) >= POSTS, "some posts", 60.0)
+        until(lambda: len(writers.ack_times) >= POSTS, "some posts", 60.0)
         writers.end()
         backup = self.folder / "backup"
         operator.run(operator.board.servers[0], "backup", str(backup))

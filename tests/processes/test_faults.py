@@ -1,4 +1,4 @@
-"""Bad luck with real processes: each fault once, and what must be true afterwards.  No bound on time is asserted."""
+"""Inject specific faults into real processes and check the outcome. No latency is asserted."""
 
 import shutil
 import signal
@@ -17,7 +17,7 @@ from bulletin.torture.load import Load
 from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.waiting import until
 
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 
 
 class FaultCase(SynchronousTestCase):
@@ -30,7 +30,7 @@ class FaultCase(SynchronousTestCase):
         self.context = zmq.Context()
         self.addCleanup(self.context.destroy, 0)
 
-    def board_of(self, **arguments):
+    def make_board(self, **arguments):
         board = Board(self.folder, **arguments)
         self.addCleanup(board.destroy)
         return board
@@ -38,45 +38,45 @@ class FaultCase(SynchronousTestCase):
     def caller(self, endpoint):
         return Caller(self.context, endpoint, 2.0)
 
-    def ask(self, caller, operation, **fields):
-        reply = caller.call(operation, fields, PATIENCE)
+    def call(self, caller, operation, **fields):
+        reply = caller.call(operation, fields, TIMEOUT_SECONDS)
         self.assertIsNotNone(reply, operation)
         return reply
 
-    def succeed(self, caller, operation, **fields):
-        reply = self.ask(caller, operation, **fields)
+    def call_ok(self, caller, operation, **fields):
+        reply = self.call(caller, operation, **fields)
         self.assertEqual(reply["status"], "sucesso", reply)
         return reply
 
     def until(self, condition, what):
-        return until(condition, what, PATIENCE)
+        return until(condition, what, TIMEOUT_SECONDS)
 
-    def shows(self, server, metric):
-        """Wait until a server that does not do its work shows why in a metric that is 1 then."""
+    def assert_unready_with(self, server, metric):
+        """Wait until the server sets this gauge to 1, and assert that it reports itself as not ready."""
         self.until(
             lambda: f"\nbulletin_{metric} 1.0\n" in server.get("/metrics")[1], f"{server.name}: {metric}"
         )
         self.assertEqual(server.get("/readyz")[0], 503)
 
-    def refuses_to_start(self, role, words):
-        """A role ends by itself, with status 1 and a sentence."""
+    def assert_refuses_to_start(self, role, words):
+        """Assert that the role exits with status 1 and that its last log line contains `words`."""
         role.start()
-        self.assertEqual(role.process.wait(PATIENCE), 1)
+        self.assertEqual(role.process.wait(TIMEOUT_SECONDS), 1)
         self.assertIn(words, role.log.read_text().splitlines()[-1])
 
 
 class DirectoryTests(FaultCase):
-    def test_a_zeroed_sector_loses_no_acknowledged_post(self):
-        """One follower is behind, the other one loses a sector, and both start before the leader."""
-        board = self.board_of()
+    def test_zeroed_log_sector_loses_no_acknowledged_post(self):
+        """One follower lags, the other loses a sector, and both restart before the leader."""
+        board = self.make_board()
         board.start()
         caller = self.caller(board.broker_endpoint)
-        self.succeed(caller, "cadastrar canal", canal="geral")
+        self.call_ok(caller, "cadastrar canal", canal="geral")
         leader = self.until(board.leader, "a leader")
         lagging, damaged = (server for server in board.servers if server is not leader)
         lagging.kill()
         for number in range(7):
-            self.succeed(
+            self.call_ok(
                 caller, "publicar mensagem", canal="geral", user="ana", message=f"post {number} " * 99
             )
         damaged.kill()
@@ -96,73 +96,71 @@ class DirectoryTests(FaultCase):
         board.wait_ready()
         self.assertEqual(len(whole_history(caller, channels("geral"))), 7)
 
-    def test_directories_that_are_not_what_they_should_be(self):
-        board = self.board_of()
+    def test_locked_wiped_incomplete_or_stale_data_directory_loses_no_post(self):
+        board = self.make_board()
         board.start()
         caller = self.caller(board.broker_endpoint)
-        self.succeed(caller, "cadastrar canal", canal="geral")
+        self.call_ok(caller, "cadastrar canal", canal="geral")
         victim = board.servers[1]
-        data, kept = self.folder / victim.name, self.folder / "kept"
+        data, saved = self.folder / victim.name, self.folder / "kept"
 
         twin = RoleProcess("twin", victim.arguments, board.base + 35, self.folder)
-        self.addCleanup(end, twin)
-        self.refuses_to_start(twin, str(data))
+        self.addCleanup(kill_if_running, twin)
+        self.assert_refuses_to_start(twin, str(data))
 
         victim.kill()
-        (data / "control").unlink()  # a socket can't be copied so
-        shutil.copytree(data, kept)
+        (data / "control").unlink()  # copytree cannot copy a socket
+        shutil.copytree(data, saved)
 
         shutil.rmtree(data)
         victim.start()
-        victim.wait_ready()  # it has joined, as another server of the same name
-        self.succeed(caller, "publicar mensagem", canal="geral", user="ana", message="a")
+        victim.wait_ready()  # it joins as a new server with the same name
+        self.call_ok(caller, "publicar mensagem", canal="geral", user="ana", message="a")
         victim.kill()
 
         shutil.rmtree(data)
-        shutil.copytree(kept, data)
+        shutil.copytree(saved, data)
         database = data / "board.sqlite"
         database.unlink()
         victim.start()
-        victim.wait_ready()  # as a new server
+        victim.wait_ready()  # it joins as a new server
         self.assertTrue((data / "damaged").is_dir())
         victim.kill()
 
         shutil.rmtree(data)
-        shutil.copytree(kept, data)
+        shutil.copytree(saved, data)
         victim.start()
         victim.wait_ready()
-        self.succeed(caller, "publicar mensagem", canal="geral", user="ana", message="b")
+        self.call_ok(caller, "publicar mensagem", canal="geral", user="ana", message="b")
         victim.kill()
 
         for file in data.glob("log.*"):
             file.unlink()
         victim.start()
-        victim.wait_ready()  # as a new server
+        victim.wait_ready()  # it joins as a new server
         self.assertTrue((data / "damaged" / "board.sqlite").exists())
         victim.kill()
 
         database.write_bytes(b"")
-        self.refuses_to_start(victim, str(data / "damaged"))  # twice is no accident
+        self.assert_refuses_to_start(victim, str(data / "damaged"))  # repeated damage needs an operator
 
         shutil.rmtree(data)
-        shutil.copytree(kept, data)
+        shutil.copytree(saved, data)
         for _ in range(2):
             victim.start()
-            self.shows(victim, "log_quarantined")
+            self.assert_unready_with(victim, "log_quarantined")
             victim.kill()
-        self.succeed(caller, "publicar mensagem", canal="geral", user="ana", message="c")
+        self.call_ok(caller, "publicar mensagem", canal="geral", user="ana", message="c")
         self.assertEqual([post.seq for post in whole_history(caller, channels("geral"))], [1, 2, 3])
 
-    def test_a_founding_that_is_killed_again_and_again(self):
-        board = self.board_of()
+    def test_bootstrap_completes_despite_repeated_kills(self):
+        board = self.make_board()
         for role in board.roles:
             role.start()
         ranks = self.folder / "reference" / "ranks"
         self.until(lambda: ranks.exists() and ranks.read_bytes().count(b"tcp://") >= 3, "the founding")
-        for role in (
-            board.reference,
-            *board.servers,
-        ):  # the document is stored; who has received it is chance
+        # The bootstrap document is stored, but some servers may not have received it yet.
+        for role in (board.reference, *board.servers):
             role.kill()
         board.reference.start()
         for server in board.servers:
@@ -176,15 +174,15 @@ class DirectoryTests(FaultCase):
         for server in board.servers:
             server.kill()
         board.reference.kill()
-        shutil.rmtree(ranks.parent)  # from here on only the members know the cluster
+        shutil.rmtree(ranks.parent)  # now only the members know the cluster
         board.reference.start()
         for server in board.servers:
             server.start()
         board.wait_ready()
-        self.succeed(self.caller(board.broker_endpoint), "cadastrar canal", canal="geral")
+        self.call_ok(self.caller(board.broker_endpoint), "cadastrar canal", canal="geral")
 
 
-def end(role):
+def kill_if_running(role):
     if role.process is not None and role.process.poll() is None:
         role.kill()
 
@@ -196,39 +194,39 @@ class DiskTests(FaultCase):
             raise SkipTest("there is no C compiler, to make a disk misbehave")
         library = self.folder / "disk.so"
         compile_library(library)
-        self.board = self.board_of()
+        self.board = self.make_board()
         for server in self.board.servers:
-            server.environment = {"LD_PRELOAD": str(library), "DISK_ORDERS": str(self.orders(server))}
+            server.environment = {"LD_PRELOAD": str(library), "DISK_ORDERS": str(self.fault_file(server))}
         self.board.start()
 
-    def orders(self, server):
+    def fault_file(self, server):
         return self.folder / f"{server.name}.orders"
 
-    def order(self, server, word):
-        self.orders(server).write_text(word)
+    def inject_fault(self, server, fault):
+        self.fault_file(server).write_text(fault)
 
-    def test_a_disk_that_hangs_fails_or_is_full_costs_its_server_alone(self):
+    def test_hanging_failing_or_full_disk_affects_only_its_server(self):
         board = self.board
-        load = Load(board, writers=4, readers=1, resend_after=None, patience=PATIENCE)
+        load = Load(board, writers=4, readers=1, resend_after=None, patience=TIMEOUT_SECONDS)
         self.addCleanup(load.close)
         self.addCleanup(load.record.stop.set)
         load.start()
-        for word in ("hang", "eio", "enospc"):
+        for fault in ("hang", "eio", "enospc"):
             victim = self.until(board.leader, "a leader")
-            self.order(victim, word)
-            if word == "hang":
-                self.shows(victim, "log_stalled")
+            self.inject_fault(victim, fault)
+            if fault == "hang":
+                self.assert_unready_with(victim, "log_stalled")
             else:
-                self.assertEqual(victim.process.wait(PATIENCE), 1)
-            if word == "enospc":  # the next start waits for room
+                self.assertEqual(victim.process.wait(TIMEOUT_SECONDS), 1)
+            if fault == "enospc":  # after a restart, the server waits for free space
                 self.assertIn(" is full. Free ", victim.log.read_text())
                 victim.start()
-                self.shows(victim, "server_disk_full")
+                self.assert_unready_with(victim, "server_disk_full")
             self.until(lambda victim=victim: board.leader() not in {None, victim}, "another leader")
             before = len(load.record.acknowledged)
             self.until(lambda before=before: len(load.record.acknowledged) > before + 20, "posts go on")
-            self.order(victim, "ok")
-            if word == "eio":
+            self.inject_fault(victim, "ok")
+            if fault == "eio":
                 victim.start()
             victim.wait_ready()
         load.finish()
@@ -238,27 +236,27 @@ class DiskTests(FaultCase):
         self.assertEqual([error for error in record.errors if "no answer" in error], [])
 
 
-class OnceTests(FaultCase):
-    def test_an_id_sent_many_times_through_two_brokers_takes_effect_once(self):
-        board = self.board_of(two_brokers=True)
+class IdempotencyTests(FaultCase):
+    def test_request_repeated_through_two_brokers_takes_effect_once(self):
+        board = self.make_board(two_brokers=True)
         board.start()
         caller = self.caller(board.broker_endpoint)
-        self.succeed(caller, "cadastrar canal", canal="geral")
-        ends = (board.broker_endpoint, board.second_broker_endpoint)
-        replies = self.all_at_once(ends, [{"user": "ana", "id": "one", "message": "x"}] * 40)
+        self.call_ok(caller, "cadastrar canal", canal="geral")
+        endpoints = (board.broker_endpoint, board.second_broker_endpoint)
+        replies = self.post_concurrently(endpoints, [{"user": "ana", "id": "one", "message": "x"}] * 40)
         self.assertEqual({(reply["status"], reply.get("seq")) for reply in replies}, {("sucesso", 1)})
-        replies = self.all_at_once(
-            ends, [{"user": "ana", "id": "two", "message": str(number)} for number in range(20)]
+        replies = self.post_concurrently(
+            endpoints, [{"user": "ana", "id": "two", "message": str(number)} for number in range(20)]
         )
         self.assertEqual([reply["seq"] for reply in replies if reply["status"] == "sucesso"], [2])
         self.assertEqual({reply.get("erro") for reply in replies}, {None, "id_reutilizado"})
-        replies = self.all_at_once(
-            ends, [{"user": f"u{number % 2}", "id": "three", "message": "x"} for number in range(20)]
+        replies = self.post_concurrently(
+            endpoints, [{"user": f"u{number % 2}", "id": "three", "message": "x"} for number in range(20)]
         )
         self.assertEqual({reply["seq"] for reply in replies}, {3, 4})
 
         board.broker.kill()
-        again = self.ask(
+        again = self.call(
             self.caller(board.second_broker_endpoint),
             "publicar mensagem",
             canal="geral",
@@ -268,8 +266,8 @@ class OnceTests(FaultCase):
         )
         self.assertEqual((again["status"], again["seq"]), ("sucesso", 1))
 
-    def all_at_once(self, endpoints, posts):
-        """Each post by a client of its own, through the brokers in turn; the replies."""
+    def post_concurrently(self, endpoints, posts):
+        """Send each post from its own socket, alternating between the brokers, and return the replies."""
         sockets = []
         for number, _ in enumerate(posts):
             socket = self.context.socket(zmq.DEALER)
@@ -280,32 +278,32 @@ class OnceTests(FaultCase):
             socket.send_multipart([b"", msgpack.packb({"opcao": "publicar mensagem", "dados": fields})])
         replies = []
         for socket in sockets:
-            self.assertTrue(socket.poll(PATIENCE * 1000))
+            self.assertTrue(socket.poll(TIMEOUT_SECONDS * 1000))
             replies.append(msgpack.unpackb(socket.recv_multipart()[-1])["dados"])
             socket.close(0)
         return replies
 
 
-class EndTests(FaultCase):
-    def test_leaders_that_are_told_to_stop_under_load_cost_no_writer_an_error(self):
-        board = self.board_of()
+class ShutdownTests(FaultCase):
+    def test_graceful_leader_shutdown_under_load_causes_no_write_errors(self):
+        board = self.make_board()
         board.servers[0].command += ["--clock-offset", "3600"]
         board.start()
-        load = Load(board, writers=4, readers=1, resend_after=None, patience=PATIENCE)
+        load = Load(board, writers=4, readers=1, resend_after=None, patience=TIMEOUT_SECONDS)
         self.addCleanup(load.close)
         self.addCleanup(load.record.stop.set)
         load.start()
         for _ in range(2):
             leader = self.until(board.leader, "a leader")
             leader.signal(signal.SIGTERM)
-            self.assertEqual(leader.process.wait(PATIENCE), 0)
+            self.assertEqual(leader.process.wait(TIMEOUT_SECONDS), 0)
             leader.start()
             leader.wait_ready()
         load.finish()
-        slow = "tempo_esgotado"  # a machine with much else to do
+        slow = "tempo_esgotado"  # timeouts are possible on a busy machine
         self.assertEqual([error for error in load.record.errors if slow not in error], [])
         stored = whole_history(load.setup, load.streams)
         self.assertEqual(check_streams(load.record.posts, load.record.reads, stored), [])
         for role in board.roles:
             role.signal(signal.SIGTERM)
-        self.assertEqual({role.process.wait(PATIENCE) for role in board.roles}, {0})
+        self.assertEqual({role.process.wait(TIMEOUT_SECONDS) for role in board.roles}, {0})

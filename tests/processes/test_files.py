@@ -1,4 +1,4 @@
-"""A file of several pieces is whole after what takes a server away, on a server that came later, and in a backup."""
+"""An attachment of several pieces survives a leader failure, a restore and a server replacement."""
 
 import os
 import tempfile
@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.state import pieces_in
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.calls import Caller
-from tests.processes.changes import PATIENCE, Operator
+from tests.processes.changes import TIMEOUT_SECONDS, Operator
 
 PIECES = 24
 FILE = "0123456789abcdef" * 2
@@ -26,40 +26,40 @@ class FileTests(SynchronousTestCase):
         self.addCleanup(self.operator.close)
         self.data = os.urandom(PIECES * PIECE_BYTES - 5)
 
-    def ask(self, board, operation, **fields):
+    def call(self, board, operation, **fields):
         caller = Caller(self.operator.context, board.broker_endpoint, 1.0)
         try:
-            reply = caller.call(operation, fields, PATIENCE)
+            reply = caller.call(operation, fields, TIMEOUT_SECONDS)
         finally:
             caller.close()
         self.assertEqual(reply["status"], "sucesso", reply)
         return reply
 
     def read(self, board, **fields):
-        data, known, more = b"", 0, True
+        data, received, more = b"", 0, True
         while more:
-            reply = self.ask(board, "ler arquivo", arquivo=FILE, desde=known, **fields)
+            reply = self.call(board, "ler arquivo", arquivo=FILE, desde=received, **fields)
             data += b"".join(map(b64decode, reply["partes"]))
-            known, more = known + len(reply["partes"]), reply["mais"]
+            received, more = received + len(reply["partes"]), reply["mais"]
         return data
 
-    def test_a_file_is_whole_everywhere(self):
+    def test_attachment_survives_failover_restore_and_server_replacement(self):
         operator = self.operator
         board = operator.board
         board.start()
-        self.ask(board, "cadastrar canal", canal="geral")
+        self.call(board, "cadastrar canal", canal="geral")
         size = len(self.data)
         self.assertEqual(pieces_in(size), PIECES)
         for number in range(1, PIECES + 1):
             piece = b64encode(self.data[(number - 1) * PIECE_BYTES : number * PIECE_BYTES]).decode()
-            self.ask(
+            self.call(
                 board, "guardar arquivo", user="ana", arquivo=FILE, tamanho=size, parte=number, dados=piece
             )
             if number == PIECES // 2:
                 killed = board.leader()
                 killed.kill()
         files = [{"id": FILE, "nome": "foto.jpg"}]
-        self.ask(board, "publicar mensagem", user="ana", canal="geral", message="foto", arquivos=files)
+        self.call(board, "publicar mensagem", user="ana", canal="geral", message="foto", arquivos=files)
         killed.start()
         killed.wait_ready()
         self.assertEqual(self.read(board), self.data)

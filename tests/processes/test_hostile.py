@@ -1,4 +1,4 @@
-"""Bad input at every port gets a refusal, a counter and a log line now and then, and harms nobody else."""
+"""Bad input at any port is refused, counted and logged at a limited rate, and harms no other client."""
 
 import tempfile
 from pathlib import Path
@@ -8,9 +8,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.cluster import Board
 from tests.processes import hostile_attacks as attacks
-from tests.processes.hostile import barrage, once
+from tests.processes.hostile import barrage, run_each_once
 
-LIMITS = (
+LIMIT_ATTACKS = (
     attacks.million_frames,
     attacks.replies_unread,
     attacks.flood,
@@ -18,11 +18,11 @@ LIMITS = (
     attacks.subscriptions,
     attacks.false_servers,
 )
-"""Each reaches a limit that the barrage does not.  ``python -m tests.processes.hostile`` has the others."""
+"""Attacks that reach a limit which the barrage does not. ``python -m tests.processes.hostile`` runs all."""
 
 
 class HostileTests(SynchronousTestCase):
-    def test_no_attack_stops_swells_or_deafens_a_role(self):
+    def test_roles_stay_alive_responsive_and_within_memory_limits_under_attack(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-hostile-")
         self.addCleanup(folder.cleanup)
         board = Board(Path(folder.name))
@@ -31,7 +31,7 @@ class HostileTests(SynchronousTestCase):
         self.addCleanup(context.destroy, 0)
         board.start()
         arena = attacks.Arena(board, context)
-        for outcome in once(arena, LIMITS, seed=1):
+        for outcome in run_each_once(arena, LIMIT_ATTACKS, seed=1):
             self.assertEqual(outcome.faults, [], f"{outcome.attack}, seed {outcome.seed}")
         _, faults = barrage(arena, seed=1, count=1_500)
         self.assertEqual(faults, [])

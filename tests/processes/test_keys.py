@@ -1,4 +1,4 @@
-"""A board with keys, as its users have it: encrypted for clients that know the key, and closed to everybody else."""
+"""A board with CURVE keys serves clients that know its public key and rejects everyone else."""
 
 import json
 import socket
@@ -14,7 +14,7 @@ from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 from bulletin.transport.curve import ENCRYPTED_PORTS_ON
 
-FAILED = (
+HANDSHAKE_FAILED = (
     zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_AUTH
@@ -22,7 +22,7 @@ FAILED = (
 
 
 def make_board(test, folder):
-    """A board whose encrypted ports are no other board's either."""
+    """Return a board whose encrypted ports are also reserved against other test boards."""
     while True:
         board = Board(folder)
         claim = socket.socket(type=socket.SOCK_DGRAM)
@@ -34,7 +34,7 @@ def make_board(test, folder):
         return board
 
 
-class KeysTests(SynchronousTestCase):
+class EncryptionTests(SynchronousTestCase):
     timeout = 300
 
     def setUp(self):
@@ -51,29 +51,29 @@ class KeysTests(SynchronousTestCase):
         self.board.start()
 
     def make_keys(self, name):
-        """The public one of new keys."""
-        done = run("bulletin-admin", "--json", "keys", str(self.folder / name))
-        return json.loads(done.stdout)["public_key"]
+        """Generate keys and return the public key."""
+        result = run("bulletin-admin", "--json", "keys", str(self.folder / name))
+        return json.loads(result.stdout)["public_key"]
 
     def client(self, *words, key=None):
         board = ("--broker", self.board.broker_endpoint, "--board-key", key or self.key, "--user", "ana")
         return run("bulletin-client", "--json", *board, *words)
 
-    def meets(self, port, kind, **options):
-        """Whether a plain socket is let in at a port."""
+    def can_connect(self, port, kind, **options):
+        """Return whether a socket with these options completes the handshake at a port."""
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
         peer = context.socket(kind)
         for name, value in options.items():
             peer.set(getattr(zmq, name), value)
-        monitor = peer.get_monitor_socket(FAILED | zmq.EVENT_HANDSHAKE_SUCCEEDED)
+        monitor = peer.get_monitor_socket(HANDSHAKE_FAILED | zmq.EVENT_HANDSHAKE_SUCCEEDED)
         peer.connect(f"tcp://{LOOPBACK}:{port}")
         self.assertTrue(monitor.poll(60_000))
-        met = recv_monitor_message(monitor)["event"] == zmq.EVENT_HANDSHAKE_SUCCEEDED
+        succeeded = recv_monitor_message(monitor)["event"] == zmq.EVENT_HANDSHAKE_SUCCEEDED
         peer.disable_monitor()
-        return met
+        return succeeded
 
-    def test_a_board_with_keys(self):
+    def test_encrypted_board_admits_only_clients_and_servers_with_the_right_keys(self):
         board, base = self.board, self.board.base
         self.assertEqual(self.client("create", "geral").returncode, 0)
         self.assertEqual(self.client("publish", "geral", "1").returncode, 0)
@@ -85,7 +85,7 @@ class KeysTests(SynchronousTestCase):
         tail = self.client("tail", "geral", "--count", "2")
         self.assertEqual([json.loads(line)["message"] for line in tail.stdout.splitlines()], ["1", "2"])
 
-        # A stranger, and one who has only what every client has.
+        # Internal ports reject both a peer without keys and one that has only the board's public key.
         public, secret = zmq.curve_keypair()
         as_client = {
             "CURVE_SERVERKEY": self.key.encode(),
@@ -94,12 +94,12 @@ class KeysTests(SynchronousTestCase):
         }
         internal = {1: zmq.DEALER, 2: zmq.PUB, 5: zmq.DEALER, 6: zmq.DEALER, 7: zmq.DEALER, 8: zmq.DEALER}
         for offset, kind in internal.items():
-            self.assertFalse(self.meets(base + offset, kind), offset)
-            self.assertFalse(self.meets(base + offset, kind, **as_client), offset)
+            self.assertFalse(self.can_connect(base + offset, kind), offset)
+            self.assertFalse(self.can_connect(base + offset, kind, **as_client), offset)
         for offset, kind in ((0, zmq.DEALER), (3, zmq.SUB)):
             self.assertRaises(ConnectionRefusedError, socket.create_connection, (LOOPBACK, base + offset))
-            self.assertFalse(self.meets(base + offset + ENCRYPTED_PORTS_ON, kind))
-            self.assertTrue(self.meets(base + offset + ENCRYPTED_PORTS_ON, kind, **as_client))
+            self.assertFalse(self.can_connect(base + offset + ENCRYPTED_PORTS_ON, kind))
+            self.assertTrue(self.can_connect(base + offset + ENCRYPTED_PORTS_ON, kind, **as_client))
 
         other = self.make_keys("others")
         refused = self.client("history", "geral", key=other)
@@ -110,11 +110,11 @@ class KeysTests(SynchronousTestCase):
         server.environment["BULLETIN_KEYS"] = str(self.folder / "others")
         server.start()
 
-        def found():
-            done = run("bulletin-admin", "--json", "--data", str(board.data(server)), "doctor")
-            return [json.loads(line)["code"] for line in done.stdout.splitlines()][:1]
+        def first_finding():
+            result = run("bulletin-admin", "--json", "--data", str(board.data(server)), "doctor")
+            return [json.loads(line)["code"] for line in result.stdout.splitlines()][:1]
 
-        until(lambda: found() == ["wrong_key"], "the doctor sees the wrong keys")
+        until(lambda: first_finding() == ["wrong_key"], "the doctor sees the wrong keys")
         for role in (server, board.broker):
             self.assertIn("--keys", role.log.read_text())
         server.stop()

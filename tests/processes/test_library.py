@@ -1,4 +1,4 @@
-"""A program that uses ``bulletin.client`` on a real board."""
+"""Run a program that uses ``bulletin.client`` against a real board."""
 
 import os
 import subprocess
@@ -30,7 +30,7 @@ run(main, user="robo", broker=sys.argv[1], timeout="60")
 class LibraryTests(SynchronousTestCase):
     timeout = 300
 
-    def test_a_bot_without_a_password_edits_its_posts(self):
+    def test_bot_without_a_password_can_edit_its_posts_only_from_the_same_machine(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-library-")
         self.addCleanup(folder.cleanup)
         board = Board(Path(folder.name), servers=1)
@@ -45,5 +45,5 @@ class LibraryTests(SynchronousTestCase):
 
         self.assertEqual(run_bot("a").stdout, "once,done\n")
         self.assertEqual(run_bot("a").stdout, "once,after a restart,done\n")
-        # Another machine can repeat the post with an id of the bot's own, but can't edit the others.
+        # Another machine can repeat the post that has an explicit id, but cannot edit the other posts.
         self.assertRegex(run_bot("b").stderr, r"(?s) in edit\n.*Refused")

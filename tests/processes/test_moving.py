@@ -1,4 +1,4 @@
-"""A board whose servers come back under other addresses, as containers do."""
+"""Servers can restart with different addresses, as containers do."""
 
 import json
 import tempfile
@@ -13,10 +13,10 @@ from bulletin.torture.forked import run
 from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.waiting import until
 
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 
 
-class MovingTests(SynchronousTestCase):
+class AddressChangeTests(SynchronousTestCase):
     timeout = 300
 
     def setUp(self):
@@ -28,14 +28,14 @@ class MovingTests(SynchronousTestCase):
         self.addCleanup(context.destroy, 0)
         self.caller = Caller(context, self.board.broker_endpoint, 2.0)
 
-    def ask(self, operation, **fields):
-        reply = self.caller.call(operation, fields, PATIENCE)
+    def call(self, operation, **fields):
+        reply = self.caller.call(operation, fields, TIMEOUT_SECONDS)
         self.assertIsNotNone(reply, operation)
         self.assertEqual(reply["status"], "sucesso", reply)
         return reply
 
     def move(self, server, host, offset):
-        """From its next start on, a server listens on another port, and is known by a host name or an address."""
+        """Change the listening port and advertised host that a server uses from its next start."""
         port = self.board.base + offset
         listen = server.command.index("--listen")
         server.command[listen + 1] = f"tcp://127.0.0.1:{port}"
@@ -44,38 +44,40 @@ class MovingTests(SynchronousTestCase):
         server.command[server.command.index("--advertise") + 1] = f"tcp://{host}:{port}"
 
     def post(self, number):
-        self.assertEqual(self.ask("publicar mensagem", canal="geral", user="ana", message="x")["seq"], number)
+        self.assertEqual(
+            self.call("publicar mensagem", canal="geral", user="ana", message="x")["seq"], number
+        )
 
-    def listed(self, server):
-        """Where the log says that a server is."""
+    def recorded_address(self, server):
+        """Return the server's address as recorded in the membership."""
         done = run("bulletin-admin", "--data", self.board.folder, "--json", "servers")
         rows = map(json.loads, done.stdout.splitlines())
         return next(row["address"] for row in rows if row["name"] == server.name)
 
-    def leading(self):
-        return until(self.board.leader, "somebody leads", PATIENCE)
+    def wait_for_leader(self):
+        return until(self.board.leader, "somebody leads", TIMEOUT_SECONDS)
 
-    def test_servers_that_change_places_and_names_keep_the_board(self):
+    def test_board_keeps_its_posts_when_servers_change_ports_and_hosts(self):
         board = self.board
         board.start()
-        self.ask("cadastrar canal", canal="geral")
+        self.call("cadastrar canal", canal="geral")
         self.post(1)
 
         first, second, third = board.servers
         self.assertEqual(set(board.stop().values()), {0})
-        self.move(first, "localhost", 7)  # where the second was
-        self.move(second, "127.0.0.1", 6)  # where the first was
+        self.move(first, "localhost", 7)  # the second server's old port
+        self.move(second, "127.0.0.1", 6)  # the first server's old port
         self.move(third, "localhost", 9)
         board.start()
         self.post(2)
 
-        leader = self.leading()
+        leader = self.wait_for_leader()
         leader.kill()
         self.move(leader, "127.0.0.1", 10)  # while the others run
         leader.start()
         board.wait_ready()
         moved = leader.command[leader.command.index("--advertise") + 1]
-        until(lambda: self.listed(leader) == moved, "the log has the new address", PATIENCE)
+        until(lambda: self.recorded_address(leader) == moved, "the log has the new address", TIMEOUT_SECONDS)
         self.post(3)
 
         board.reference.kill()
@@ -84,6 +86,6 @@ class MovingTests(SynchronousTestCase):
         for server in board.servers:
             server.start()
         for server in board.servers:
-            server.wait_ready()  # by the log: there is nobody to ask
+            server.wait_ready()  # the reference is down, so peer addresses come from the log
         self.post(4)
         self.assertEqual([post.seq for post in whole_history(self.caller, channels("geral"))], [1, 2, 3, 4])

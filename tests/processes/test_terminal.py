@@ -1,4 +1,4 @@
-"""Two people at real terminals talk, while servers and broker die: no line is lost, twice, or torn."""
+"""Two users chat in real terminals while roles are killed. No line is lost, duplicated or garbled."""
 
 import shlex
 import sys
@@ -18,9 +18,9 @@ class TerminalTests(SynchronousTestCase):
     timeout = 240
 
     def setUp(self):
-        why = terminal.missing()
-        if why is not None:
-            raise SkipTest(why)
+        skip_reason = terminal.missing()
+        if skip_reason is not None:
+            raise SkipTest(skip_reason)
         folder = tempfile.TemporaryDirectory(prefix="bulletin-terminal-")
         self.addCleanup(folder.cleanup)
         self.board = Board(Path(folder.name) / "board")
@@ -38,77 +38,76 @@ class TerminalTests(SynchronousTestCase):
         self.board.start()
 
     def client(self, user, *arguments):
-        """A person's terminal, with the session begun."""
+        """Open a terminal and start a chat session in it."""
         pane = self.terminals.open(user)
-        self.begin(pane, "--user", user, *arguments)
+        self.start_chat(pane, "--user", user, *arguments)
         return pane
 
-    def begin(self, pane, *arguments):
+    def start_chat(self, pane, *arguments):
         pane.enter(shlex.join([*TWISTD, "bulletin-client", *arguments, "interactive"]))
 
-    def test_two_people(self):
-        """A scripted conversation, from the first login to the last."""
+    def test_chat_session_works_from_login_to_exit_despite_outages(self):
         ana = self.client("ana", "--lang", "en")
         bia = self.client("bia", "--lang", "pt")
-        ana.prompts("ana>")
-        bia.prompts("bia>")
-        self.enter_a_channel(ana, bia)
-        self.a_server_dies(ana, bia)
-        self.the_broker_dies(ana, bia)
-        self.the_board_restarts(ana, bia)
-        self.texts_of_all_kinds(ana, bia)
-        self.a_password(ana, bia)
-        self.stop_and_go_on(ana, bia)
-        self.the_help_fits(bia)
-        self.leave(ana, bia)
+        ana.wait_for_prompt("ana>")
+        bia.wait_for_prompt("bia>")
+        self.check_joining_a_channel(ana, bia)
+        self.check_leader_failure(ana, bia)
+        self.check_broker_failure(ana, bia)
+        self.check_board_restart(ana, bia)
+        self.check_unusual_text(ana, bia)
+        self.check_password_and_editing(ana, bia)
+        self.check_suspend_and_resume(ana, bia)
+        self.check_help_fits(bia)
+        self.check_exit(ana, bia)
 
-    def enter_a_channel(self, ana, bia):
-        """With completion of commands and names; each sees what the other writes."""
+    def check_joining_a_channel(self, ana, bia):
+        """Check that Tab completes commands and names, and that each user sees the other's posts."""
         ana.type("/cre")
         ana.press("Tab")
-        ana.prompts("ana> /create")
+        ana.wait_for_prompt("ana> /create")
         ana.enter("geral")
-        ana.prompts("ana@geral>")
+        ana.wait_for_prompt("ana@geral>")
         bia.type("/ent")
         bia.press("Tab")
-        bia.prompts("bia> /entrar")
+        bia.wait_for_prompt("bia> /entrar")
         bia.type("ge")
         bia.press("Tab")
-        bia.prompts("bia> /entrar geral")
+        bia.wait_for_prompt("bia> /entrar geral")
         bia.press("Enter")
-        bia.prompts("bia@geral>")
+        bia.wait_for_prompt("bia@geral>")
         ana.enter("Olá, Bia! 日本")
-        bia.sees("ana: Olá, Bia! 日本")
+        bia.wait_for_text("ana: Olá, Bia! 日本")
         bia.enter("Oi, Ana.")
-        ana.sees("bia: Oi, Ana.")
+        ana.wait_for_text("bia: Oi, Ana.")
         ana.until(lambda lines: any(line.startswith("geral #2 ") for line in lines), "channel and number")
 
-    def a_server_dies(self, ana, bia):
-        """Posts go on; the line that is being typed stays whole."""
+    def check_leader_failure(self, ana, bia):
+        """Check that posting continues and that a half-typed line stays intact."""
         bia.type("metade de uma ")
         until(self.board.leader, "somebody leads").kill()
         for number in range(5):
             ana.enter(f"depois da queda {number}")
-        bia.sees("ana: depois da queda 4")
-        bia.prompts("bia@geral> metade de uma")
+        bia.wait_for_text("ana: depois da queda 4")
+        bia.wait_for_prompt("bia@geral> metade de uma")
         bia.enter("linha inteira")
-        ana.sees("bia: metade de uma linha inteira")
-        bia.prompts("bia@geral>")
+        ana.wait_for_text("bia: metade de uma linha inteira")
+        bia.wait_for_prompt("bia@geral>")
 
-    def the_broker_dies(self, ana, bia):
-        """What they write waits, and is posted once when the broker is back."""
+    def check_broker_failure(self, ana, bia):
+        """Check that a message is queued, then posted exactly once when the broker is back."""
         self.board.broker.kill()
         ana.enter("escrito sem corretor")
-        ana.sees(" geral: escrito sem corretor")  # above the prompt, behind the mark of what waits
+        ana.wait_for_text(" geral: escrito sem corretor")  # shown above the prompt, marked as pending
         ana.type("e mais isto")
         self.board.broker.start()
-        bia.sees("ana: escrito sem corretor")
-        ana.prompts("ana@geral> e mais isto")
+        bia.wait_for_text("ana: escrito sem corretor")
+        ana.wait_for_prompt("ana@geral> e mais isto")
         ana.press("C-c")
-        ana.prompts("ana@geral>")
+        ana.wait_for_prompt("ana@geral>")
         ana.enter("fim da conversa")
-        bia.sees("ana: fim da conversa")
-        ana.sees("ana: fim da conversa")
+        bia.wait_for_text("ana: fim da conversa")
+        ana.wait_for_text("ana: fim da conversa")
         for text in (
             "ana: Olá, Bia! 日本",
             "bia: Oi, Ana.",
@@ -119,8 +118,8 @@ class TerminalTests(SynchronousTestCase):
         ):
             self.assertEqual((ana.count(text), bia.count(text)), (1, 1), text)
 
-    def the_board_restarts(self, ana, bia):
-        """It's said once that it is away and once that it is back; a new channel waits as posts do."""
+    def check_board_restart(self, ana, bia):
+        """Check that outage and recovery are each reported once, and that creating a channel is queued."""
         for pane in (ana, bia):
             pane.resize(200, HEIGHT)  # so that each message is one line
             pane.press("C-l")
@@ -131,59 +130,59 @@ class TerminalTests(SynchronousTestCase):
             pane.until(lambda lines: len(lines) == 2, "the first message")
         ana.enter("/create novo")
         ana.enter("no canal novo")
-        ana.sees(" /create novo")  # above the prompt, behind the mark of what waits
-        ana.prompts("ana@novo>")
+        ana.wait_for_text(" /create novo")  # shown above the prompt, marked as pending
+        ana.wait_for_prompt("ana@novo>")
         self.board.start()
-        ana.sees("ana: no canal novo")
+        ana.wait_for_text("ana: no canal novo")
         ana.enter("/leave")
         ana.enter("de volta")
-        bia.sees("ana: de volta")
-        bia.prompts("bia@geral>")
+        bia.wait_for_text("ana: de volta")
+        bia.wait_for_prompt("bia@geral>")
         self.assertEqual(len(bia.screen()), 4, bia.screen())  # two messages, the post, and the prompt
         for pane in (ana, bia):
             pane.resize(WIDTH, HEIGHT)
 
-    def texts_of_all_kinds(self, ana, bia):
-        """They are seen as written, and a command behind a blank is one."""
+    def check_unusual_text(self, ana, bia):
+        """Check that Unicode text is shown unchanged, and that a command may have leading spaces."""
         for text in ("\N{WOMAN}\u200d\N{PERSONAL COMPUTER} oi", "می\u200cخواهم", "jose\u0301"):
             ana.enter(text)
-            bia.sees(f"ana: {text}")
+            bia.wait_for_text(f"ana: {text}")
         ana.enter("  /msg bia em segredo")
         bia.until(lambda lines: any(line.startswith("@ana ") for line in lines), "a private message")
 
-    def a_password(self, ana, bia):
-        """It is never seen.  With it, one changes what one has written, and the others see that."""
+    def check_password_and_editing(self, ana, bia):
+        """Check that the password is masked, and that other users see edits and deletions."""
         ana.enter("/password")
         for question in ("New password:", "Type it again:"):
-            ana.prompts(question)
+            ana.wait_for_prompt(question)
             ana.type("abacates")
-            ana.prompts(f"{question} ********")
+            ana.wait_for_prompt(f"{question} ********")
             ana.press("Enter")
-        ana.prompts("ana@geral>")
+        ana.wait_for_prompt("ana@geral>")
         ana.enter("Bom dai")
-        bia.sees("ana: Bom dai")
+        bia.wait_for_text("ana: Bom dai")
         ana.enter("/edit Bom dia")
-        bia.sees("ana: Bom dia (editada)")
+        bia.wait_for_text("ana: Bom dia (editada)")
         ana.enter("/delete")
-        bia.sees("ana: (apagada)")
-        self.assertNotIn("abacates", "\n".join(ana.everything()))
+        bia.wait_for_text("ana: (apagada)")
+        self.assertNotIn("abacates", "\n".join(ana.all_lines()))
 
-    def stop_and_go_on(self, ana, bia):
-        """Ctrl-Z and the shell's fg: what came meanwhile is there, and the line that was being typed."""
+    def check_suspend_and_resume(self, ana, bia):
+        """Check that Ctrl-Z and ``fg`` preserve the half-typed line and show posts that arrived meanwhile."""
         bia.type("pausa")
-        bia.prompts("bia@geral> pausa")
+        bia.wait_for_prompt("bia@geral> pausa")
         bia.press("C-z")
-        bia.prompts(PROMPT)
+        bia.wait_for_prompt(PROMPT)
         ana.enter("durante a pausa")
-        ana.sees("ana: durante a pausa")
+        ana.wait_for_text("ana: durante a pausa")
         bia.enter("fg")
-        bia.sees("ana: durante a pausa")
-        bia.prompts("bia@geral> pausa")
+        bia.wait_for_text("ana: durante a pausa")
+        bia.wait_for_prompt("bia@geral> pausa")
         bia.press("C-c")
-        bia.prompts("bia@geral>")
+        bia.wait_for_prompt("bia@geral>")
 
-    def the_help_fits(self, bia):
-        """On one screen of 80 by 24, with the prompt below it."""
+    def check_help_fits(self, bia):
+        """Check that the help and the prompt fit on an 80 by 24 screen."""
         bia.press("C-l")
         bia.enter("/ajuda")
         bia.until(lambda lines: lines[-1] == "bia@geral>" and len(lines) > 15, "the help")
@@ -192,55 +191,55 @@ class TerminalTests(SynchronousTestCase):
         self.assertIn("/ajuda", lines)
         self.assertTrue(any(line.startswith("/entrar CANAL ") for line in lines))
 
-    def leave(self, ana, bia):
-        """The terminal is as it was, however the session ended; the next one goes on where it stopped."""
+    def check_exit(self, ana, bia):
+        """Check that exiting restores the terminal, and that the next session resumes where this one ended."""
         ana.enter("tchau")
         ana.enter("/quit")
-        bia.sees("ana: tchau")
+        bia.wait_for_text("ana: tchau")
         bia.press("C-d")
         for pane in (ana, bia):
-            pane.prompts(PROMPT)
+            pane.wait_for_prompt(PROMPT)
             pane.enter("stty -a | tr ' ;' '\\n\\n' | grep -xc -e icanon -e echo -e isig -e icrnl")
             pane.until(lambda lines: lines[-2:] == ["4", PROMPT], "line mode, echo, signals and line ends")
-        self.begin(ana, "--user", "ana", "--lang", "en")
-        ana.prompts("ana@geral>")
+        self.start_chat(ana, "--user", "ana", "--lang", "en")
+        ana.wait_for_prompt("ana@geral>")
         self.assertEqual(ana.count("ana: fim da conversa"), 1)
-        ana.sees("ana: tchau")
+        ana.wait_for_text("ana: tchau")
         self.assertEqual(ana.count("ana: tchau"), 1)
         ana.press("C-c")
         ana.press("C-c")
-        ana.prompts(PROMPT)
+        ana.wait_for_prompt(PROMPT)
         ana.enter("echo $?")
         ana.until(lambda lines: lines[-2:] == ["0", PROMPT], "a good end")
-        self.another_device(bia)
-        self.begin(bia, "--user", "geral", "--lang", "pt")
-        bia.sees(Refusal(Code.NAME_IN_USE).sentence())
-        bia.prompts(PROMPT)
+        self.check_login_from_another_device(bia)
+        self.start_chat(bia, "--user", "geral", "--lang", "pt")
+        bia.wait_for_text(Refusal(Code.NAME_IN_USE).sentence())
+        bia.wait_for_prompt(PROMPT)
         bia.enter("echo $?")
         bia.until(lambda lines: lines[-2:] == ["1", PROMPT], "the status of a refusal")
-        self.begin(bia, "--lang", "pt")
-        bia.prompts("Seu nome:")
+        self.start_chat(bia, "--lang", "pt")
+        bia.wait_for_prompt("Seu nome:")
         bia.enter("geral")
         bia.until(lambda lines: "Seu nome: geral" in lines and lines[-1] == "Seu nome:", "the question again")
         bia.enter("caio")
-        bia.prompts("caio>")
+        bia.wait_for_prompt("caio>")
         bia.press("C-d")
-        bia.prompts(PROMPT)
+        bia.wait_for_prompt(PROMPT)
         self.assertEqual(list(self.state.rglob("outbox-*")), [])
 
-    def another_device(self, pane):
-        """The name's password is asked for; without it, the session ends."""
+    def check_login_from_another_device(self, pane):
+        """Check that a new device prompts for the password, and that cancelling ends the session."""
         pane.enter(f"export XDG_STATE_HOME={shlex.quote(str(self.state / 'other'))}")
-        self.begin(pane, "--user", "ana", "--lang", "pt")
-        pane.prompts("Senha de ana:")
+        self.start_chat(pane, "--user", "ana", "--lang", "pt")
+        pane.wait_for_prompt("Senha de ana:")
         pane.enter("abacaxi")
-        pane.sees(Refusal(Code.WRONG_PASSWORD).sentence().partition(".")[0])
+        pane.wait_for_text(Refusal(Code.WRONG_PASSWORD).sentence().partition(".")[0])
         pane.press("C-c")
-        pane.sees(Refusal(Code.NOT_AUTHORIZED).sentence())
-        pane.prompts(PROMPT)
-        self.begin(pane, "--user", "ana", "--lang", "pt")
-        pane.prompts("Senha de ana:")
+        pane.wait_for_text(Refusal(Code.NOT_AUTHORIZED).sentence())
+        pane.wait_for_prompt(PROMPT)
+        self.start_chat(pane, "--user", "ana", "--lang", "pt")
+        pane.wait_for_prompt("Senha de ana:")
         pane.enter("abacates")
-        pane.prompts("ana>")
+        pane.wait_for_prompt("ana>")
         pane.press("C-d")
-        pane.prompts(PROMPT)
+        pane.wait_for_prompt(PROMPT)

@@ -1,4 +1,4 @@
-"""A running board of an earlier version becomes one of this version, as docs/operations.md says."""
+"""Upgrade a running board from an earlier version, following docs/operations.md."""
 
 import subprocess
 import tempfile
@@ -13,11 +13,11 @@ from bulletin.torture.reader import channels, whole_history
 from bulletin.torture.writer import text_digest
 
 RELEASED = "93ae7fd"
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 
 
 def check_out(version, folder):
-    """The code of an earlier version."""
+    """Extract the code of an earlier version into a folder, or skip the test if git does not have it."""
     checkout = Path(__file__).parents[2]
     archive = subprocess.run(
         ["git", "-C", checkout, "archive", version, "bulletin", "twisted"], capture_output=True, check=False
@@ -31,8 +31,8 @@ def check_out(version, folder):
 class UpgradeTests(SynchronousTestCase):
     timeout = 300
 
-    def test_from_the_released_version(self):
-        """All roles stop, and start with today's version."""
+    def test_upgrade_from_the_released_version_keeps_all_posts(self):
+        """All roles are stopped, then restarted with the current version."""
         folder = tempfile.TemporaryDirectory(prefix="bulletin-upgrade-")
         self.addCleanup(folder.cleanup)
         earlier = Path(folder.name) / "earlier"
@@ -43,23 +43,23 @@ class UpgradeTests(SynchronousTestCase):
         self.addCleanup(context.destroy, 0)
         caller = Caller(context, board.broker_endpoint, 2.0)
 
-        def ask(operation, **fields):
-            reply = caller.call(operation, {"user": "ana", "canal": "geral", **fields}, PATIENCE)
+        def call(operation, **fields):
+            reply = caller.call(operation, {"user": "ana", "canal": "geral", **fields}, TIMEOUT_SECONDS)
             self.assertEqual((reply or {}).get("status"), "sucesso", reply)
             return reply
 
         for role in board.roles:
             role.environment["PYTHONPATH"] = str(earlier)
         board.start()
-        ask("cadastrar canal")
+        call("cadastrar canal")
         for number in range(1, 10):
-            ask("publicar mensagem", message=str(number))
+            call("publicar mensagem", message=str(number))
         self.assertEqual(set(board.stop().values()), {0})
 
         for role in board.roles:
             role.environment.clear()
         board.start()
-        self.assertEqual(ask("publicar mensagem", message="10")["seq"], 10)
-        self.assertIn("ficha", ask("login", senha="segredo"))
+        self.assertEqual(call("publicar mensagem", message="10")["seq"], 10)
+        self.assertIn("ficha", call("login", senha="segredo"))
         texts = [post.text for post in whole_history(caller, channels("geral"))]
         self.assertEqual(texts, [text_digest(str(number)) for number in range(1, 11)])

@@ -1,10 +1,11 @@
-"""All commands, their exit statuses and what they print.
+"""Record the exit status and output of every command in ``commands.txt``.
 
-    python -m tests.recorded.commands                  write commands.txt anew, with today's version
-    python -m tests.recorded.commands /tmp/earlier     with another one, in a working tree
+    python -m tests.recorded.commands                  # with the current version
+    python -m tests.recorded.commands /tmp/earlier     # with the version in another working tree
 
-``test_commands.py`` fails if an exit status, a field of JSON or an option is another one or gone.  If that is wanted, run the first command,
-and commit the new file.  Its diff also shows new sentences, options and fields, which need no new file.
+``test_commands.py`` fails if an exit status, JSON field or option changes or disappears. If the change is
+intended, run the first command and commit the new file. The diff also shows reworded messages and new options
+and fields, which do not require a new recording.
 """
 
 import json
@@ -18,12 +19,12 @@ import tempfile
 from pathlib import Path
 
 from bulletin.torture.cluster import PORTS, Board
-from tests.recorded.stored import of_checkout
+from tests.recorded.stored import checkout_environment
 
-TABLE = Path(__file__).with_name("commands.txt")
+RECORDING = Path(__file__).with_name("commands.txt")
 
-PROGRAMS = Path(sys.executable).parent
-"""Where the installed scripts are."""
+SCRIPTS_DIRECTORY = Path(sys.executable).parent
+"""The directory of the installed scripts."""
 
 HELP = """
 bulletin
@@ -65,7 +66,7 @@ twistd bulletin-admin add
 twistd bulletin-admin remove
 twistd bulletin-admin replace
 """
-"""Commands with a help in two languages.  The others of ``bulletin`` are the same commands as those of ``bulletin-client`` and ``bulletin-admin``."""
+"""Commands with help in two languages. The other ``bulletin`` commands are the same as the twistd ones."""
 
 ROLES = "board", "bot", "broker", "proxy", "reference", "server", "web"
 
@@ -175,9 +176,12 @@ twistd bulletin-client --broker 127.0.0.1:NOBODY --timeout 0.2 history geral
 twistd bulletin-client --timeout 0.2 clocks --once --reference 127.0.0.1:NOBODY
 bulletin connect 127.0.0.1:NOBODY --timeout 0.2
 """
-"""Right use, refusals, and no answer; in each language, and as JSON.  What is left of ``|`` is typed, and ``head`` reads so many lines."""
+"""Valid commands, refusals and timeouts, each run in both languages and with JSON output.
 
-WRONG = """
+Text before ``|`` is standard input. ``| head N`` stops reading after N lines.
+"""
+
+USAGE_ERRORS = """
 twistd bulletin-client
 twistd bulletin-client nada
 twistd bulletin-client --nada users
@@ -225,7 +229,7 @@ twistd bulletin-server
 twistd bulletin-server --name um --data um --listen 127.0.0.1:porta
 twistd bulletin-broker --nada
 """
-"""Wrong usage, in each language."""
+"""Usage errors, each run in both languages."""
 
 MODES = {
     "en": {"BULLETIN_LANG": "en"},
@@ -233,7 +237,7 @@ MODES = {
     "json": {"BULLETIN_LANG": "en", "BULLETIN_JSON": "1"},
 }
 
-CHANGING = [
+PLACEHOLDERS = [
     (r'("[a-z_]+": )-?\d+\.\d+(e-\d+)?', r'\1"NUMBER"'),
     (r'("(clock|timestamp|termo|indice|rodadas|free|used)": )\d+', r'\1"NUMBER"'),
     (r'("version": )"[^"]*"', r'\1"VERSION"'),
@@ -248,33 +252,33 @@ CHANGING = [
     (r"\d{4}-\d\d-\d\d", "DATE"),
     (r"\d\d:\d\d(:\d\d)?(\.\d+)?\b", "TIME"),
 ]
-"""What differs from run to run, and what stands for it."""
+"""Patterns for output that varies between runs, and their placeholders."""
 
 
-class Table:
-    """Runs all commands against a small board.
+class CommandRecorder:
+    """Runs every command against a single-server board.
 
-    :param checkout: the version to run, commands and board; today's, if not given.
+    :param checkout: the working tree that provides the commands and the board; by default the current one.
     """
 
     def __init__(self, folder, checkout=None):
         self.folder = folder
-        self.version = of_checkout(checkout)
+        self.version = checkout_environment(checkout)
         self.board = Board(folder, servers=1)
         for role in self.board.roles:
             role.environment |= self.version
-        self.places = {
+        self.ports = {
             "BROKER": str(self.board.base),
             "PROXY": str(self.board.base + 3),
             "NOBODY": str(self.board.base + 39),
         }
 
-    def make(self):
-        """The table."""
+    def record(self):
+        """Run all commands and return the content of ``commands.txt``."""
         cases = [(f"{line} --help", mode) for line in HELP.split("\n") if line for mode in ("en", "pt")]
         cases += [(f"twistd bulletin-{role} --help", "en") for role in ROLES]
         cases += [(line, mode) for line in CASES.split("\n") if line for mode in MODES]
-        cases += [(line, mode) for line in WRONG.split("\n") if line for mode in ("en", "pt")]
+        cases += [(line, mode) for line in USAGE_ERRORS.split("\n") if line for mode in ("en", "pt")]
         try:
             self.board.start()
             results = self.run([self.command(*case) for case in cases])
@@ -286,22 +290,22 @@ class Table:
                 lines += ["", f"$ {line}"]
             before = line
             lines.append(f"{mode}: {status}")
-            lines += [f"    {each}".rstrip() for each in self.normal(out, mode).splitlines()]
-            lines += [f"  ! {each}".rstrip() for each in self.normal(err, mode).splitlines()]
+            lines += [f"    {each}".rstrip() for each in self.normalize(out, mode).splitlines()]
+            lines += [f"  ! {each}".rstrip() for each in self.normalize(err, mode).splitlines()]
         return "\n".join(lines[1:]) + "\n"
 
     def command(self, line, mode):
-        """A line of the table, for the runner."""
+        """Convert a command line to the description that ``runner.py`` expects."""
         typed, _, line = line.rpartition(" | ") if " | head " not in line else ("", "", line)
         line, _, lines = line.partition(" | head ")
         line = line.replace("MODE", mode)
-        for name, port in self.places.items():
+        for name, port in self.ports.items():
             line = line.replace(name, port)
         variables = {
             "BULLETIN_DATA": "server1",
             "BULLETIN_REFERENCE": f"127.0.0.1:{self.board.base + 5}",
             "BULLETIN_TIMEOUT": "60",
-            "PATH": f"{PROGRAMS}:{os.environ['PATH']}",
+            "PATH": f"{SCRIPTS_DIRECTORY}:{os.environ['PATH']}",
             "LC_ALL": "C.UTF-8",
             "TZ": "UTC",
             "HOME": str(self.folder),
@@ -314,7 +318,7 @@ class Table:
             variables["BULLETIN_BROKER"] = self.board.broker_endpoint
         name, *words = shlex.split(line)
         return {
-            "words": [str(PROGRAMS / name), *words],
+            "words": [str(SCRIPTS_DIRECTORY / name), *words],
             "environment": variables,
             "folder": str(self.folder),
             "input": typed.replace(r"\n", "\n") + "\n" if typed else "",
@@ -322,28 +326,28 @@ class Table:
         }
 
     def run(self, commands):
-        """The results of commands."""
+        """Run the commands and return the exit status, stdout and stderr of each."""
         file = self.folder / "commands.json"
         file.write_text(json.dumps(commands))
-        done = subprocess.run(
+        result = subprocess.run(
             [sys.executable, Path(__file__).with_name("runner.py"), file],
             env=os.environ | {"LC_ALL": "C.UTF-8"} | self.version,
             stdout=subprocess.PIPE,
             check=True,
         )
-        return json.loads(done.stdout)
+        return json.loads(result.stdout)
 
-    def normal(self, text, mode):
-        """An output without what differs from run to run."""
+    def normalize(self, text, mode):
+        """Replace the parts of the output that vary between runs with placeholders."""
         text = (
-            text.replace(f"{PROGRAMS}/", "")
+            text.replace(f"{SCRIPTS_DIRECTORY}/", "")
             .replace(str(self.folder), "FOLDER")
             .replace(f"o-{mode}", "o-MODE")
         )
         text = re.sub(rf"\b(state|cópia|c.u00f3pia|chaves)-{mode}\b", r"\1-MODE", text)
         for port in range(self.board.base, self.board.base + PORTS):
             text = text.replace(f":{port}", ":PORT")
-        for pattern, name in CHANGING:
+        for pattern, name in PLACEHOLDERS:
             text = re.sub(pattern, name, text)
         return text
 
@@ -351,7 +355,7 @@ class Table:
 def main():
     checkout = Path(sys.argv[1]).resolve() if len(sys.argv) > 1 else None
     with tempfile.TemporaryDirectory(prefix="bulletin-commands-") as folder:
-        TABLE.write_text(Table(Path(folder), checkout).make())
+        RECORDING.write_text(CommandRecorder(Path(folder), checkout).record())
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Opens a recording as a real board."""
+"""Start a real board from a recorded archive."""
 
 import hashlib
 import json
@@ -12,23 +12,23 @@ from tests.recorded.stored import (
     CHAT,
     GENERAL,
     LATEST,
-    PATIENCE,
     READER,
-    People,
+    TIMEOUT_SECONDS,
+    SampleUsers,
+    checkout_environment,
     command,
-    of_checkout,
     session_environment,
 )
 
 NOTES = "notes.json"
 
 
-class Opened:
-    """A board that goes on from what was stored.
+class RecordedBoard:
+    """A board that runs on the data of a recording.
 
-    :param archive: a recording.
-    :param folder: where the board runs; it is made.
-    :param checkout: the version that opens it; today's, if not given.
+    :param archive: the recording.
+    :param folder: where the archive is extracted; created if necessary.
+    :param checkout: the working tree that runs the board; by default the current one.
     """
 
     def __init__(self, archive, folder, checkout=None):
@@ -43,41 +43,41 @@ class Opened:
             self.board.servers.remove(server)
             self.board.roles.remove(server)
         for role in self.board.roles:
-            role.environment |= of_checkout(checkout)
+            role.environment |= checkout_environment(checkout)
         if (folder / "backup").exists():
             data = self.board.data(self.board.servers[0])
             words = ("restore", "--name", data.name, folder / "backup")
             command("bulletin-admin", "--data", data, *words, checkout=checkout)
-        self.people = People(self.board, notes)
+        self.people = SampleUsers(self.board, notes)
 
     def close(self):
         self.people.close()
         self.board.destroy()
 
-    def look(self):
-        """All that users see."""
+    def observe(self):
+        """Start the board and return everything that its users can see."""
         self.board.start()
-        seen = self.people.look()
+        seen = self.people.observe()
         if (self.board.folder / "state").exists():
-            seen["session"] = self.go_on_with_session()
+            seen["session"] = self.resume_session()
         return seen
 
-    def go_on_with_session(self):
-        """Start a session of somebody whose last ones were killed: which posts it shows, and what it sends."""
+    def resume_session(self):
+        """Resume a killed chat session. Return the posts that it shows and the queued messages that it sends."""
         state = self.board.folder / "state"
-        # The files' names contain a hash of the user and the broker's address, which is another one now.
-        which = json.dumps([READER, [self.board.broker_endpoint]])
-        key = hashlib.sha256(which.encode()).hexdigest()[:16]
+        # The file names contain a hash of the user and the broker's address, and the address has changed.
+        identity = json.dumps([READER, [self.board.broker_endpoint]])
+        key = hashlib.sha256(identity.encode()).hexdigest()[:16]
         for path in [path for path in state.rglob("*-*") if path.is_file()]:
             kind, _, *session = path.stem.split("-")
             path.rename(path.with_name("-".join([kind, key, *session]) + path.suffix))
         streams = {"channel": GENERAL}, {"user": "ana"}
         before = [
-            self.people.ask("ana", "history", limite=1, **stream)["messages"][0]["seq"] for stream in streams
+            self.people.call("ana", "history", limite=1, **stream)["messages"][0]["seq"] for stream in streams
         ]
 
         def sent():
-            """What came since."""
+            """Return the posts added since the session was resumed."""
             return [
                 [[post["user"], post["message"]] for post in self.people.history("ana", since=seq, **stream)]
                 for seq, stream in zip(before, streams, strict=True)
@@ -87,11 +87,11 @@ class Opened:
         try:
             pane = terminals.open(READER)
             pane.enter(CHAT)
-            pane.prompts(f"{READER}@{GENERAL}>")
-            until(lambda: all(sent()), "both messages are sent", PATIENCE)
+            pane.wait_for_prompt(f"{READER}@{GENERAL}>")
+            until(lambda: all(sent()), "both messages are sent", TIMEOUT_SECONDS)
             pane.enter("/quit")
-            pane.prompts(PROMPT)
-            shown = [line.partition(LATEST)[2] for line in pane.everything() if LATEST in line]
+            pane.wait_for_prompt(PROMPT)
+            shown = [line.partition(LATEST)[2] for line in pane.all_lines() if LATEST in line]
         finally:
             terminals.end()
         return {"shown": shown, "sent": sent()}

@@ -1,14 +1,15 @@
-"""Has a version of the board store everything that it can, and packs that for ``test_stored.py``.
+"""Fill a board of any version with every kind of data, and archive it for ``test_stored.py``.
 
     git worktree add --detach /tmp/earlier 2834dba
     python -m tests.recorded.record_stored /tmp/earlier tests/recorded/2834dba
 
-Each recording is an archive with the stored files, and a JSON file with what the same version's users saw after it had opened them again:
+Each recording consists of an archive of the data and a JSON file of what users saw after the same version
+reopened it:
 
-``board``   three servers, one of which had replaced another, and their reference; all were killed while people wrote.
-            Also the files of a user's sessions, with two messages that were not sent yet
-``etcd``    one server, and an etcd that has its log; both were killed
-``backup``  a file that ``bulletin-admin backup`` made
+- ``board``: the reference and three servers, one of which replaced another, all killed during writes. It
+  includes a user's session files with two unsent messages.
+- ``etcd``: one server and the etcd that holds its log, both killed.
+- ``backup``: a file written by ``bulletin-admin backup``.
 """
 
 import io
@@ -24,7 +25,7 @@ from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
-from tests.recorded.opening import NOTES, Opened
+from tests.recorded.opening import NOTES, RecordedBoard
 from tests.recorded.stored import (
     ACCOUNTS,
     ADMINISTRATOR,
@@ -32,26 +33,26 @@ from tests.recorded.stored import (
     GENERAL,
     LATEST,
     LATEST_POSTS,
-    PATIENCE,
     READER,
     RUN_SHORT,
+    TIMEOUT_SECONDS,
     UNSENT,
-    People,
+    SampleUsers,
+    checkout_environment,
     command,
-    of_checkout,
     session_environment,
 )
 
-MADE_ANEW = ("control", "lock", "ballast", "logs")
-"""Files that a server makes at each start, and large ones without content."""
+EXCLUDED_FILES = ("control", "lock", "ballast", "logs")
+"""Files left out of an archive: those recreated at each start, and large ones without content."""
 
 
 class Recorder:
-    """Makes the recordings.
+    """Creates the recordings.
 
-    :param checkout: the version that stores.
-    :param target: where the recordings go.
-    :param scratch: where the boards run.
+    :param checkout: the working tree of the version to record.
+    :param target: the output directory.
+    :param scratch: a temporary directory for the boards.
     """
 
     def __init__(self, checkout, target, scratch):
@@ -59,7 +60,7 @@ class Recorder:
 
     def start(self, board):
         for role in board.roles:
-            role.environment |= of_checkout(self.checkout)
+            role.environment |= checkout_environment(self.checkout)
         board.start()
 
     def record_board_and_backup(self):
@@ -67,7 +68,7 @@ class Recorder:
         board = Board(folder)
         try:
             self.start(board)
-            people = People(board)
+            people = SampleUsers(board)
             people.fill()
             self.admin(board, "users", ADMINISTRATOR, "admin")
             self.replace(board)
@@ -85,9 +86,9 @@ class Recorder:
         self.pack("backup", backup)
 
     def replace(self, board):
-        """A new server takes the place of the first one."""
+        """Replace the first server with a new one."""
         old, new = board.servers[0], board.add_server()
-        new.environment |= of_checkout(self.checkout)
+        new.environment |= checkout_environment(self.checkout)
         new.start()
         new.wait_ready()
         self.admin(board, "replace", old.name, new.name)
@@ -98,7 +99,7 @@ class Recorder:
         command("bulletin-admin", "--data", board.data(board.servers[-1]), *words, checkout=self.checkout)
 
     def record_sessions(self, board, people):
-        """Somebody reads a channel; more posts come, and the board is killed.  What the user writes then is not sent."""
+        """Join a channel in a chat session, kill the board after more posts, then queue unsent messages."""
         environment = session_environment(board, self.checkout)
         password = f"{ACCOUNTS[READER]}\n"
         words = ("login", READER, "--password")
@@ -107,37 +108,39 @@ class Recorder:
         try:
             pane = terminals.open(READER)
             pane.enter(CHAT)
-            pane.prompts(f"{READER}>")
+            pane.wait_for_prompt(f"{READER}>")
             pane.enter(f"/join {GENERAL}")
-            pane.prompts(f"{READER}@{GENERAL}>")
+            pane.wait_for_prompt(f"{READER}@{GENERAL}>")
             pane.enter("/quit")
-            pane.prompts(PROMPT)
+            pane.wait_for_prompt(PROMPT)
             people.burst()
             kill_at_once(board.servers)
             board.destroy()
             pane.enter(CHAT)
-            pane.prompts(f"{READER}@{GENERAL}>")
+            pane.wait_for_prompt(f"{READER}@{GENERAL}>")
             for line, text in UNSENT.items():
                 pane.enter(line)
                 until(
-                    lambda text=text: holders(board.folder / "state", text), "the message is kept", PATIENCE
+                    lambda text=text: files_containing(board.folder / "state", text),
+                    "the message is kept",
+                    TIMEOUT_SECONDS,
                 )
         finally:
             terminals.end()
 
     def check_killed_in_time(self, board):
-        """At least one server must have the last post in its log, and not in its tables yet."""
-        places = holders(board.folder, f"{LATEST} {LATEST_POSTS - 1}")
-        print(f"The last post is in {', '.join(places)}")
-        tables = [place for place in places if "sqlite" in place]
-        assert len(tables) < len(places) / 2, "all tables have it already: record again"
+        """Assert that at least one server has the last post in its log but not yet in its database."""
+        paths = files_containing(board.folder, f"{LATEST} {LATEST_POSTS - 1}")
+        print(f"The last post is in {', '.join(paths)}")
+        tables = [place for place in paths if "sqlite" in place]
+        assert len(tables) < len(paths) / 2, "all tables have it already: record again"
 
     def record_etcd(self):
         folder = self.scratch / "etcd"
         board = Board(folder, servers=1, log=EtcdMembers(folder, members=1))
         try:
             self.start(board)
-            people = People(board)
+            people = SampleUsers(board)
             people.fill()
             self.admin(board, "users", ADMINISTRATOR, "admin")
             people.burst()
@@ -149,50 +152,53 @@ class Recorder:
         self.pack("etcd", folder)
 
     def pack(self, name, folder):
-        """Pack what was stored, and write down what its users see in the packed files."""
+        """Archive a folder, then reopen the archive and record what users see."""
         archive = self.target / f"{name}.tar.xz"
         with tarfile.open(archive, "w:xz", preset=9) as packed:
             for path in sorted(folder.rglob("*")):
-                if path.is_file() and path.name not in MADE_ANEW and path.suffix not in (".log", ".tmp"):
-                    add(packed, path, str(path.relative_to(folder)))
+                if path.is_file() and path.name not in EXCLUDED_FILES and path.suffix not in (".log", ".tmp"):
+                    add_to_archive(packed, path, str(path.relative_to(folder)))
         print(f"{archive}: {archive.stat().st_size} bytes")
-        opened = Opened(archive, self.scratch / f"{name} opened", self.checkout)
+        opened = RecordedBoard(archive, self.scratch / f"{name} opened", self.checkout)
         try:
-            seen = opened.look()
+            seen = opened.observe()
         finally:
             opened.close()
-        (self.target / f"{name}.json").write_text(f"{lines_of(seen)}\n")
+        (self.target / f"{name}.json").write_text(f"{format_json(seen)}\n")
 
 
-def lines_of(value, indent=""):
-    """JSON with a post a line: what is short has no line breaks."""
+def format_json(value, indent=""):
+    """Format a value as JSON with about one post per line."""
     line = json.dumps(value, ensure_ascii=False, sort_keys=True)
     if len(line) < 600 or not isinstance(value, dict | list):
         return line
     deeper = f"{indent} "
     if isinstance(value, list):
-        parts, ends = [lines_of(each, deeper) for each in value], "[]"
+        parts, ends = [format_json(each, deeper) for each in value], "[]"
     else:
-        parts, ends = [f"{json.dumps(name)}: {lines_of(value[name], deeper)}" for name in sorted(value)], "{}"
+        parts, ends = (
+            [f"{json.dumps(name)}: {format_json(value[name], deeper)}" for name in sorted(value)],
+            "{}",
+        )
     return f"{ends[0]}\n{deeper}" + f",\n{deeper}".join(parts) + f"\n{indent}{ends[1]}"
 
 
 def kill_at_once(roles):
-    """Kill processes before they write more."""
+    """Send SIGKILL to all roles without waiting, so that none writes any more."""
     for role in roles:
         if role.alive:
             role.signal(signal.SIGKILL)
 
 
-def holders(folder, text):
-    """The files below a folder that have a text in them."""
+def files_containing(folder, text):
+    """Return the relative paths of the files under a folder that contain the text."""
     text = text.encode()
     paths = (path for path in sorted(folder.rglob("*")) if path.is_file() and path.suffix != ".log")
     return [str(path.relative_to(folder)) for path in paths if text in path.read_bytes()]
 
 
-def add(packed, path, name):
-    """Add a file without its owner and times."""
+def add_to_archive(packed, path, name):
+    """Add a file to the archive without its owner and timestamps."""
     content = path.read_bytes()
     entry = tarfile.TarInfo(name)
     entry.mode = path.stat().st_mode & 0o777

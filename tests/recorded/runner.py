@@ -1,9 +1,9 @@
-"""Runs commands one after the other, without starting Python for each: nine tenths of their work is to import the same modules.
+"""Run many commands from one preloaded interpreter, because imports take 90% of a command's time.
 
     python tests/recorded/runner.py COMMANDS.json
 
-``commands.py`` starts this with the version to run in ``PYTHONPATH``.  The results are printed as JSON.  Each command runs in a child of
-this process, which calls the same function as the installed script does.
+``commands.py`` starts this script with the version under test in ``PYTHONPATH``. Each command runs in a
+forked child that calls the entry point of the installed script. The results are printed as JSON.
 """
 
 import gc
@@ -25,11 +25,11 @@ import bulletin.cli
 from bulletin.cli.main import main as bulletin_main
 
 PROGRAMS = {"twistd": twistd.run, "bulletin": bulletin_main}
-"""The functions that the installed scripts call."""
+"""The entry points of the installed scripts."""
 
 
-def load():
-    """Import what the commands import, but no reactor: each process needs its own."""
+def preload():
+    """Import the commands' modules without installing a reactor, because each child needs its own."""
     for module in pkgutil.walk_packages(bulletin.cli.__path__, "bulletin.cli."):
         importlib.import_module(module.name)
     importlib.import_module("twisted.internet.epollreactor")
@@ -38,13 +38,13 @@ def load():
 
 
 def run_all(commands):
-    """Run them; in a child, the function to go on with."""
+    """Fork for each command. Return the entry point in a child; print the results in the parent."""
     results = []
     for command in commands:
         files = [tempfile.TemporaryFile() for _ in range(3)]  # noqa: SIM115 - they are closed below
         files[0].write(command["input"].encode())
         files[0].seek(0)
-        # A reader of so many lines, for what runs until its reader has enough.
+        # A command that streams output runs until ``head`` closes the pipe.
         head = None
         if command["lines"] is not None:
             head = subprocess.Popen(
@@ -77,14 +77,14 @@ def run_all(commands):
 
 
 if __name__ == "__main__":
-    __doc__ = None  # Twisted would print it below the options
-    load()
+    __doc__ = None  # otherwise Twisted prints it in --help
+    preload()
     gc.freeze()
-    go_on = run_all(json.loads(Path(sys.argv[1]).read_text()))
-    if go_on is not None:
+    entry_point = run_all(json.loads(Path(sys.argv[1]).read_text()))
+    if entry_point is not None:
         status = 0
         try:
-            go_on()
+            entry_point()
         except SystemExit as end:
             status = end.code or 0
         except BaseException:  # noqa: BLE001 - the interpreter would print it, too
@@ -95,4 +95,4 @@ if __name__ == "__main__":
             status = 1
         sys.stdout.flush()
         sys.stderr.flush()
-        os._exit(status)  # an interpreter that cleans up takes most of a short command's time
+        os._exit(status)  # skip interpreter cleanup, which would dominate a short command's time

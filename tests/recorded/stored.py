@@ -1,4 +1,7 @@
-"""A small board with everything in it, and all that its users see of it.  Only the documented protocol and commands are used here."""
+"""Fill a small board with every kind of data, and read back everything that its users can see.
+
+Only the documented protocol and commands are used, so this works with any version.
+"""
 
 import os
 import shlex
@@ -12,9 +15,9 @@ from bulletin.torture.calls import Caller
 from bulletin.torture.cluster import Board
 from bulletin.torture.waiting import until
 
-PATIENCE = 60.0
-DAYS = 3650
-"""Nothing here expires before the recording is of no use."""
+TIMEOUT_SECONDS = 60.0
+LIFETIME_DAYS = 3650
+"""The lifetime of tokens and posts, long enough that nothing expires while the recording is in use."""
 
 ACCOUNTS = {
     "ana": "segredo da ana",
@@ -25,33 +28,33 @@ ACCOUNTS = {
 ADMINISTRATOR = "caio"
 OPEN_NAME = "dora"
 GENERAL, PRIVATE, UNOWNED, SHORT, LASTING, EMPTY = "geral", "turma", "livre", "curto", "longo", "vazio"
-KEPT = 4
-"""Posts that ``curto`` keeps."""
+RETAINED_POSTS = 4
+"""The retention limit of the channel ``curto``."""
 
 LATEST, LATEST_POSTS = "por último", 40
-"""What was written just before the board was killed."""
+"""The text and number of the posts written just before the board is killed."""
 
 READER = "bia"
-"""Also uses sessions in a terminal."""
+"""The user who also runs chat sessions in a terminal."""
 
 UNSENT = {"escrito sem servidores": "escrito sem servidores", "/msg ana também para ti": "também para ti"}
-"""Typed while no server ran, and the messages that come of it."""
+"""Lines typed while the board is down, mapped to the messages that they produce."""
 
 RUN = "import sys; from twisted.scripts.twistd import run; sys.argv[0] = 'twistd'; run()"
 RUN_SHORT = "import sys; from bulletin.cli.main import main; sys.argv[0] = 'bulletin'; main()"
 CHAT = shlex.join([sys.executable, "-c", RUN_SHORT, "chat"])
 
 
-def of_checkout(checkout):
-    """The variables that make a process run another version; none for today's."""
+def checkout_environment(checkout):
+    """Return the environment variables that make a process run another working tree, if one is given."""
     return {"PYTHONPATH": str(checkout)} if checkout else {}
 
 
 def command(*words, program=RUN, checkout=None, environment=None, **arguments):
-    """Run a command to its end; it must succeed."""
+    """Run a command, assert that it succeeds and return its output."""
     variables = {name: value for name, value in os.environ.items() if not name.startswith("BULLETIN_")}
-    variables |= {"LC_ALL": "C.UTF-8"} | of_checkout(checkout) | (environment or {})
-    done = subprocess.run(
+    variables |= {"LC_ALL": "C.UTF-8"} | checkout_environment(checkout) | (environment or {})
+    result = subprocess.run(
         [sys.executable, "-c", program, *map(str, words)],
         env=variables,
         capture_output=True,
@@ -59,15 +62,15 @@ def command(*words, program=RUN, checkout=None, environment=None, **arguments):
         check=False,
         **arguments,
     )
-    if done.returncode:
-        raise AssertionError(f"{words} ended with {done.returncode}: {done.stdout}{done.stderr}")
-    return done.stdout
+    if result.returncode:
+        raise AssertionError(f"{words} ended with {result.returncode}: {result.stdout}{result.stderr}")
+    return result.stdout
 
 
-class People:
-    """Those who use a board.
+class SampleUsers:
+    """The users of a board.
 
-    :param notes: what they remember of it: their tokens, and each request that changed something, with its reply.
+    :param notes: state saved with a recording: the users' tokens, and each write request with its reply.
     """
 
     def __init__(self, board: Board, notes=None):
@@ -79,75 +82,75 @@ class People:
         self.caller.close()
         self.context.destroy(0)
 
-    def ask(self, who, operation, /, **fields):
-        """A request in somebody's name; the reply, without the moment of this one."""
+    def call(self, who, operation, /, **fields):
+        """Send a request as a user and return the reply without its volatile fields."""
         token = self.notes["tokens"].get(who)
         fields = {**({"user": who} if who else {}), **({"token": token} if token else {}), **fields}
-        reply = self.caller.call(operation, fields, PATIENCE)
+        reply = self.caller.call(operation, fields, TIMEOUT_SECONDS)
         if reply is None:
             raise AssertionError(f"no answer to {operation} {fields}")
-        return _lasting(reply)
+        return _stable_fields(reply)
 
-    def do(self, user, operation, **fields):
-        """A request that changes something, and succeeds."""
+    def write(self, user, operation, **fields):
+        """Send a write request, assert that it succeeds and record it in the notes."""
         fields["id"] = f"{len(self.notes['requests']) + 1}-{operation}"
-        reply = self.ask(user, operation, **fields)
+        reply = self.call(user, operation, **fields)
         if reply["status"] == "erro":
             raise AssertionError(f"{operation} {fields}: {reply}")
         self.notes["requests"].append([user, operation, fields, reply])
         return reply
 
     def set(self, user, setting, value, channel=None, which=None):
-        self.do(user, "set", setting=setting, value=value, channel=channel, which=which)
+        self.write(user, "set", setting=setting, value=value, channel=channel, which=which)
 
     def fill(self):
-        """Everything that can be stored."""
+        """Create every kind of data that a board can store."""
         for user, password in ACCOUNTS.items():
-            reply = self.do(user, "login", password=password, device="notebook", days=DAYS)
+            reply = self.write(user, "login", password=password, device="notebook", days=LIFETIME_DAYS)
             self.notes["tokens"][user] = reply["token"]
-        self.do(OPEN_NAME, "login")
+        self.write(OPEN_NAME, "login")
         for channel in (GENERAL, PRIVATE, SHORT, LASTING, EMPTY):
-            self.do("ana", "channel", channel=channel)
-        self.do(OPEN_NAME, "channel", channel=UNOWNED)
+            self.write("ana", "channel", channel=channel)
+        self.write(OPEN_NAME, "channel", channel=UNOWNED)
 
         self.set("ana", "topico", "Dúvidas sobre o curso 📚", GENERAL)
         self.set("ana", "papel", "moderador", GENERAL, "bia")
         self.set("ana", "privado", True, PRIVATE)
         self.set("ana", "papel", "membro", PRIVATE, "bia")
         self.set("ana", "papel", "dono", LASTING, "caio")
-        self.set("ana", "guardar_dias", DAYS, LASTING)
-        self.set("ana", "guardar_posts", KEPT, SHORT)
+        self.set("ana", "guardar_dias", LIFETIME_DAYS, LASTING)
+        self.set("ana", "guardar_posts", RETAINED_POSTS, SHORT)
 
         texts = ["Bom dia!", "Olá, Ana. 日本語", "duas\nlinhas\te um tabulador", "fica como está", "x" * 300]
         for number in range(60):
             user = (*ACCOUNTS, OPEN_NAME)[number % 5]
-            self.do(user, "publish", channel=GENERAL, message=f"{texts[number % 5]} ({number})")
+            self.write(user, "publish", channel=GENERAL, message=f"{texts[number % 5]} ({number})")
         for channel in (PRIVATE, SHORT, LASTING, UNOWNED):
             for number in range(7):
                 user = "ana" if number % 2 else "bia"
-                self.do(user, "publish", channel=channel, message=f"{channel} {number}")
+                self.write(user, "publish", channel=channel, message=f"{channel} {number}")
         for sender, receiver in (("ana", "bia"), ("bia", "ana"), (OPEN_NAME, "ana"), ("ana", OPEN_NAME)):
             for number in range(3):
-                self.do(sender, "message", dst=receiver, message=f"só para {receiver} {number}")
+                self.write(sender, "message", dst=receiver, message=f"só para {receiver} {number}")
 
-        self.do("ana", "edit", channel=GENERAL, seq=1, message="Boa tarde!")
-        self.do("ana", "edit", channel=GENERAL, seq=1, message="Boa noite!")
-        self.do("bia", "delete", channel=GENERAL, seq=2)
-        self.do("bia", "delete", channel=GENERAL, seq=4)  # of another user, as a moderator
-        self.do("ana", "edit", dst="bia", seq=1, message="só para bia, corrigido")
-        self.do("bia", "delete", dst="ana", seq=2)
+        self.write("ana", "edit", channel=GENERAL, seq=1, message="Boa tarde!")
+        self.write("ana", "edit", channel=GENERAL, seq=1, message="Boa noite!")
+        self.write("bia", "delete", channel=GENERAL, seq=2)
+        self.write("bia", "delete", channel=GENERAL, seq=4)  # a moderator deletes another user's post
+        self.write("ana", "edit", dst="bia", seq=1, message="só para bia, corrigido")
+        self.write("bia", "delete", dst="ana", seq=2)
         self.set("bia", "lido", 10, which=GENERAL)
         self.set("bia", "lido", 2, which="ana")
         self.set("ana", "lido", 7, which=PRIVATE)
         self.set("ana", "silenciado", 1e9, GENERAL, "eva")
         until(
-            lambda: len(self.ask("ana", "history", channel=SHORT)["messages"]) == KEPT,
+            lambda: len(self.call("ana", "history", channel=SHORT)["messages"]) == RETAINED_POSTS,
             "the oldest posts are gone",
-            PATIENCE,
+            TIMEOUT_SECONDS,
         )
 
     def burst(self, posts=LATEST_POSTS):
-        """Many posts at the same time; returns as soon as the last one is acknowledged."""
+        """Send many posts concurrently and return as soon as the last is acknowledged."""
         waiting = {}
         for number in range(posts):
             fields = {
@@ -160,14 +163,16 @@ class People:
             self.caller.socket.send_multipart([b"", msgpack.packb({"opcao": "publish", "dados": fields})])
         while waiting:
             reply = msgpack.unpackb(self.caller.socket.recv_multipart()[-1])["dados"]
-            self.notes["requests"].append([OPEN_NAME, "publish", waiting.pop(reply["id"]), _lasting(reply)])
+            self.notes["requests"].append(
+                [OPEN_NAME, "publish", waiting.pop(reply["id"]), _stable_fields(reply)]
+            )
 
-    def look(self):
-        """All that users see, as JSON has it.  It changes the board, but only after everything was read."""
+    def observe(self):
+        """Return everything that users can see, as JSON data. Write permissions are probed after all reads."""
         viewers = ["", OPEN_NAME, *ACCOUNTS]
-        channels = self.ask("ana", "channels")["channels"]
-        users = self.ask(ADMINISTRATOR, "users")
-        seen = {"channels": channels, "users": users, "acts": self.ask(ADMINISTRATOR, "settings", log=True)}
+        channels = self.call("ana", "channels")["channels"]
+        users = self.call(ADMINISTRATOR, "users")
+        seen = {"channels": channels, "users": users, "acts": self.call(ADMINISTRATOR, "settings", log=True)}
         seen["histories"] = {channel: self.history("ana", channel=channel) for channel in channels}
         seen["conversations"] = {
             f"{user} {other}": self.history(user, **{"with": other})
@@ -175,36 +180,38 @@ class People:
         }
         seen["views"] = {
             viewer: {
-                "settings": self.ask(viewer, "settings"),
-                "channels": {name: self.ask(viewer, "settings", channel=name) for name in channels},
-                "histories": {name: _numbers(self.ask(viewer, "history", channel=name)) for name in channels},
-                "inboxes": {
-                    name: _numbers(self.ask(viewer, "history", user=name)) for name in users["users"]
+                "settings": self.call(viewer, "settings"),
+                "channels": {name: self.call(viewer, "settings", channel=name) for name in channels},
+                "histories": {
+                    name: _seqs_or_error(self.call(viewer, "history", channel=name)) for name in channels
                 },
-                "found": _numbers(self.ask(viewer, "search", text="turma 3")),
+                "inboxes": {
+                    name: _seqs_or_error(self.call(viewer, "history", user=name)) for name in users["users"]
+                },
+                "found": _seqs_or_error(self.call(viewer, "search", text="turma 3")),
             }
             for viewer in viewers
         }
-        # A repeated request gets its first answer: receipts, numbers.
+        # A repeated request must get its original reply, with the same receipt and sequence number.
         seen["answered anew"] = [
             [fields["id"], reply, again]
             for user, operation, fields, reply in self.notes["requests"]
-            if operation != "login" and (again := self.ask(user, operation, **fields)) != reply
+            if operation != "login" and (again := self.call(user, operation, **fields)) != reply
         ]
         seen["passwords"] = {
-            user: [_outcome(self.ask(user, "login", password=each)) for each in (password, "errada")]
+            user: [_outcome(self.call(user, "login", password=each)) for each in (password, "errada")]
             for user, password in ACCOUNTS.items()
         }
         seen["writes"] = {
             viewer: {
-                name: _outcome(self.ask(viewer, "publish", channel=name, message="Oi")) for name in channels
+                name: _outcome(self.call(viewer, "publish", channel=name, message="Oi")) for name in channels
             }
             for viewer in viewers
             if viewer
         }
         seen["changes"] = {
             viewer: {
-                name: _outcome(self.ask(viewer, "set", channel=name, setting="topico", value=f"de {viewer}"))
+                name: _outcome(self.call(viewer, "set", channel=name, setting="topico", value=f"de {viewer}"))
                 for name in channels
             }
             for viewer in viewers
@@ -213,27 +220,29 @@ class People:
         return seen
 
     def history(self, who, since=0, **fields):
-        """All posts after a number, page by page."""
+        """Return all posts after the cursor `since`, fetching every page."""
         posts, more = [], True
         while more:
-            page = self.ask(who, "history", desde=since, limite=25, **fields)
+            page = self.call(who, "history", desde=since, limite=25, **fields)
             posts += page["messages"]
             more = page["mais"]
             since = posts[-1]["clock" if "with" in fields else "seq"] if posts else 0
         return posts
 
 
-def without_news(now, before):
-    """What is there now, without the fields that were not there before: programs don't mind more of them."""
+def without_new_fields(now, before):
+    """Return `now` without the fields that `before` lacks, since added fields are backward compatible."""
     if isinstance(now, dict) and isinstance(before, dict):
-        return {name: without_news(value, before[name]) for name, value in now.items() if name in before}
+        return {
+            name: without_new_fields(value, before[name]) for name, value in now.items() if name in before
+        }
     if isinstance(now, list) and isinstance(before, list):
-        return [without_news(*pair) for pair in zip(now, before, strict=False)] + now[len(before) :]
+        return [without_new_fields(*pair) for pair in zip(now, before, strict=False)] + now[len(before) :]
     return now
 
 
 def session_environment(board, checkout):
-    """What a session of `READER` is told, with its files in the board's folder."""
+    """Return the environment for a chat session of `READER`, with its state in the board's folder."""
     state = str(board.folder / "state")
     return {
         "XDG_STATE_HOME": state,
@@ -241,17 +250,17 @@ def session_environment(board, checkout):
         "BULLETIN_BROKER": board.broker_endpoint,
         "BULLETIN_PROXY": board.proxy_endpoint,
         "BULLETIN_USER": READER,
-    } | of_checkout(checkout)
+    } | checkout_environment(checkout)
 
 
-def _lasting(reply):
-    """A reply without what differs each time, sentences, and second names of fields."""
+def _stable_fields(reply):
+    """Return a reply without volatile fields, human-readable messages and field aliases."""
     left_out = ("id", "clock", "timestamp", "msg", "settings", "lista", "more", "existente")
     return {name: value for name, value in reply.items() if name not in left_out}
 
 
-def _numbers(reply):
-    """Which posts somebody sees, or why none."""
+def _seqs_or_error(reply):
+    """Return the error code of a reply, or else the sequence numbers of its posts."""
     return reply.get("erro") or [post["seq"] for post in reply["messages"]]
 
 

@@ -1,4 +1,7 @@
-"""What programs rely on is still as ``commands.txt`` has it.  Sentences may differ, and there may be more options and fields."""
+"""The command output that scripts rely on still matches ``commands.txt``.
+
+Messages may be reworded, and options and JSON fields may be added.
+"""
 
 import json
 import re
@@ -7,14 +10,14 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.recorded.commands import TABLE, Table
-from tests.recorded.stored import without_news
+from tests.recorded.commands import RECORDING, CommandRecorder
+from tests.recorded.stored import without_new_fields
 
 OPTION = re.compile(r" {6}(--[\w-]+=?)")
 
 
-def relied_on(table):
-    """For each command and mode of a table: exit status, options, JSON, and where there are sentences."""
+def stable_output(table):
+    """Extract each command's exit status, options, JSON output and the streams that it prints text to."""
     outcomes, command = [], ""
     for line in filter(None, table.splitlines()):
         option = OPTION.match(line)
@@ -36,14 +39,17 @@ class CommandsTests(SynchronousTestCase):
     timeout = 300
     maxDiff = None
 
-    def test_they_are_as_recorded(self):
+    def test_exit_statuses_options_and_json_match_the_recording(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-commands-")
         self.addCleanup(folder.cleanup)
-        recorded, now = relied_on(TABLE.read_text()), relied_on(Table(Path(folder.name)).make())
+        recorded, now = (
+            stable_output(RECORDING.read_text()),
+            stable_output(CommandRecorder(Path(folder.name)).record()),
+        )
         self.assertEqual(len(now), len(recorded))
         different = [
             (before, after)
-            for before, after in zip(recorded, without_news(now, recorded), strict=True)
+            for before, after in zip(recorded, without_new_fields(now, recorded), strict=True)
             if before != after
         ]
         self.assertEqual(

@@ -13,7 +13,7 @@ from tests.recorded.stored import LATEST, LATEST_POSTS
 
 RECORDED = Path(__file__).parent
 BOARDS = sorted(RECORDED.glob("*/board.tar.xz"))
-"""The servers were killed right after the last post.  Those of ``93ae7fd`` (format 4) and ``6b43ca79`` (7) have only one channel's posts."""
+"""Boards killed right after their last post. ``93ae7fd`` (format 4) and ``6b43ca79`` (7) have one channel."""
 ETCD = RECORDED / "2834dba" / "etcd.tar.xz"
 
 
@@ -35,7 +35,7 @@ class OfflineCommandTests(SynchronousTestCase):
             packed.extractall(self.folder / "data", filter="data")
         return self.folder / "data"
 
-    def test_backup_restore_and_rescue_agree(self):
+    def test_backup_restore_and_rescue_yield_the_same_contents(self):
         for archive in (*BOARDS, ETCD):
             with self.subTest(archive):
                 data = self.unpack(archive)
@@ -51,7 +51,7 @@ class OfflineCommandTests(SynchronousTestCase):
                 rescue(best, self.folder / "rescued", "one", self.folder / "empty", no_progress)
                 self.assertEqual(look(self.folder / "rescued").contents, saved)
 
-    def test_a_backup_has_the_posts_that_only_the_log_has(self):
+    def test_backup_includes_posts_that_are_only_in_the_log(self):
         for archive in BOARDS:
             with self.subTest(archive):
                 back_up(newest_server(self.unpack(archive)), self.folder / "backup", no_progress)
@@ -59,7 +59,7 @@ class OfflineCommandTests(SynchronousTestCase):
                     f"{LATEST} {LATEST_POSTS - 1}".encode() in (self.folder / "backup").read_bytes()
                 )
 
-    def test_a_server_of_an_earlier_version_may_still_run(self):
+    def test_backup_works_while_an_older_server_holds_the_lock(self):
         server = newest_server(self.unpack(RECORDED / "2834dba" / "board.tar.xz"))
         lock = DirectoryLock(server)
         lock.acquire()

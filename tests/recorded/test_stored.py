@@ -1,4 +1,4 @@
-"""Today's version opens what an earlier one stored, and its users see the same as before."""
+"""The current version opens data stored by earlier versions, and users see the same content."""
 
 import json
 import tempfile
@@ -8,8 +8,8 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.torture import etcd
 from tests.processes import terminal
-from tests.recorded.opening import Opened
-from tests.recorded.stored import without_news
+from tests.recorded.opening import RecordedBoard
+from tests.recorded.stored import without_new_fields
 
 RECORDINGS = Path(__file__).parent
 VERSIONS = ("2834dba", "format-8", "format-9", "format-10")
@@ -22,27 +22,27 @@ class StoredTests(SynchronousTestCase):
     def check(self, name, version):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-stored-")
         self.addCleanup(folder.cleanup)
-        opened = Opened(RECORDINGS / version / f"{name}.tar.xz", Path(folder.name) / name)
+        opened = RecordedBoard(RECORDINGS / version / f"{name}.tar.xz", Path(folder.name) / name)
         self.addCleanup(opened.close)
-        seen = opened.look()
+        seen = opened.observe()
         recorded = json.loads((RECORDINGS / version / f"{name}.json").read_text())
         self.assertEqual(seen.keys(), recorded.keys())
         for part, before in recorded.items():
-            self.assertEqual(without_news(seen[part], before), before, part)
+            self.assertEqual(without_new_fields(seen[part], before), before, part)
 
-    def test_servers_that_were_killed(self):
-        """One of them had replaced another.  The last posts were in their logs only, and a session had unsent messages."""
-        why = terminal.missing()
-        if why is not None:
-            raise SkipTest(why)
+    def test_data_of_killed_servers_opens_unchanged(self):
+        """One server had replaced another, the last posts were only in the logs, and messages were unsent."""
+        skip_reason = terminal.missing()
+        if skip_reason is not None:
+            raise SkipTest(skip_reason)
         for version in VERSIONS:
             self.check("board", version)
 
-    def test_a_log_in_etcd(self):
+    def test_board_with_its_log_in_etcd_opens_unchanged(self):
         if not etcd.installed():
             raise SkipTest(etcd.WITHOUT)
         self.check("etcd", "2834dba")
 
-    def test_a_backup(self):
+    def test_backup_of_an_earlier_version_restores_unchanged(self):
         for version in VERSIONS:
             self.check("backup", version)
