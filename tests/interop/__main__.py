@@ -12,18 +12,25 @@ from collections.abc import Iterator
 import zmq
 
 from tests.interop import (
+    test_client_quirks,
+    test_compatibility,
+    test_consistency,
     test_errors,
-    test_habits,
-    test_once,
+    test_idempotency,
     test_publications,
-    test_servers,
-    test_tolerance,
 )
 from tests.interop.operations import OPERATIONS, run_check
-from tests.interop.plain import ENCODINGS, ENVELOPES, FRAMINGS, PlainClient, WireFormat
+from tests.interop.plain_client import ENCODINGS, ENVELOPES, FRAMINGS, PlainClient, WireFormat
 from tests.interop.shared_board import SHARED
 
-MODULES = (test_publications, test_servers, test_once, test_habits, test_tolerance, test_errors)
+MODULES = (
+    test_publications,
+    test_consistency,
+    test_idempotency,
+    test_client_quirks,
+    test_compatibility,
+    test_errors,
+)
 
 
 def run_operations(context: zmq.Context, endpoint: str) -> int:

@@ -6,7 +6,7 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.interop.operations import make_channel, make_user
-from tests.interop.plain import (
+from tests.interop.plain_client import (
     DELIMITED,
     JSON,
     MSGPACK,
@@ -41,7 +41,7 @@ class BoardTestCase(SynchronousTestCase):
 
     def client(
         self,
-        wire_format: WireFormat = WireFormat(REQ, MSGPACK, NATIVE),
+        wire_format: WireFormat = WireFormat(REQ, MSGPACK, NATIVE),  # noqa: B008 - a frozen value
         options: dict[int, int] | None = None,
     ) -> PlainClient:
         return PlainClient(self.context, self.board.broker_endpoint, wire_format, options)

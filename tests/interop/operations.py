@@ -10,8 +10,8 @@ from pathlib import Path
 
 import attrs
 
-from tests.interop.plain import PlainClient, Reply, UnansweredError, unique_name
-from tests.interop.rules import check_post, check_receipt, check_success
+from tests.interop.plain_client import PlainClient, Reply, UnansweredError, unique_name
+from tests.interop.reply_checks import check_post, check_receipt, check_success
 
 PUBLISH = "publish"
 CREATE = "cadastrar canal"

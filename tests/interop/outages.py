@@ -17,7 +17,7 @@ from twisted.trial.unittest import SkipTest
 
 from bulletin.torture.cluster import TWISTD, Board
 from bulletin.torture.network import Network
-from tests.interop.plain import UnansweredError
+from tests.interop.plain_client import UnansweredError
 from tests.interop.running import Running
 from tests.interop.test_examples import EXAMPLES, c, go, javascript, python, shell
 

@@ -9,7 +9,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from tests.interop.plain import TIMEOUT_SECONDS, UnansweredError
+from tests.interop.plain_client import TIMEOUT_SECONDS, UnansweredError
 
 
 class Running:

@@ -36,7 +36,7 @@ class SharedBoard:
         atexit.register(self.destroy)
 
     def acquire(self) -> Board:
-        """Return the board, starting it if necessary. After a failed start, every call raises the same error."""
+        """Return the board, starting it if necessary. A failed start is re-raised, not retried."""
         with self._lock:
             self._cancel_timer()
             if self._failure is not None:

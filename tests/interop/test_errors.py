@@ -6,7 +6,7 @@ import zmq
 
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
-from tests.interop.plain import (
+from tests.interop.plain_client import (
     DELIMITED,
     JSON,
     MSGPACK,
@@ -19,7 +19,7 @@ from tests.interop.plain import (
     parse_reply,
     unique_name,
 )
-from tests.interop.rules import check_error, check_success
+from tests.interop.reply_checks import check_error, check_success
 
 MIB = 1024 * 1024
 

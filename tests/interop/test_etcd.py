@@ -1,9 +1,9 @@
 """Clients see the same behaviour when the board keeps its log in etcd."""
 
 from bulletin.torture.etcd import WITHOUT, installed
-from tests.interop import test_once, test_servers
+from tests.interop import test_consistency, test_idempotency
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import WIRE_FORMATS
+from tests.interop.plain_client import WIRE_FORMATS
 from tests.interop.shared_board import ON_ETCD
 from tests.interop.test_operations import find_violations
 
@@ -19,9 +19,9 @@ class OperationTests(_OnEtcd, BoardTestCase):
         self.assertEqual(find_violations(self.context, self.board.broker_endpoint, WIRE_FORMATS[:1]), [])
 
 
-class IdempotencyTests(_OnEtcd, test_once.IdempotencyTests):
+class IdempotencyTests(_OnEtcd, test_idempotency.IdempotencyTests):
     pass
 
 
-class ConsistencyTests(_OnEtcd, test_servers.ConsistencyTests):
+class ConsistencyTests(_OnEtcd, test_consistency.ConsistencyTests):
     pass

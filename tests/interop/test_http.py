@@ -8,7 +8,7 @@ from pathlib import Path
 from unittest import SkipTest
 
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import unique_name
+from tests.interop.plain_client import unique_name
 from tests.interop.running import Running
 
 MANUAL = Path(__file__).parent.parent.parent / "docs/http.md"

@@ -6,7 +6,7 @@ import zmq
 
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import OPERATIONS, run_check
-from tests.interop.plain import BARE, DELIMITED, REQ, WIRE_FORMATS, PlainClient, WireFormat
+from tests.interop.plain_client import BARE, DELIMITED, REQ, WIRE_FORMATS, PlainClient, WireFormat
 
 
 def find_violations(context: zmq.Context, endpoint: str, wire_formats: Iterable[WireFormat]) -> list[str]:

@@ -4,8 +4,8 @@ import time
 
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
-from tests.interop.plain import TIMEOUT_SECONDS, unique_name
-from tests.interop.rules import check_post, check_publication
+from tests.interop.plain_client import TIMEOUT_SECONDS, unique_name
+from tests.interop.reply_checks import check_post, check_publication
 
 
 class PublicationTests(BoardTestCase):

@@ -29,7 +29,7 @@ from tests.processes.hostile_barrage import (
     connections_refused,
     peaks,
 )
-from tests.processes.hostile_watch import HonestClient, RoleMonitor
+from tests.processes.hostile_monitor import HonestClient, RoleMonitor
 
 PROGRESS_INTERVAL_MESSAGES = 100_000
 """The number of messages between progress lines."""

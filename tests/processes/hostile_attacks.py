@@ -1,6 +1,6 @@
 """Scripted attacks. Each connects only to 127.0.0.1 and is bounded in messages, bytes, connections and time.
 
-An attack raises AssertionError if a required reply is missing. `hostile_watch` checks that the roles stay
+An attack raises AssertionError if a required reply is missing. `hostile_monitor` checks that the roles stay
 alive, limit their memory and serve other clients.
 
 The function names are the attack names on the command line.
@@ -17,8 +17,8 @@ import msgpack
 import zmq
 
 from bulletin.torture.cluster import Board, RoleProcess
-from tests.processes import hostile_bytes as junk
-from tests.processes.hostile_bytes import KIB, MIB
+from tests.processes import hostile_payloads as junk
+from tests.processes.hostile_payloads import KIB, MIB
 from tests.processes.hostile_zmtp import GREETING, MORE, RawPeer, frame, greetings, invalid_frames, ready
 
 TIMEOUT_SECONDS = 60.0
@@ -29,7 +29,7 @@ TIMEOUT_SECONDS = 60.0
 class Port:
     """A listening port of a role.
 
-    :param kind: the kind of peer that it is meant for; a key of `hostile_bytes.MAKERS`.
+    :param kind: the kind of peer that it is meant for; a key of `hostile_payloads.MAKERS`.
     :param role: the process that listens on it.
     :param socket: its label in the role's metrics.
     """

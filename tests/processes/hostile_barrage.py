@@ -23,10 +23,10 @@ from bulletin.torture.calls import Caller
 from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.watch import memory
 from tests.fuzzing.seeds import corpus
-from tests.processes import hostile_bytes as junk
+from tests.processes import hostile_payloads as junk
 from tests.processes.hostile_attacks import Arena, Port
-from tests.processes.hostile_bytes import KIB, MIB
-from tests.processes.hostile_watch import CHANNEL
+from tests.processes.hostile_monitor import CHANNEL
+from tests.processes.hostile_payloads import KIB, MIB
 from tests.processes.hostile_zmtp import GREETING, LONG, MORE, RawPeer, command, frame, greetings, ready
 
 SEEDS = {

@@ -19,7 +19,7 @@ import tempfile
 from pathlib import Path
 
 from bulletin.torture.cluster import PORTS, Board
-from tests.recorded.stored import checkout_environment
+from tests.recorded.sample_data import checkout_environment
 
 RECORDING = Path(__file__).with_name("commands.txt")
 

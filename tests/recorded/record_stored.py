@@ -25,8 +25,8 @@ from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
-from tests.recorded.opening import NOTES, RecordedBoard
-from tests.recorded.stored import (
+from tests.recorded.recorded_board import NOTES, RecordedBoard
+from tests.recorded.sample_data import (
     ACCOUNTS,
     ADMINISTRATOR,
     CHAT,

@@ -11,7 +11,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.recorded.commands import RECORDING, CommandRecorder
-from tests.recorded.stored import without_new_fields
+from tests.recorded.sample_data import without_new_fields
 
 OPTION = re.compile(r" {6}(--[\w-]+=?)")
 

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.storage.backup import back_up, best_of, look, rescue, restore
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.offline_reader import newest_server, servers_in
-from tests.recorded.stored import LATEST, LATEST_POSTS
+from tests.recorded.sample_data import LATEST, LATEST_POSTS
 
 RECORDED = Path(__file__).parent
 BOARDS = sorted(RECORDED.glob("*/board.tar.xz"))

@@ -8,8 +8,8 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.torture import etcd
 from tests.processes import terminal
-from tests.recorded.opening import RecordedBoard
-from tests.recorded.stored import without_new_fields
+from tests.recorded.recorded_board import RecordedBoard
+from tests.recorded.sample_data import without_new_fields
 
 RECORDINGS = Path(__file__).parent
 VERSIONS = ("2834dba", "format-8", "format-9", "format-10")

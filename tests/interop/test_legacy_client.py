@@ -1,7 +1,7 @@
 """A legacy client from the course still works: it reads only outer fields and uses old operation names."""
 
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import MSGPACK, REQ, SERVICE, WireFormat, unique_name
+from tests.interop.plain_client import MSGPACK, REQ, SERVICE, WireFormat, unique_name
 
 
 class LegacyClientTests(BoardTestCase):

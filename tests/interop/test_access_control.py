@@ -5,7 +5,7 @@ import time
 
 from bulletin.core.wire.requests import BY_NAME
 from tests.interop.base import BoardTestCase
-from tests.interop.plain import JSON, REQ, SERVICE, WireFormat, unique_name
+from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_name
 
 TEXT = "o cofre abre com 4711"
 ACCESS_ERRORS = {"nao_autorizado", "sem_permissao", "senha_errada", "muitas_tentativas"}

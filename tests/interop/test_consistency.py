@@ -7,7 +7,7 @@ from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import call_and_check, fetch_page, make_channel, make_user
-from tests.interop.plain import TIMEOUT_SECONDS, Reply, unique_name
+from tests.interop.plain_client import TIMEOUT_SECONDS, Reply, unique_name
 
 
 def without_stamps(reply: Reply) -> dict:

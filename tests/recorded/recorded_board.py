@@ -8,7 +8,7 @@ from bulletin.torture.cluster import Board
 from bulletin.torture.etcd import EtcdMembers
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
-from tests.recorded.stored import (
+from tests.recorded.sample_data import (
     CHAT,
     GENERAL,
     LATEST,
@@ -63,7 +63,7 @@ class RecordedBoard:
         return seen
 
     def resume_session(self):
-        """Resume a killed chat session. Return the posts that it shows and the queued messages that it sends."""
+        """Resume a killed chat session. Return the posts it shows and the queued messages it sends."""
         state = self.board.folder / "state"
         # The file names contain a hash of the user and the broker's address, and the address has changed.
         identity = json.dumps([READER, [self.board.broker_endpoint]])

@@ -10,7 +10,7 @@ import zmq
 from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
-from tests.interop.plain import (
+from tests.interop.plain_client import (
     BARE,
     DELIMITED,
     FRAMINGS,
@@ -26,7 +26,7 @@ from tests.interop.plain import (
     parse_reply,
     unique_name,
 )
-from tests.interop.rules import check_envelope, check_error, check_success
+from tests.interop.reply_checks import check_envelope, check_error, check_success
 
 RESERVED_FIELDS = ("assunto", "responde", "edita", "expira", "rastro", "nivel", "em", "senha", "ficha")
 
@@ -36,7 +36,7 @@ PAGE_MAX = 500
 
 class ReplyTests(BoardTestCase):
     def test_status_is_ok_only_for_some_operations_in_the_service_envelope(self):
-        """``login`` never returns "OK", although one client expects it. Repeating a creation is not an error."""
+        """``login`` never returns "OK", although one client expects it. Creating twice is no error."""
         for encoding in (MSGPACK, JSON):
             service, native = (
                 self.client(WireFormat(REQ, encoding, envelope)) for envelope in (SERVICE, NATIVE)
@@ -234,7 +234,7 @@ class PublicationTests(BoardTestCase):
         self.assertEqual(subscriber.next_on_topic(receiver.encode())["type"], "user")
 
     def test_only_posts_are_published_under_channel_and_user_topics(self):
-        """Some subscribers crash on anything else, so other topics start with a zero byte, except ``servers``."""
+        """Some subscribers crash on anything else. Other topics are ``servers`` or start with NUL."""
         client = self.client()
         channel, receiver = self.channel(client), self.user(client)
         subscriber = Subscriber(self.context, self.board.proxy_endpoint, b"")
@@ -319,7 +319,7 @@ class ReferenceTests(BoardTestCase):
 
     def test_members_reports_the_leader_and_each_servers_log_position(self):
         def agreed(client):
-            """Return the reply once all members name one leader. Their last heartbeats may predate an election."""
+            """Return the reply if all members name one leader. Heartbeats may predate an election."""
             reply = client.call("members")
             views = {
                 (row.get("termo"), row.get("coordinator"), row.get("confirmado", 0) > 0)

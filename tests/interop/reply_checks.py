@@ -3,7 +3,7 @@
 import math
 import re
 
-from tests.interop.plain import ENVELOPE_KEYS, JSON, NATIVE, SERVICE, Reply, WireFormat
+from tests.interop.plain_client import ENVELOPE_KEYS, JSON, NATIVE, SERVICE, Reply, WireFormat
 
 OK_STATUS_OPERATIONS = {"publish", "message", "listar", "listarCanal", "cadastrarCanal"}
 """Operation names whose success status is "OK" in the service envelope."""

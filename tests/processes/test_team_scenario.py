@@ -12,7 +12,7 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.cluster import TWISTD, Board
-from tests.interop.plain import NATIVE, SERVICE, WIRE_FORMATS, PlainClient, Subscriber
+from tests.interop.plain_client import NATIVE, SERVICE, WIRE_FORMATS, PlainClient, Subscriber
 from tests.processes.test_upgrade import RELEASED, check_out
 
 TIMEOUT_SECONDS = 60.0

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
-from tests.interop.plain import (
+from tests.interop.plain_client import (
     DELIMITED,
     JSON,
     MSGPACK,
@@ -20,7 +20,7 @@ from tests.interop.plain import (
     parse_reply,
     unique_name,
 )
-from tests.interop.rules import check_envelope, check_error, check_success
+from tests.interop.reply_checks import check_envelope, check_error, check_success
 
 PAGE = Path(__file__).parents[2] / "docs/protocol.md"
 

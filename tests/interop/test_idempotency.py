@@ -7,7 +7,7 @@ import zmq
 
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
-from tests.interop.plain import (
+from tests.interop.plain_client import (
     BARE,
     DELIMITED,
     JSON,
@@ -19,7 +19,7 @@ from tests.interop.plain import (
     parse_reply,
     unique_name,
 )
-from tests.interop.rules import check_error
+from tests.interop.reply_checks import check_error
 
 
 class IdempotencyTests(BoardTestCase):
