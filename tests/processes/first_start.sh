@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The first ten minutes of a new user, in the folder of a fresh clone: README's start line, the link in a browser, a post, a kill,
-# a stop, a second start.  Usage: first_start.sh 'README's start line'
+# Follow a new user's first steps in a fresh clone: run README's start command, open the link, post, kill a server,
+# stop the board and start it again. Usage: first_start.sh 'START COMMAND'
 set -euo pipefail
 line=$1
 out=first_start.log
@@ -13,7 +13,7 @@ fail() {
     exit 1
 }
 
-# Waits until a condition holds: a limit in seconds, then the command.
+# Usage: until_true SECONDS COMMAND... Retries the command until it succeeds or the time is up.
 until_true() {
     local limit=$(($(date +%s) + $1))
     shift
@@ -24,14 +24,14 @@ until_true() {
 }
 
 for port in 5555 5556 5557 5558 5559 5560 5561 5562 5563; do
-    # Opening the port would succeed only where somebody listens.
+    # The connection succeeds only if another process listens on the port.
     if (: < "/dev/tcp/127.0.0.1/$port") 2> /dev/null; then
         echo "first start: port $port, one of README's, is taken by another process; stop it first" >&2
         exit 1
     fi
 done
 
-# Whether a link leads to the page, with its program.
+# Succeeds if the URL serves the web page with its script.
 opens() {
     .venv/bin/python -c 'import sys; from urllib.request import urlopen; sys.exit(b"<script" not in urlopen(sys.argv[1]).read())' \
         "$1" 2> /dev/null
@@ -40,16 +40,16 @@ opens() {
 board=
 trap '[ -z "$board" ] || kill -9 -- "-$board" 2>/dev/null || true' EXIT
 
-told_or_ended() { grep -q 'bulletin connect' "$out" || ! kill -0 "$board" 2> /dev/null; }
+ready_or_exited() { grep -q 'bulletin connect' "$out" || ! kill -0 "$board" 2> /dev/null; }
 
 start() {
     : > "$out"
-    # Job control in the subshell: its group gets the Ctrl-C that a terminal would send.
+    # Job control gives the subshell its own process group, which can receive SIGINT as from a terminal.
     set -m
     (trap - INT; exec bash -c "$line") > "$out" 2>&1 &
     board=$!
     set +m
-    until_true 240 told_or_ended || fail "the board did not say what to type next within 240 s"
+    until_true 240 ready_or_exited || fail "the board did not say what to type next within 240 s"
     grep -q 'bulletin connect' "$out" || fail "the board ended before it said what to type next"
 }
 
@@ -60,7 +60,7 @@ stop() {
     board=
 }
 
-# What an earlier build left behind must not be installed.
+# Stale files from an earlier build must not be installed.
 mkdir -p build/lib/bulletin && echo > build/lib/bulletin/of_yesterday.py
 start
 installed=$(cd / && "$OLDPWD"/.venv/bin/twistd --help | grep -c 'bulletin-')
@@ -80,7 +80,7 @@ link=$(grep -o 'http://[^ ]*/$' "$out" | head -n 1)
 until_true 60 opens "$link" || fail "the link does not lead to the page"
 client create geral > /dev/null || fail "no channel"
 client publish geral 'bom dia' > /dev/null || fail "no post"
-# Only this board's: another one on the machine has a server2, too.
+# Take the pid from this board's output, because another board on the machine may also have a server2.
 server2=$(awk '$1 == "server2" && $2 ~ /^[0-9]+$/ { print $2; exit }' "$out")
 [ -n "$server2" ] && kill -9 "$server2" || fail "no server2"
 client publish geral 'boa tarde' > /dev/null || fail "no post after the death of a server"
