@@ -1,10 +1,10 @@
-"""How a follower catches up on a large board: from the log, and from a snapshot.
+"""Measure how a follower catches up on a large board, from the log and from a snapshot.
 
     python -m benchmarks.catch_up --mib 2300 --away 600
 
-A follower is killed, a post is deleted, and the follower starts again while a client goes on posting.  The first time, it is away for
-``--away`` seconds.  The second time, the servers have a short ``--retain-seconds``, so that it needs a snapshot.  Prints the time until it
-is ready, its peak memory, the peak size of its directory, and what ``/readyz`` said.  Needs five times ``--mib`` of free disk space.
+A follower is killed, a post is deleted, and the follower starts again while a client goes on posting. The first time, it is away for
+``--away`` seconds. The second time, the servers have a short ``--retain-seconds``, so that it needs a snapshot. Prints the time until it
+is ready, its peak memory, the peak size of its directory, and the ``/readyz`` responses. Needs five times ``--mib`` of free disk space.
 """
 
 import argparse
@@ -15,7 +15,7 @@ from pathlib import Path
 
 import zmq
 
-from benchmarks.filled import Filled, copy_for
+from benchmarks.database_filler import DatabaseFiller, copy_server_directory
 from benchmarks.memory import memory_of
 from bulletin.core.limits import MIB
 from bulletin.storage.store import Tuning
@@ -27,21 +27,21 @@ POST_BYTES = 60_000
 SHORT_RETAIN_SECONDS = 20
 
 
-class LongPosts(Filled):
+class LongPosts(DatabaseFiller):
     def text(self, number):
         return f"{number} ".ljust(POST_BYTES, ".")
 
 
 def fill(folder, mib):
-    filled = LongPosts(folder / SERVERS[0], SERVERS, Tuning(search=False))
-    filled.fill(mib * MIB // POST_BYTES, entry_posts=2)
-    filled.wait(filled.store.sync)
-    filled.journal.trim(filled.journal.last)
-    filled.journal.sync()
-    filled.loop.run(lambda: not filled.journal.syncs)
-    filled.close()
-    for seat in filled.document.members[1:]:
-        copy_for(folder / SERVERS[0], folder / seat.name, seat.member)
+    filler = LongPosts(folder / SERVERS[0], SERVERS, Tuning(search=False))
+    filler.fill(mib * MIB // POST_BYTES, entry_posts=2)
+    filler.wait(filler.store.sync)
+    filler.journal.trim(filler.journal.last)
+    filler.journal.sync()
+    filler.loop.run(lambda: not filler.journal.syncs)
+    filler.close()
+    for seat in filler.document.members[1:]:
+        copy_server_directory(folder / SERVERS[0], folder / seat.name, seat.member)
 
 
 def size_of(directory):
@@ -68,16 +68,16 @@ def catch_up(board, caller, away):
     time.sleep(away)
     before = peak = size_of(directory)
     reasons = {}
-    begun = time.monotonic()
+    started = time.monotonic()
     follower.start()
-    while (answer := follower.get("/readyz"))[0] != 200:
+    while (response := follower.get("/readyz"))[0] != 200:
         assert follower.alive, follower.log.read_text()
-        if answer[0]:
-            reasons[answer[1].partition(" (")[0].strip()] = answer[1].strip()
+        if response[0]:
+            reasons[response[1].partition(" (")[0].strip()] = response[1].strip()
         peak = max(peak, size_of(directory))
         post_and_delete(caller)
         time.sleep(0.1)
-    seconds = time.monotonic() - begun
+    seconds = time.monotonic() - started
     snapshots = values_of(follower.get("/metrics")[1])[
         'bulletin_log_events_total{event="snapshots_installed"}'
     ]

@@ -1,10 +1,10 @@
-"""What a board costs while nothing happens: `bulletin start` with its page, in a new directory.
+"""Measure the cost of an idle board: `bulletin start` with its web page, in a new directory.
 
     python -m benchmarks.idle --rounds 3
     python -m benchmarks.idle --rounds 5 ../old/.venv/bin/bulletin .venv/bin/bulletin
 
 Prints the time until "All roles are ready", the processor time of the start and of ``--seconds`` idle seconds, and the memory (PSS)
-of each process.  Several versions take turns.
+of each process. If several commands are given, their runs are interleaved.
 """
 
 import argparse
@@ -20,32 +20,32 @@ from pathlib import Path
 
 from bulletin.torture.cluster import free_base_port
 
-TICK = os.sysconf("SC_CLK_TCK")
+TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 READY = "All roles are ready"
-PATIENCE = 60
+START_TIMEOUT_SECONDS = 60
 ROW = re.compile(r"  (\w+) +(\d+) +\d+ +(?:tcp|\S+:\d)")
 
 
 def processor_seconds(pid):
-    """The processor time of a process, and that of its children that have ended."""
+    """Return the CPU time of a process, including its children that have exited."""
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return sum(map(int, fields[11:15])) / TICK
+    return sum(map(int, fields[11:15])) / TICKS_PER_SECOND
 
 
-def memory(pid):
-    """The memory of a process in MiB; shared pages count in parts."""
+def pss_mib(pid):
+    """Return a process's proportional set size in MiB."""
     return (
         int(re.search(r"^Pss: +(\d+)", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE)[1]) / 1024
     )
 
 
-def family(pid):
-    """A process and its descendants."""
+def process_tree(pid):
+    """Return the pids of a process and its descendants."""
     parents = {}
     for file in Path("/proc").glob("[0-9]*/stat"):
         try:
             parents[int(file.parent.name)] = int(file.read_text().rpartition(")")[2].split()[1])
-        except OSError:  # it has ended
+        except OSError:  # the process has exited
             continue
     found = [pid]
     for each in found:
@@ -54,11 +54,11 @@ def family(pid):
 
 
 def measure(command, seconds):
-    """One start: the seconds until the board is ready, and a row for each process."""
+    """Start a board once, and return the seconds until it is ready and a row for each process."""
     with tempfile.TemporaryDirectory(prefix="bulletin-idle-") as folder:
-        line = (command, "start", "--data", f"{folder}/data", "--base-port", str(free_base_port()))
-        begun = time.monotonic()
-        board = subprocess.Popen(line, stdout=subprocess.PIPE, text=True, cwd=folder)
+        argv = (command, "start", "--data", f"{folder}/data", "--base-port", str(free_base_port()))
+        started = time.monotonic()
+        board = subprocess.Popen(argv, stdout=subprocess.PIPE, text=True, cwd=folder)
         try:
             names = {board.pid: "supervisor"}
             for text in board.stdout:
@@ -68,15 +68,15 @@ def measure(command, seconds):
                     break
             else:
                 raise SystemExit(f"{command} ended before the board was ready.")
-            ready = time.monotonic() - begun
-            assert ready < PATIENCE, f"not ready after {PATIENCE} s"
-            pids = family(board.pid)
+            ready = time.monotonic() - started
+            assert ready < START_TIMEOUT_SECONDS, f"not ready after {START_TIMEOUT_SECONDS} s"
+            pids = process_tree(board.pid)
             start = {pid: processor_seconds(pid) for pid in pids}
-            time.sleep(3)  # the first seconds have more to do
+            time.sleep(3)  # skip the extra work right after startup
             before = {pid: processor_seconds(pid) for pid in pids}
             time.sleep(seconds)
             idle = {pid: 100 * (processor_seconds(pid) - before[pid]) / seconds for pid in pids}
-            return ready, [(names.get(pid, "other"), start[pid], idle[pid], memory(pid)) for pid in pids]
+            return ready, [(names.get(pid, "other"), start[pid], idle[pid], pss_mib(pid)) for pid in pids]
         finally:
             board.send_signal(signal.SIGTERM)
             board.communicate()
@@ -86,8 +86,10 @@ def main():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
-    own = str(Path(sys.executable).with_name("bulletin"))
-    parser.add_argument("commands", nargs="*", default=[own], help="the command bulletin of each version")
+    default_command = str(Path(sys.executable).with_name("bulletin"))
+    parser.add_argument(
+        "commands", nargs="*", default=[default_command], help="the command bulletin of each version"
+    )
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=20)
     options = parser.parse_args()

@@ -1,14 +1,14 @@
-"""How long a class waits that logs in at the same moment.
+"""Measure how long users wait when a whole classroom logs in at the same moment.
 
     python -m benchmarks.logins --people 40 --runs 5
 
-Starts a board, gives everybody a password, and then has everybody log in at once, through the page's role and with the page's rules for
-trying again. Each line of output is one such class: ``first`` is the number of people whose first request succeeded, ``in`` that of all who
-got in, ``median_s`` and ``last_s`` how long they waited, and ``answer_s`` the longest time to any single answer. With ``--busy``, so many
-other processes want a core all the time.
+Starts a board, gives every user a password, and logs them all in at once through the web role, retrying as the
+page does. Each run prints one line: ``first`` counts the users whose first request succeeded, ``in`` all who
+logged in, ``median_s`` and ``last_s`` are their waits, and ``answer_s`` is the slowest single response.
+``--busy N`` adds N processes that each keep a core busy.
 
-Five classes of 40 on two cores (AMD EPYC) that also had other work, with a load average between 4 and 12: everybody got in each time. In the two
-quickest, all first requests succeeded, and the last person waited 4 s. In the slowest, 5 of them did, and the last one waited 30 s.
+Five runs of 40 users on two shared cores (AMD EPYC, load average 4 to 12): every login succeeded. In the two fastest
+runs, all first requests succeeded and the last user waited 4 s. In the slowest, 5 did and the last user waited 30 s.
 """
 
 import argparse
@@ -25,9 +25,9 @@ from pathlib import Path
 
 from bulletin.torture.cluster import free_base_port
 
-PATIENCE = 60.0
-KEPT_SECONDS = 31.0
-"""After these, a server has to check a password again that it has seen."""
+LOGIN_TIMEOUT_SECONDS = 60.0
+PASSWORD_CACHE_SECONDS = 31.0
+"""After this long, a server no longer remembers a verified password and has to hash it again."""
 
 
 def spin() -> None:
@@ -36,59 +36,59 @@ def spin() -> None:
         pass
 
 
-class Person:
-    """One browser."""
+class User:
+    """Logs in as the page does, and records the response times."""
 
     def __init__(self, port: int, name: str) -> None:
         self.port = port
         self.name = name
-        self.answers: list[float] = []
+        self.response_times: list[float] = []
         self.waited = 0.0
         self.succeeded = False
 
-    def ask(self, body: bytes) -> dict:
+    def request_login(self, body: bytes) -> dict:
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=15)
-        begun = time.monotonic()
+        started = time.monotonic()
         try:
             connection.request("POST", "/api/login", body)
             return json.loads(connection.getresponse().read())
         finally:
             connection.close()
-            self.answers.append(time.monotonic() - begun)
+            self.response_times.append(time.monotonic() - started)
 
     def log_in(self, start: threading.Barrier) -> None:
         fields = {"user": self.name, "password": f"segredo de {self.name}", "id": str(uuid.uuid4())}
         start.wait()
-        begun = time.monotonic()
-        while time.monotonic() - begun < PATIENCE:
-            answer = self.ask(json.dumps(fields).encode())
-            if "tente_em" not in answer:
-                self.succeeded = answer["status"] == "sucesso"
+        started = time.monotonic()
+        while time.monotonic() - started < LOGIN_TIMEOUT_SECONDS:
+            response = self.request_login(json.dumps(fields).encode())
+            if "tente_em" not in response:
+                self.succeeded = response["status"] == "sucesso"
                 break
-            time.sleep(answer["tente_em"])
-        self.waited = time.monotonic() - begun
+            time.sleep(response["tente_em"])
+        self.waited = time.monotonic() - started
 
 
-def everybody(port: int, number: int) -> dict:
-    """One login of each, at the same moment."""
+def measure_logins(port: int, number: int) -> dict:
+    """Log in ``number`` users at the same moment, and return the statistics."""
     names = [f"aluno{each}" for each in range(number)]
     for name in names:
-        Person(port, name).log_in(threading.Barrier(1))  # this chooses the password
-    time.sleep(KEPT_SECONDS)
-    people = [Person(port, name) for name in names]
+        User(port, name).log_in(threading.Barrier(1))  # the first login sets the password
+    time.sleep(PASSWORD_CACHE_SECONDS)
+    users = [User(port, name) for name in names]
     start = threading.Barrier(number)
-    threads = [threading.Thread(target=person.log_in, args=(start,)) for person in people]
+    threads = [threading.Thread(target=user.log_in, args=(start,)) for user in users]
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join()
-    waits = sorted(person.waited for person in people)
+    waits = sorted(user.waited for user in users)
     return {
-        "first": sum(person.succeeded and len(person.answers) == 1 for person in people),
-        "in": sum(person.succeeded for person in people),
+        "first": sum(user.succeeded and len(user.response_times) == 1 for user in users),
+        "in": sum(user.succeeded for user in users),
         "median_s": round(waits[number // 2], 1),
         "last_s": round(waits[-1], 1),
-        "answer_s": round(max(max(person.answers) for person in people), 1),
+        "answer_s": round(max(max(user.response_times) for user in users), 1),
     }
 
 
@@ -113,7 +113,7 @@ def main() -> int:
                 for process in busy:
                     if not process.is_alive():
                         process.start()
-                print(json.dumps(everybody(base_port + 4, options.people)), flush=True)
+                print(json.dumps(measure_logins(base_port + 4, options.people)), flush=True)
             finally:
                 board.terminate()
                 board.communicate()

@@ -1,9 +1,9 @@
-"""The built-in log and etcd, side by side: how many posts a second a board acknowledges, and how long one takes.
+"""Compare the throughput and latency of posting with the built-in log and with etcd.
 
     python -m benchmarks.logs --rounds 5 --seconds 3
 
-Both boards run at once, and are asked in turn, so that whatever else the machine does slows both down.  Each line of output has the medians of
-all rounds, for so many requests in flight.
+Both boards run at once and are measured alternately, so that other load on the machine affects both equally.
+Each line of output has the medians of all rounds for one number of requests in flight.
 """
 
 import argparse
@@ -25,7 +25,7 @@ IN_FLIGHT = (1, 8, 64, 256)
 
 
 def create_channel(board: Board) -> None:
-    """Have a channel to post in."""
+    """Create the channel that the benchmark posts to."""
     with zmq.Context() as context, context.socket(zmq.REQ) as socket:
         socket.connect(board.broker_endpoint)
         socket.send(msgpack.packb({"opcao": "cadastrar canal", "dados": {"canal": "geral"}}))
@@ -50,7 +50,7 @@ def main() -> int:
             "servers": Board(folder / "servers", options.servers),
             "etcd": Board(folder / "etcd", options.servers, log=EtcdMembers(folder / "etcd")),
         }
-        found = defaultdict(list)
+        results = defaultdict(list)
         try:
             for board in boards.values():
                 board.start()
@@ -62,11 +62,11 @@ def main() -> int:
                         pids = {role.name: role.running.pid for role in board.roles}
                         figures = measure(board.broker_endpoint, in_flight, options.seconds, pids)
                         figures["cpu_ms"] = sum(figures["cpu_ms"].values())
-                        found[in_flight, log].append(figures)
+                        results[in_flight, log].append(figures)
         finally:
             for board in boards.values():
                 board.destroy()
-    for (in_flight, log), rounds in found.items():
+    for (in_flight, log), rounds in results.items():
         medians = {
             name: round(median(each[name] for each in rounds), 1) for name in rounds[0] if name != "in_flight"
         }

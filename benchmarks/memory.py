@@ -1,9 +1,9 @@
-"""How much memory a board with many posts uses: broker, proxy, reference and three servers.
+"""Measure the memory of a board with many posts: broker, proxy, reference and three servers.
 
     python -m benchmarks.memory --posts 1000000 --seconds 30
 
-The servers start with ``--posts`` posts in their databases.  Then clients post, read the history and subscribe for
-``--seconds``.  RSS counts shared libraries once for each process, PSS once for all of them.  The exit status is 1 if the sum of
+The servers start with ``--posts`` posts in their databases. Then clients post, read the history and subscribe for
+``--seconds``. RSS counts shared libraries once for each process, PSS once for all of them. The exit status is 1 if the sum of
 RSS is above the limit.
 """
 
@@ -17,26 +17,26 @@ from pathlib import Path
 import msgpack
 import zmq
 
-from benchmarks.filled import CHANNELS, Filled, copy_for
+from benchmarks.database_filler import CHANNELS, DatabaseFiller, copy_server_directory
 from benchmarks.publish import drive
 from bulletin.torture.cluster import Board
 
-BOUND_MIB = 600
+LIMIT_MIB = 600
 SERVERS = ("server1", "server2", "server3")
 IN_FLIGHT = 64
 
 
-def build(place, posts):
-    """Make the directories of three servers, with the same posts."""
-    filled = Filled(place / SERVERS[0], SERVERS)
-    filled.fill(posts)
-    filled.close()
-    for member in filled.document.members[1:]:
-        copy_for(place / SERVERS[0], place / member.name, member.member)
+def build(root, posts):
+    """Create the directories of three servers with the same posts."""
+    filler = DatabaseFiller(root / SERVERS[0], SERVERS)
+    filler.fill(posts)
+    filler.close()
+    for member in filler.document.members[1:]:
+        copy_server_directory(root / SERVERS[0], root / member.name, member.member)
 
 
 def memory_of(pid):
-    """The memory of a process in MiB: RSS, peak RSS, PSS."""
+    """Return a process's RSS, peak RSS and PSS in MiB."""
     values = {}
     for name in ("status", "smaps_rollup"):
         for line in Path(f"/proc/{pid}/{name}").read_text().splitlines():
@@ -46,9 +46,9 @@ def memory_of(pid):
     return values["VmRSS"], values["VmHWM"], values["Pss"]
 
 
-def say(board, when):
+def report_memory(board, label):
     """Print a line for each process; return the sum of RSS."""
-    print(f"{when:28} RSS MiB      peak       PSS")
+    print(f"{label:28} RSS MiB      peak       PSS")
     sums = [0.0, 0.0, 0.0]
     for role in board.roles:
         values = memory_of(role.process.pid)
@@ -65,31 +65,35 @@ class Readers(threading.Thread):
         super().__init__(daemon=True)
         self.board = board
         self.length = length
-        self.pages = self.heard = 0
+        self.pages = self.publications = 0
         self.stop = threading.Event()
 
     def run(self):
-        with zmq.Context() as context, context.socket(zmq.REQ) as ask, context.socket(zmq.SUB) as hear:
-            for socket in (ask, hear):
+        with (
+            zmq.Context() as context,
+            context.socket(zmq.REQ) as requester,
+            context.socket(zmq.SUB) as subscriber,
+        ):
+            for socket in (requester, subscriber):
                 socket.linger = 0
-            ask.connect(self.board.broker_endpoint)
-            hear.connect(self.board.proxy_endpoint)
-            hear.subscribe(b"")
+            requester.connect(self.board.broker_endpoint)
+            subscriber.connect(self.board.proxy_endpoint)
+            subscriber.subscribe(b"")
             while not self.stop.is_set():
                 fields = {
                     "canal": f"channel{self.pages % CHANNELS}",
                     "desde": 50 * self.pages % self.length,
                     "limite": 500,
                 }
-                ask.send(msgpack.packb({"opcao": "listar historico", "dados": fields}))
-                if not ask.poll(6000):
+                requester.send(msgpack.packb({"opcao": "listar historico", "dados": fields}))
+                if not requester.poll(6000):
                     raise TimeoutError("a page was not answered")
-                reply = msgpack.unpackb(ask.recv())
+                reply = msgpack.unpackb(requester.recv())
                 assert reply["dados"]["status"] == "sucesso", reply
                 self.pages += 1
-                while hear.poll(0):
-                    hear.recv_multipart()
-                    self.heard += 1
+                while subscriber.poll(0):
+                    subscriber.recv_multipart()
+                    self.publications += 1
 
 
 def publish(board, seconds, length):
@@ -115,21 +119,23 @@ def main() -> int:
     parser.add_argument("--directory", help="where to put the databases (default: a temporary directory)")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bulletin-memory-", dir=options.directory) as folder:
-        place = Path(folder)
-        build(place, options.posts)
-        board = Board(place)
+        root = Path(folder)
+        build(root, options.posts)
+        board = Board(root)
         try:
-            begun = time.monotonic()
+            started = time.monotonic()
             board.start()
-            print(f"ready after {time.monotonic() - begun:.1f} s")
-            say(board, f"{options.posts:,} posts, ready")
+            print(f"ready after {time.monotonic() - started:.1f} s")
+            report_memory(board, f"{options.posts:,} posts, ready")
             posts, readers = publish(board, options.seconds, options.posts // CHANNELS)
-            print(f"{posts} more posts, {readers.pages} pages read, {readers.heard} publications received")
-            total = say(board, "after the load")
+            print(
+                f"{posts} more posts, {readers.pages} pages read, {readers.publications} publications received"
+            )
+            total = report_memory(board, "after the load")
         finally:
             board.destroy()
-    print(f"all processes: {total:.0f} MiB (limit {BOUND_MIB})")
-    return int(total > BOUND_MIB)
+    print(f"all processes: {total:.0f} MiB (limit {LIMIT_MIB})")
+    return int(total > LIMIT_MIB)
 
 
 if __name__ == "__main__":

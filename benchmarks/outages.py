@@ -1,10 +1,10 @@
-"""How long posts stop when a process dies or stands still.
+"""Measure how long posting stalls when a process is killed or paused.
 
     python -m benchmarks.outages --rounds 5
     python -m benchmarks.outages --log etcd
 
-Four clients post, one post at a time each.  Prints, for each kind of outage, the longest time without an acknowledgement, and the longest
-time that one post took: the median of the rounds, and the worst.  Killed processes are started again at once, paused ones go on after 5 s.
+Four clients post, one post at a time each. Prints, for each kind of outage, the longest time without an acknowledgement, and the longest
+time that one post took: the median of the rounds, and the worst. Killed processes restart at once, and paused ones resume after 5 s.
 """
 
 import argparse
@@ -23,16 +23,16 @@ from bulletin.torture.cluster import Board, RoleProcess
 from bulletin.torture.etcd import EtcdMembers
 
 CLIENTS = 4
-PATIENCE = 60.0
+REQUEST_TIMEOUT_SECONDS = 60.0
 RESEND_SECONDS = 1.2
-"""The clients send a post again after so long; that counts only if the broker dies."""
+"""Clients resend a post after this long, which only matters when the broker dies."""
 
-WATCHED_SECONDS = 6.0
-"""How long an outage may have effects."""
+OBSERVATION_SECONDS = 6.0
+"""How long posts are observed after an outage begins."""
 
 
 class Client(threading.Thread):
-    """Posts until it is told to stop."""
+    """A thread that posts until it is stopped."""
 
     def __init__(self, context: zmq.Context, endpoint: str, number: int) -> None:
         super().__init__(daemon=True)
@@ -40,42 +40,42 @@ class Client(threading.Thread):
         self.caller = Caller(context, endpoint, RESEND_SECONDS)
         self.stop = threading.Event()
         self.posts: list[tuple[float, float]] = []
-        """When each was sent, and when it was acknowledged."""
+        """The times at which each post was sent and acknowledged."""
 
     def run(self) -> None:
         while not self.stop.wait(0.01):
             sent = time.monotonic()
             fields = {"user": self.name, "canal": "geral", "message": "oi"}
-            reply = self.caller.call("publicar mensagem", fields, PATIENCE)
+            reply = self.caller.call("publicar mensagem", fields, REQUEST_TIMEOUT_SECONDS)
             assert reply is not None, "no answer"
             assert reply["status"] == "sucesso", reply
             self.posts.append((sent, time.monotonic()))
 
 
-def victim_of(board: Board, whose: str) -> RoleProcess:
-    """The process of a role; of the servers, the leader or another one."""
-    if whose == "broker":
+def select_victim(board: Board, target: str) -> RoleProcess:
+    """Return the process for ``target``: the broker, the leader or a follower."""
+    if target == "broker":
         return board.broker
     leader = board.leader()
     assert leader is not None
-    return leader if whose == "leader" else next(each for each in board.servers if each is not leader)
+    return leader if target == "leader" else next(each for each in board.servers if each is not leader)
 
 
-def outage(board: Board, clients: list[Client], way: str, whose: str) -> tuple[float, float]:
-    """One outage: the longest time without an acknowledgement, and the longest that a post took."""
-    victim = victim_of(board, whose)
-    begun = time.monotonic()
-    if way == "kill":
+def measure_outage(board: Board, clients: list[Client], fault: str, target: str) -> tuple[float, float]:
+    """Cause one outage, and return the longest gap between acknowledgements and the longest latency."""
+    victim = select_victim(board, target)
+    started = time.monotonic()
+    if fault == "kill":
         victim.kill()
         victim.start()
-        time.sleep(WATCHED_SECONDS)
+        time.sleep(OBSERVATION_SECONDS)
     else:
         victim.signal(signal.SIGSTOP)
-        time.sleep(WATCHED_SECONDS - 1)
+        time.sleep(OBSERVATION_SECONDS - 1)
         victim.signal(signal.SIGCONT)
         time.sleep(1)
-    posts = [post for client in clients for post in client.posts if post[1] >= begun]
-    moments = sorted([begun, *(answered for _, answered in posts)])
+    posts = [post for client in clients for post in client.posts if post[1] >= started]
+    moments = sorted([started, *(answered for _, answered in posts)])
     board.wait_ready()
     time.sleep(1)
     return max(after - before for before, after in pairwise(moments)), max(end - sent for sent, end in posts)
@@ -94,7 +94,9 @@ def main() -> None:
         context = zmq.Context()
         try:
             board.start()
-            Caller(context, board.broker_endpoint, 1.0).call("cadastrar canal", {"canal": "geral"}, PATIENCE)
+            Caller(context, board.broker_endpoint, 1.0).call(
+                "cadastrar canal", {"canal": "geral"}, REQUEST_TIMEOUT_SECONDS
+            )
             clients = [Client(context, board.broker_endpoint, number) for number in range(CLIENTS)]
             for client in clients:
                 client.start()
@@ -102,17 +104,17 @@ def main() -> None:
             print(
                 "outage            no posts for, s     one post took, s\n                  median    worst     median    worst"
             )
-            for way, whose in (
+            for fault, target in (
                 ("kill", "leader"),
                 ("kill", "follower"),
                 ("kill", "broker"),
                 ("pause", "leader"),
                 ("pause", "follower"),
             ):
-                rounds = [outage(board, clients, way, whose) for _ in range(options.rounds)]
+                rounds = [measure_outage(board, clients, fault, target) for _ in range(options.rounds)]
                 columns = [(statistics.median(column), max(column)) for column in zip(*rounds, strict=True)]
                 print(
-                    f"{way} {whose}".ljust(16),
+                    f"{fault} {target}".ljust(16),
                     *(f"{value:8.2f}" for pair in columns for value in pair),
                     flush=True,
                 )

@@ -1,8 +1,8 @@
-"""How many functions and files of the core run for one post, on a board in memory: broker, reference and three servers.
+"""Count the core's functions and files that run for one post, on an in-memory board with three servers.
 
     python -m benchmarks.path [--list]
 
-A maintainer may have to read them all.  Some of them also run while the board is idle, for heartbeats.
+This estimates how much code a maintainer has to read. Some of it also runs on an idle board, for heartbeats.
 """
 
 import argparse
@@ -12,16 +12,16 @@ from tests.support.memory_cluster import Cluster
 
 
 def functions_in(action):
-    """File and name of each function of the core that an action calls."""
+    """Run an action, and return the file and name of each core function that it calls."""
     found = set()
 
-    def note(frame, event, _argument):
+    def record_call(frame, event, _argument):
         code = frame.f_code
         _, in_core, file = code.co_filename.partition("/bulletin/core/")
         if event == "call" and in_core and not code.co_name.startswith("<"):
             found.add((file, code.co_qualname))
 
-    sys.setprofile(note)
+    sys.setprofile(record_call)
     try:
         action()
     finally:
@@ -44,8 +44,8 @@ def main():
     post = functions_in(lambda: cluster.ask("publish", user="ana", canal="geral", message="Bom dia!"))
     for file, name in sorted(post) if options.list else ():
         print(file, name)
-    for what, functions in (("one post", post), ("without those of an idle board", post - idle)):
-        print(f"{what}: {len(functions)} functions in {len({file for file, _ in functions})} files")
+    for label, functions in (("one post", post), ("without those of an idle board", post - idle)):
+        print(f"{label}: {len(functions)} functions in {len({file for file, _ in functions})} files")
 
 
 if __name__ == "__main__":

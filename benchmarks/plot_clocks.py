@@ -1,4 +1,4 @@
-"""Plots the clocks of a test run.
+"""Plot the clock offsets of a test run.
 
 python -m tests.processes.clocks --minutes 10 --csv run.csv
 python -m benchmarks.plot_clocks run.csv docs/clocks.png
@@ -20,7 +20,7 @@ LABELS = {"server1": "server1: +5 s, +200 ppm", "server2": "server2", "server3":
 
 
 def read(path: Path) -> Samples:
-    """Each clock's samples: seconds, correction, bound (NaN where a value is missing)."""
+    """Return each clock's samples as (seconds, correction, bound), with NaN for missing values."""
     samples: Samples = defaultdict(list)
     with path.open(newline="") as file:
         for row in csv.DictReader(file):
@@ -30,7 +30,7 @@ def read(path: Path) -> Samples:
 
 
 def draw(samples: Samples, path: Path) -> None:
-    """Plot how far each clock is from the board's time, and its bound."""
+    """Plot each clock's offset from the board's time, and its error bound."""
     board = {values[0]: values[1] for values in samples.pop(REFERENCE)}
     figure = Figure(figsize=(10, 5), layout="constrained")
     offsets = figure.subplots()
@@ -53,7 +53,6 @@ def draw(samples: Samples, path: Path) -> None:
 
 
 def main() -> None:
-    """The command."""
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )

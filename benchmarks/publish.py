@@ -1,10 +1,10 @@
-"""How many posts a second a whole board acknowledges.
+"""Measure how many posts a second a whole board acknowledges.
 
     python -m benchmarks.publish --seconds 3
 
 One client sends posts, with 1, 8, 64 and 256 requests in flight, and each line of output shows one of these.
-``of_ceiling`` compares the board with a process that answers every request at once and stores nothing.  ``cpu_ms`` is the
-processor time of each role, in milliseconds per 1000 posts.  With ``--encrypted``, all connections to and in the board are encrypted.
+``of_ceiling`` compares the board with a process that answers every request at once and stores nothing. ``cpu_ms`` is the
+processor time of each role, in milliseconds per 1000 posts. With ``--encrypted``, all connections to and in the board are encrypted.
 """
 
 import argparse
@@ -27,8 +27,8 @@ IN_FLIGHT = (1, 8, 64, 256)
 TEXT = "x" * 100
 
 
-def answer_at_once(endpoint: str) -> None:
-    """The ceiling: answer each request at once, and store nothing."""
+def run_ceiling_server(endpoint: str) -> None:
+    """Acknowledge each request without storing it, which gives the upper bound for throughput."""
     socket = zmq.Context().socket(zmq.ROUTER)
     socket.bind(endpoint)
     while True:
@@ -39,20 +39,20 @@ def answer_at_once(endpoint: str) -> None:
 
 
 def connect(socket: zmq.Socket, endpoint: str, keys: Keys | None) -> None:
-    """Connect to a port for clients, with keys to the encrypted one."""
+    """Connect to a client port, or to its encrypted counterpart if keys are given."""
     for option, value in () if keys is None else Keys(keys.public).to_connect():
         socket.set(option, value)
     socket.connect(endpoint if keys is None else encrypted(endpoint))
 
 
 def drive(endpoint: str, in_flight: int, seconds: float, keys: Keys | None = None) -> tuple[int, list[float]]:
-    """The number of acknowledged posts, and how many seconds each one took, sorted."""
+    """Post for ``seconds``, and return the number of acknowledged posts and their sorted latencies."""
     context = zmq.Context()
     socket = context.socket(zmq.DEALER)
     socket.linger = 0
     connect(socket, endpoint, keys)
     sent: dict[str, float] = {}
-    took: list[float] = []
+    latencies: list[float] = []
     session = os.urandom(8).hex()
     number = 0
 
@@ -81,15 +81,15 @@ def drive(endpoint: str, in_flight: int, seconds: float, keys: Keys | None = Non
             reply = msgpack.unpackb(socket.recv_multipart()[-1])["dados"]
             assert reply["status"] == "sucesso", reply
             now = time.monotonic()
-            took.append(now - sent.pop(reply["id"]))
+            latencies.append(now - sent.pop(reply["id"]))
             if now < end:
                 post()
     context.destroy(0)
-    return len(took), sorted(took)
+    return len(latencies), sorted(latencies)
 
 
 def cpu_seconds(pid: int) -> float:
-    """The processor time that a process has used: user and system."""
+    """Return the user and system CPU time that a process has used."""
     fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
@@ -97,17 +97,17 @@ def cpu_seconds(pid: int) -> float:
 def measure(
     endpoint: str, in_flight: int, seconds: float, pids: dict[str, int], keys: Keys | None = None
 ) -> dict:
-    """The figures of one line."""
+    """Return the throughput, latency and CPU time for one number of requests in flight."""
     before = {name: cpu_seconds(pid) for name, pid in pids.items()}
-    begun = time.monotonic()
-    posts, took = drive(endpoint, in_flight, seconds, keys)
-    rate = posts / (time.monotonic() - begun)
+    started = time.monotonic()
+    posts, latencies = drive(endpoint, in_flight, seconds, keys)
+    rate = posts / (time.monotonic() - started)
     cpu = {name: round((cpu_seconds(pid) - before[name]) / posts * 1e6, 1) for name, pid in pids.items()}
     return {
         "in_flight": in_flight,
         "per_second": round(rate),
-        "p50_ms": round(took[len(took) // 2] * 1000, 2),
-        "p99_ms": round(took[len(took) * 99 // 100] * 1000, 2),
+        "p50_ms": round(latencies[len(latencies) // 2] * 1000, 2),
+        "p99_ms": round(latencies[len(latencies) * 99 // 100] * 1000, 2),
         "cpu_ms": cpu,
     }
 
@@ -122,9 +122,9 @@ def main() -> int:
     )
     parser.add_argument("--encrypted", action="store_true", help="measure a board with keys")
     options = parser.parse_args()
-    ceiling_at = f"tcp://127.0.0.1:{free_base_port() + 39}"
+    ceiling_endpoint = f"tcp://127.0.0.1:{free_base_port() + 39}"
     ceiling = multiprocessing.get_context("spawn").Process(
-        target=answer_at_once, args=(ceiling_at,), daemon=True
+        target=run_ceiling_server, args=(ceiling_endpoint,), daemon=True
     )
     ceiling.start()
     with tempfile.TemporaryDirectory(prefix="bulletin-publish-", dir=options.directory) as folder:
@@ -147,9 +147,9 @@ def main() -> int:
             }
             drive(board.broker_endpoint, 64, 0.5, keys)
             for in_flight in IN_FLIGHT:
-                most = measure(ceiling_at, in_flight, options.seconds / 2, {})
+                ceiling_figures = measure(ceiling_endpoint, in_flight, options.seconds / 2, {})
                 figures = measure(board.broker_endpoint, in_flight, options.seconds, pids, keys)
-                figures["of_ceiling"] = round(figures["per_second"] / most["per_second"], 3)
+                figures["of_ceiling"] = round(figures["per_second"] / ceiling_figures["per_second"], 3)
                 print(json.dumps(figures), flush=True)
             print(json.dumps(dict(board.stop().items())))
         finally:

@@ -1,13 +1,13 @@
-"""How many browsers can read one channel, and how soon they have each post.
+"""Measure how many browsers can follow one channel, and how quickly each post reaches them.
 
     python -m benchmarks.readers --readers 500 --seconds 300
 
-Starts a board, connects readers as browsers do, posts at a steady rate, and kills the web role in the middle.  A reader that lost its
-connection comes back and reads what it missed from the history.  Prints one JSON object: ``within_1s`` is the share of all
+Starts a board, connects readers as browsers do, posts at a steady rate, and kills the web role in the middle. A reader that lost its
+connection comes back and reads what it missed from the history. Prints one JSON object: ``within_1s`` is the share of all
 (reader, post) pairs, and ``kib_per_reader`` the memory of the web role for each connection.
 
 On two cores (Intel Xeon, 2 GHz) that also run the board and the readers, no post was missing or came twice in five minutes; 99.6 % came within
-a second, half of them within 39 ms.  The web role took 12 KiB for each reader, and 54 % of a core.
+a second, half of them within 39 ms. The web role took 12 KiB for each reader, and 54 % of a core.
 """
 
 import argparse
@@ -33,48 +33,48 @@ from benchmarks.publish import cpu_seconds
 from bulletin.torture.cluster import free_base_port
 
 EVENT = re.compile(rb"event: (\w+)\ndata: (.*)\n\n")
-BACK_SECONDS = 0.5
-"""After a lost connection a browser waits so long, as the role tells it."""
+RECONNECT_SECONDS = 0.5
+"""The delay before a browser reconnects, as the web role's event stream specifies."""
 
 
 @lru_cache(maxsize=256)
-def read(data: bytes) -> dict:
-    """An event's data: the same bytes for all readers."""
+def parse_event(data: bytes) -> dict:
+    """Parse an event's data. The result is cached, because all readers receive the same bytes."""
     return json.loads(data)
 
 
 async def fetch(port: int, path: str) -> dict:
-    """A GET on a connection of its own."""
+    """Send a GET request on a new connection, and return the JSON body."""
     reader, writer = await asyncio.open_connection("127.0.0.1", port)
     writer.write(f"GET {path} HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n".encode())
-    answer = await reader.read()
+    response = await reader.read()
     writer.close()
-    return json.loads(answer.partition(b"\r\n\r\n")[2])
+    return json.loads(response.partition(b"\r\n\r\n")[2])
 
 
 class Reader:
-    """One browser.
+    """A simulated browser that follows the channel.
 
-    :ivar waits: seconds from each post's sending to its arrival here, in order.
+    :ivar latencies: the seconds from sending each post to its arrival, in order.
     """
 
     def __init__(self, port: int) -> None:
         self.port = port
         self.last = 0
-        self.waits: list[float] = []
-        self.wrong = 0
-        self.returns = -1
+        self.latencies: list[float] = []
+        self.out_of_order = 0
+        self.reconnects = -1
         self.connected = asyncio.Event()
 
-    def take(self, post: dict) -> None:
+    def record(self, post: dict) -> None:
         if post["seq"] != self.last + 1:
-            self.wrong += 1
+            self.out_of_order += 1
         self.last = post["seq"]
-        self.waits.append(time.monotonic() - float(post["message"]))
+        self.latencies.append(time.monotonic() - float(post["message"]))
 
     async def listen(self) -> None:
         reader, writer = await asyncio.open_connection("127.0.0.1", self.port)
-        self.returns += 1
+        self.reconnects += 1
         writer.write(b"GET /api/events?channel=geral HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
         rest = b""
         while data := await reader.read(65536):
@@ -82,12 +82,12 @@ class Reader:
             end = 0
             for found in EVENT.finditer(rest):
                 end = found.end()
-                name, event = found[1], read(found[2])
+                name, event = found[1], parse_event(found[2])
                 if name == b"heads":
                     await self.catch_up(event["channels"]["geral"])
                     self.connected.set()
                 elif name == b"post" and event["seq"] > self.last:
-                    self.take(event)
+                    self.record(event)
             rest = rest[end:]
         writer.close()
 
@@ -95,29 +95,29 @@ class Reader:
         while self.last < head:
             page = await fetch(self.port, f"/api/history?channel=geral&since={self.last}&limit=500")
             for post in page["messages"]:
-                self.take(post)
+                self.record(post)
 
     async def run(self) -> None:
         while True:
-            with contextlib.suppress(OSError, ValueError, KeyError):  # the role is away, or ends
+            with contextlib.suppress(OSError, ValueError, KeyError):  # the web role is down or exiting
                 await self.listen()
-            await asyncio.sleep(BACK_SECONDS)
+            await asyncio.sleep(RECONNECT_SECONDS)
 
 
 async def post(base_port: int, rate: float, seconds: float) -> int:
-    """Post at a steady rate, past the web role; the number of posts."""
+    """Post at a steady rate directly to the broker, and return the number of posts."""
     socket = zmq.asyncio.Context().socket(zmq.DEALER)
     socket.linger = 0
     socket.connect(f"tcp://127.0.0.1:{base_port}")
 
-    async def ask(operation: str, **fields: str) -> None:
+    async def send_request(operation: str, **fields: str) -> None:
         await socket.send_multipart([b"", msgpack.packb({"service": operation, "data": fields})])
 
-    begun, number = time.monotonic(), 0
+    started, number = time.monotonic(), 0
     while number < rate * seconds:
-        await asyncio.sleep(begun + number / rate - time.monotonic())
+        await asyncio.sleep(started + number / rate - time.monotonic())
         number += 1
-        await ask("publish", user="ana", channel="geral", message=str(time.monotonic()))
+        await send_request("publish", user="ana", channel="geral", message=str(time.monotonic()))
     for _ in range(number):
         status = msgpack.unpackb((await socket.recv_multipart())[-1])["data"]["status"]
         assert status == "OK", status
@@ -125,7 +125,7 @@ async def post(base_port: int, rate: float, seconds: float) -> int:
 
 
 def web_pid(base_port: int) -> int:
-    """The process of the web role."""
+    """Return the pid of the web role."""
     for path in Path("/proc").glob("[0-9]*/cmdline"):
         try:
             words = path.read_bytes().split(b"\0")
@@ -136,13 +136,13 @@ def web_pid(base_port: int) -> int:
     raise ProcessLookupError("bulletin-web")
 
 
-def memory(pid: int) -> int:
-    """Its resident memory, in KiB."""
+def rss_kib(pid: int) -> int:
+    """Return a process's resident memory in KiB."""
     return int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[1])
 
 
 def set_up(port: int) -> None:
-    """A user and a channel."""
+    """Create the user and the channel that the benchmark uses."""
     for operation, fields in (("login", {"user": "ana"}), ("channel", {"user": "ana", "channel": "geral"})):
         request = urllib.request.Request(
             f"http://127.0.0.1:{port}/api/{operation}", json.dumps(fields).encode()
@@ -153,13 +153,13 @@ def set_up(port: int) -> None:
 async def measure(base_port: int, options: argparse.Namespace) -> dict:
     port = base_port + 4
     first = web_pid(base_port)
-    before = memory(first)
+    before = rss_kib(first)
     readers = [Reader(port) for _ in range(options.readers)]
     tasks = [asyncio.create_task(reader.run()) for reader in readers]
     await asyncio.gather(*(reader.connected.wait() for reader in readers))
     posting = asyncio.create_task(post(base_port, options.rate, options.seconds))
     await asyncio.sleep(options.seconds / 2)
-    used, kib = cpu_seconds(first), (memory(first) - before) / options.readers
+    used, kib = cpu_seconds(first), (rss_kib(first) - before) / options.readers
     if not options.no_kill:
         os.kill(first, signal.SIGKILL)
     posts = await posting
@@ -168,17 +168,17 @@ async def measure(base_port: int, options: argparse.Namespace) -> dict:
         await asyncio.sleep(0.1)
     for task in tasks:
         task.cancel()
-    waits = sorted(wait for reader in readers for wait in reader.waits)
+    latencies = sorted(latency for reader in readers for latency in reader.latencies)
     return {
         "readers": options.readers,
         "posts": posts,
-        "missing": sum(posts - len(reader.waits) for reader in readers),
-        "twice_or_out_of_order": sum(reader.wrong for reader in readers),
-        "came_back": sum(reader.returns for reader in readers),
-        "within_1s": round(sum(wait <= 1 for wait in waits) / (posts * options.readers), 5),
-        "p50_ms": round(waits[len(waits) // 2] * 1000, 1),
-        "p99_ms": round(waits[len(waits) * 99 // 100] * 1000, 1),
-        "longest_ms": round(waits[-1] * 1000),
+        "missing": sum(posts - len(reader.latencies) for reader in readers),
+        "twice_or_out_of_order": sum(reader.out_of_order for reader in readers),
+        "came_back": sum(reader.reconnects for reader in readers),
+        "within_1s": round(sum(latency <= 1 for latency in latencies) / (posts * options.readers), 5),
+        "p50_ms": round(latencies[len(latencies) // 2] * 1000, 1),
+        "p99_ms": round(latencies[len(latencies) * 99 // 100] * 1000, 1),
+        "longest_ms": round(latencies[-1] * 1000),
         "kib_per_reader": round(kib, 1),
         "web_cpu": round(used / (options.seconds / 2), 2),
     }

@@ -1,10 +1,10 @@
-"""How soon posts are found by their words, and what the full-text index costs.
+"""Measure the latency of full-text search, and the cost of its index.
 
     python -m benchmarks.search --posts 1000000 [DIRECTORY]
 
-Fills a server's database without an index, has the index built, searches, and posts with and without the index.  DIRECTORY must be on the disk
-that you want to measure (default: the system's temporary directory).  A text has 3 to 24 words of 60,000, of which the first ones are as frequent
-as in a natural language.
+Fills a server's database, builds the index, runs searches, and posts with and without the index. DIRECTORY must be on the disk
+that you want to measure (default: the system's temporary directory). Each post has 3 to 24 words from a vocabulary of 60,000, with the
+word frequencies of a natural language.
 
 With 1,000,000 posts on a shared machine with two cores (AMD EPYC), posting meanwhile takes 0.45 ms a post with the index and 0.41 ms without it:
 
@@ -24,7 +24,7 @@ from functools import partial
 from itertools import accumulate
 from pathlib import Path
 
-from benchmarks.filled import Filled
+from benchmarks.database_filler import DatabaseFiller
 from bulletin.core.board.history import SearchQuery
 from bulletin.storage.server_directory import DATABASE, SEARCH
 from bulletin.storage.store import Tuning
@@ -36,8 +36,8 @@ ROUND_SECONDS = 5.0
 
 
 def vocabulary():
-    """Words such as people make, the most frequent first, and the sums of their weights."""
-    chance = random.Random(1)
+    """Return pronounceable words, most frequent first, and their cumulative Zipf weights."""
+    rng = random.Random(1)
     syllables = [
         start + end
         for start in [
@@ -66,30 +66,30 @@ def vocabulary():
     ]
     words = {}
     while len(words) < VOCABULARY:
-        words["".join(chance.choices(syllables, k=chance.choice((1, 2, 2, 3, 3, 4))))] = None
+        words["".join(rng.choices(syllables, k=rng.choice((1, 2, 2, 3, 3, 4))))] = None
     return list(words), list(accumulate(1 / (rank + 2.7) for rank in range(VOCABULARY)))
 
 
 WORDS, WEIGHTS = vocabulary()
 
 
-class Wordy(Filled):
-    """Its posts have words."""
+class TextFiller(DatabaseFiller):
+    """Fills the database with posts made of words from the vocabulary."""
 
     def text(self, number):
-        chance = self._random
-        return " ".join(chance.choices(WORDS, cum_weights=WEIGHTS, k=chance.randrange(3, 25)))
+        rng = self._random
+        return " ".join(rng.choices(WORDS, cum_weights=WEIGHTS, k=rng.randrange(3, 25)))
 
 
 def build(directory):
-    """Have the index built; print how long that takes."""
+    """Build the index, and print its build time and size."""
     clock, cpu = time.perf_counter(), time.process_time()
-    filled = Wordy(directory)
-    searcher = filled.store._searcher
+    filler = TextFiller(directory)
+    searcher = filler.store._searcher
     while searcher._index is None or searcher._is_behind():
         time.sleep(0.1)
     clock, cpu = time.perf_counter() - clock, time.process_time() - cpu
-    filled.close()
+    filler.close()
     sizes = [(directory / name).stat().st_size / 1e6 for name in (DATABASE, SEARCH)]
     print(f"build the index                    {clock:10.0f} s, {cpu:.0f} s of them processor time")
     print(
@@ -98,11 +98,11 @@ def build(directory):
     )
 
 
-def searches(directory):
-    """Print how long searches and a page of history wait."""
-    filled = Wordy(directory)
+def measure_searches(directory):
+    """Print the latency of each kind of search."""
+    filler = TextFiller(directory)
     rare = WORDS[20_000]
-    for what, text, more in (
+    for label, text, filters in (
         ("the most frequent word", WORDS[0], {}),
         ("  in one channel", WORDS[0], {"channel": "channel1"}),
         ("  with private messages", WORDS[0], {"inbox": "user1"}),
@@ -114,34 +114,35 @@ def searches(directory):
         ("a word that does not occur", "xyz", {}),
     ):
         query = SearchQuery(
-            text, **{"channel": None, "hidden": frozenset(), "inbox": "", "before": None, "limit": 50, **more}
+            text,
+            **{"channel": None, "hidden": frozenset(), "inbox": "", "before": None, "limit": 50, **filters},
         )
-        waits = []
+        latencies = []
         for _ in range(SEARCHES):
             clock = time.perf_counter()
-            page = filled.wait(partial(filled.store.search, query))
-            waits.append((time.perf_counter() - clock) * 1e3)
+            page = filler.wait(partial(filler.store.search, query))
+            latencies.append((time.perf_counter() - clock) * 1e3)
         print(
-            f"search {what:27} {statistics.median(waits):10.1f} ms, at most {max(waits):.1f}; {len(page.posts)} posts",
+            f"search {label:27} {statistics.median(latencies):10.1f} ms, at most {max(latencies):.1f}; {len(page.posts)} posts",
             flush=True,
         )
-    filled.close()
+    filler.close()
 
 
-def posting(directory):
-    """Print how fast posts are stored with the index and without it, in turns."""
+def measure_posting(directory):
+    """Print the time to store a post with and without the index, measured alternately."""
     rates = {True: [], False: []}
     for _ in range(ROUNDS):
-        for search, found in rates.items():
-            filled = Wordy(directory, tuning=Tuning(search=search))
-            posts, clock, cpu = filled.posts, time.perf_counter(), time.process_time()
+        for search, samples in rates.items():
+            filler = TextFiller(directory, tuning=Tuning(search=search))
+            posts, clock, cpu = filler.posts, time.perf_counter(), time.process_time()
             while time.perf_counter() < clock + ROUND_SECONDS:
-                filled.fill(filled.posts + 64, entry_posts=8)
-            posts = filled.posts - posts
-            found.append(((time.perf_counter() - clock) / posts, (time.process_time() - cpu) / posts))
-            filled.close()
-    for search, found in rates.items():
-        clock, cpu = (statistics.median(values) * 1e6 for values in zip(*found, strict=True))
+                filler.fill(filler.posts + 64, entry_posts=8)
+            posts = filler.posts - posts
+            samples.append(((time.perf_counter() - clock) / posts, (time.process_time() - cpu) / posts))
+            filler.close()
+    for search, samples in rates.items():
+        clock, cpu = (statistics.median(values) * 1e6 for values in zip(*samples, strict=True))
         print(
             f"store a post {'with' if search else 'without'} the index       {clock:10.0f} µs, {cpu:.0f} µs processor time"
         )
@@ -154,14 +155,14 @@ def main():
     parser.add_argument("directory", nargs="?")
     parser.add_argument("--posts", type=int, default=1_000_000)
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(dir=options.directory) as place:
-        directory = Path(place) / "server1"
-        filled = Wordy(directory, tuning=Tuning(search=False))
-        filled.fill(options.posts)
-        filled.close()
+    with tempfile.TemporaryDirectory(dir=options.directory) as root:
+        directory = Path(root) / "server1"
+        filler = TextFiller(directory, tuning=Tuning(search=False))
+        filler.fill(options.posts)
+        filler.close()
         build(directory)
-        searches(directory)
-        posting(directory)
+        measure_searches(directory)
+        measure_posting(directory)
 
 
 if __name__ == "__main__":

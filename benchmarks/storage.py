@@ -1,9 +1,9 @@
-"""How fast a server stores entries and posts, and reads pages.
+"""Measure how fast a server stores entries and posts, and reads pages.
 
     python -m benchmarks.storage [DIRECTORY]
     python -m benchmarks.storage --posts 1000,1000000 [DIRECTORY]
 
-DIRECTORY must be on the disk that you want to measure (default: the system's temporary directory).  With ``--posts`` it builds
+DIRECTORY must be on the disk that you want to measure (default: the system's temporary directory). With ``--posts`` it builds
 databases of these sizes, and compares their speed.
 """
 
@@ -17,7 +17,7 @@ from functools import partial
 from pathlib import Path
 
 from benchmarks import growth
-from benchmarks.filled import Loop, fail
+from benchmarks.database_filler import Loop, fail
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.outcome import StreamKind
 from bulletin.storage.store import Store
@@ -27,16 +27,16 @@ SECONDS = 1.0
 TEXT = "x" * 100
 
 
-def wait(loop, count, ask):
-    """Call ``ask`` with a callback, wait until it was called ``count`` times, and return its last arguments."""
+def wait(loop, count, start):
+    """Call ``start`` with a callback, wait for ``count`` calls of it, and return the last call's arguments."""
     done = []
-    ask(lambda *answer: done.append(answer))
+    start(lambda *arguments: done.append(arguments))
     loop.run(lambda: len(done) >= count)
     return done[-1]
 
 
 def open_store(directory, loop):
-    """A store, its log, and a scribe."""
+    """Open a store, and return it with its log and a fake server core that produces entries."""
     store = Store(directory, "benchmark", call_from_thread=loop.call_from_thread, failed=fail)
     opened = store.open()
     if opened.document is None:
@@ -49,7 +49,7 @@ def close_store(store, loop):
 
 
 def raw_syncs(directory, size, seconds=SECONDS):
-    """How many times a second the disk writes ``size`` bytes and syncs them."""
+    """Return how many times a second the disk can write and fsync ``size`` bytes."""
     descriptor = os.open(directory / "raw", os.O_RDWR | os.O_CREAT)
     os.posix_fallocate(descriptor, 0, 8 << 20)
     os.pwrite(descriptor, bytes(8 << 20), 0)
@@ -64,33 +64,33 @@ def raw_syncs(directory, size, seconds=SECONDS):
     return count / seconds
 
 
-def commits(journal, loop, scribe, batch, seconds=SECONDS):
-    """How many small entries a second the log takes, ``batch`` at a time."""
+def commits(journal, loop, core, batch, seconds=SECONDS):
+    """Return how many small entries a second the log commits, with one fsync per ``batch``."""
 
-    def ask(done):
+    def start(done):
         for _ in range(batch):
-            journal.append(scribe.persist(body=TEXT.encode()))
+            journal.append(core.persist(body=TEXT.encode()))
             journal.when_synced(done)
         journal.sync()
 
     count, end = 0, time.perf_counter() + seconds
     while time.perf_counter() < end:
-        wait(loop, batch, ask)
+        wait(loop, batch, start)
         count += batch
     return count / seconds
 
 
-def applied_posts(store, journal, loop, scribe, batches, size):
-    """Seconds, and processor seconds of the writer thread, for each post that is put into the tables; ``size`` posts an entry."""
+def applied_posts(store, journal, loop, core, batches, size):
+    """Return the elapsed time and the writer thread's CPU time per stored post, at ``size`` posts an entry."""
     work = []
     for _ in range(batches):
-        journal.append(scribe.persist([scribe.post("geral", TEXT) for _ in range(size)]))
-        work.append(scribe.apply())
+        journal.append(core.persist([core.post("geral", TEXT) for _ in range(size)]))
+        work.append(core.apply())
     thread = next(thread for thread in threading.enumerate() if thread.name == "bulletin-tables")
     writer = time.pthread_getcpuclockid(thread.ident)
     clock, cpu = time.perf_counter(), time.clock_gettime(writer)
     for applied in work:
-        wait(loop, 1, partial(store.write, applied, scribe.term))
+        wait(loop, 1, partial(store.write, applied, core.term))
     posts = batches * size
     return (time.perf_counter() - clock) / posts, (time.clock_gettime(writer) - cpu) / posts
 
@@ -125,25 +125,25 @@ def main():
     parser.add_argument("directory", nargs="?")
     parser.add_argument("--posts", type=sizes)
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(dir=options.directory) as place:
+    with tempfile.TemporaryDirectory(dir=options.directory) as root:
         if options.posts:
-            growth.run(Path(place), options.posts)
+            growth.run(Path(root), options.posts)
         else:
-            run(Path(place))
+            run(Path(root))
 
 
-def run(place):
+def run(root):
     loop = Loop()
-    ceiling = raw_syncs(place, 4096)
+    ceiling = raw_syncs(root, 4096)
     print(f"disk: write 4 KiB and sync             {ceiling:10.0f} /s")
-    store, journal, scribe = open_store(place / "data", loop)
+    store, journal, core = open_store(root / "data", loop)
     for batch in (1, 64):
-        rate = commits(journal, loop, scribe, batch)
+        rate = commits(journal, loop, core, batch)
         print(f"log: entries, {batch:2} at a time            {rate:10.0f} /s   {rate / ceiling:6.2f} × disk")
-    journal.append(scribe.persist([scribe.login("ana"), scribe.channel("geral")]))
-    wait(loop, 1, partial(store.write, scribe.apply(), scribe.term))
+    journal.append(core.persist([core.login("ana"), core.channel("geral")]))
+    wait(loop, 1, partial(store.write, core.apply(), core.term))
     for size in (1, 64):
-        clock, cpu = applied_posts(store, journal, loop, scribe, 2048 // size if size > 1 else 300, size)
+        clock, cpu = applied_posts(store, journal, loop, core, 2048 // size if size > 1 else 300, size)
         print(
             f"tables: posts, {size:2} in an entry          {clock * 1e6:8.1f} µs   {cpu * 1e6:8.1f} µs processor time"
         )
@@ -151,7 +151,7 @@ def run(place):
     for interval in (default, 0.0005):
         sys.setswitchinterval(interval)
         with Busy():
-            clock, _ = applied_posts(store, journal, loop, scribe, 30, 64)
+            clock, _ = applied_posts(store, journal, loop, core, 30, 64)
         print(
             f"… beside a busy thread, {interval * 1e3:.1f} ms         {clock * 1e6:8.1f} µs   {clock * 64e3:8.2f} ms an entry"
         )
@@ -163,9 +163,9 @@ def run(place):
     print(f"read a page of 500 posts               {(time.perf_counter() - clock) / pages * 1e3:10.2f} ms")
     close_store(store, loop)
     clock = time.perf_counter()
-    store, journal, scribe = open_store(place / "data", loop)
+    store, journal, core = open_store(root / "data", loop)
     print(
-        f"open with {scribe.last_index} entries, {scribe.board.marks().ordinal} operations: {time.perf_counter() - clock:.2f} s"
+        f"open with {core.last_index} entries, {core.board.marks().ordinal} operations: {time.perf_counter() - clock:.2f} s"
     )
     close_store(store, loop)
 

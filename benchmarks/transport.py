@@ -1,9 +1,9 @@
-"""How fast the board's sockets are, compared with plain pyzmq in the same run.
+"""Compare the throughput of the board's sockets with plain pyzmq in the same run.
 
     python -m benchmarks.transport [--rounds 3]
 
-It measures an echo through the broker's kind of socket, and forwarding through the proxy's.  The output has medians of all
-rounds: messages a second, and processor time per message, which varies less.  A message has 100 bytes.  The plain
+It measures an echo through the broker's kind of socket, and forwarding through the proxy's. The output has medians of all
+rounds: messages a second, and processor time per message, which varies less. A message has 100 bytes. The plain
 variants are a blocking loop for the echo and ``zmq.proxy`` for the proxy.
 """
 
@@ -23,52 +23,52 @@ from bulletin.transport.sockets import BackXPub, FrontXSub, Router
 
 BODY = b"x" * 100
 CLIENTS, WINDOW, SECONDS = 50, 20, 1.0
-"""The number of DEALER sockets, of messages that each has in flight, and the duration."""
+"""The number of DEALER sockets, the messages in flight on each, and the duration of a round."""
 PUBLICATIONS, UNREAD_MAX = 60_000, 500
-"""The number of publications, and how many may be unread, so that few are dropped."""
+"""The number of publications, and the limit on unread ones that keeps the sockets from dropping many."""
 LOST_AFTER_MS = 1000
 """A publication that takes longer counts as dropped."""
 STOP = b"stop"
 
 
 def processor_seconds():
-    """The processor time of all threads of this process."""
+    """Return the CPU time of all threads of this process."""
     used = resource.getrusage(resource.RUSAGE_SELF)
     return used.ru_utime + used.ru_stime
 
 
-def echo_plain(answer):
+def echo_plain(pipe):
     router = zmq.Context().socket(zmq.ROUTER)
     router.bind_to_random_port("tcp://127.0.0.1")
-    answer.send(router.get(zmq.LAST_ENDPOINT).decode().rstrip("\0"))
+    pipe.send(router.get(zmq.LAST_ENDPOINT).decode().rstrip("\0"))
     served, began = 0, processor_seconds()
     while True:
         message = router.recv_multipart()
         if message[-1] == STOP:
-            answer.send((processor_seconds() - began) / max(1, served))
+            pipe.send((processor_seconds() - began) / max(1, served))
             os._exit(0)
         router.send_multipart(message)
         served += 1
 
 
-def echo_ours(answer):
+def echo_ours(pipe):
     served, began = 0, processor_seconds()
 
     def received(envelope, body):
         nonlocal served
         if body == [STOP]:
-            answer.send((processor_seconds() - began) / max(1, served))
+            pipe.send((processor_seconds() - began) / max(1, served))
             os._exit(0)
         router.send_to(envelope, *body)
         served += 1
 
     router = Router(Transport(), listen=["tcp://127.0.0.1:0"], received=received)
-    answer.send(router.endpoint)
+    pipe.send(router.endpoint)
     reactor.run()
 
 
 def measure_echo(serve):
-    """(messages a second, processor seconds per message) of one serving process."""
+    """Return the messages a second and the CPU seconds per message of one echo server."""
     ours, theirs = multiprocessing.Pipe()
     server = multiprocessing.Process(target=serve, args=(theirs,), daemon=True)
     server.start()
@@ -98,44 +98,44 @@ def measure_echo(serve):
     return echoed / SECONDS, per_message
 
 
-def forward_plain(answer):
+def forward_plain(pipe):
     context = zmq.Context()
     front, back = context.socket(zmq.XSUB), context.socket(zmq.XPUB)
     for each in (front, back):
         each.bind_to_random_port("tcp://127.0.0.1")
-        answer.send(each.get(zmq.LAST_ENDPOINT).decode().rstrip("\0"))
+        pipe.send(each.get(zmq.LAST_ENDPOINT).decode().rstrip("\0"))
     began = processor_seconds()
 
     def wait():
-        answer.recv()
-        answer.send(processor_seconds() - began)
+        pipe.recv()
+        pipe.send(processor_seconds() - began)
         os._exit(0)
 
     threading.Thread(target=wait, daemon=True).start()
     zmq.proxy(front, back)
 
 
-def forward_ours(answer):
+def forward_ours(pipe):
     transport = Transport()
     back = BackXPub(transport, listen=["tcp://127.0.0.1:0"])
     front = FrontXSub(transport, listen=["tcp://127.0.0.1:0"], received=back.forward)
-    answer.send(front.endpoint)
-    answer.send(back.endpoint)
+    pipe.send(front.endpoint)
+    pipe.send(back.endpoint)
 
     began = processor_seconds()
 
-    def look():
-        if answer.poll():
-            answer.send(processor_seconds() - began)
+    def poll_pipe():
+        if pipe.poll():
+            pipe.send(processor_seconds() - began)
             os._exit(0)
-        reactor.callLater(0.05, look)
+        reactor.callLater(0.05, poll_pipe)
 
-    look()
+    poll_pipe()
     reactor.run()
 
 
 def measure_forwarding(serve):
-    """(publications a second, processor seconds per publication) of one forwarding process."""
+    """Return the publications a second and the CPU seconds per publication of one proxy."""
     ours, theirs = multiprocessing.Pipe()
     server = multiprocessing.Process(target=serve, args=(theirs,), daemon=True)
     server.start()
@@ -149,19 +149,19 @@ def measure_forwarding(serve):
         publisher.send_multipart([b"geral", b"hello"])
     while subscriber.poll(100):
         subscriber.recv_multipart()
-    sent = got = lost = 0
+    sent = received = lost = 0
     began = time.perf_counter()
-    while got < PUBLICATIONS:
-        while sent < PUBLICATIONS and sent - got < UNREAD_MAX:
+    while received < PUBLICATIONS:
+        while sent < PUBLICATIONS and sent - received < UNREAD_MAX:
             publisher.send_multipart([b"geral", BODY])
             sent += 1
         if not subscriber.poll(LOST_AFTER_MS):
-            lost += sent - got
-            got = sent
+            lost += sent - received
+            received = sent
         try:
             while True:
                 subscriber.recv_multipart(zmq.NOBLOCK)
-                got += 1
+                received += 1
         except zmq.Again:
             pass
     took = time.perf_counter() - began

@@ -1,4 +1,4 @@
-"""Whether every sentence of the code is in every catalogue, and none that is not."""
+"""Tests that each translation catalogue has exactly the messages that the code uses."""
 
 import ast
 import gettext
@@ -15,50 +15,52 @@ from tools import translations
 PAGE = Path(bulletin.__file__).parent / "roles/web/page"
 
 
-def places(sentence):
-    """The names of a sentence's places."""
-    return sorted({name for _, name, _, _ in string.Formatter().parse(sentence) if name is not None})
+def placeholders(template):
+    """Return the sorted names of a format string's placeholders."""
+    return sorted({name for _, name, _, _ in string.Formatter().parse(template) if name is not None})
 
 
 def forms(message):
-    """Pairs: an English form, and a translated one."""
+    """Return a pair of English text and translation for each plural form of a message."""
     if not message.pluralizable:
         return [(message.id, message.string)]
     return list(zip(message.id, message.string, strict=True))
 
 
-class Catalogues(SynchronousTestCase):
+class CatalogueTests(SynchronousTestCase):
     def setUp(self):
-        self.catalogues = [(path, translations.read(path)) for path in translations.files()]
+        self.catalogues = [
+            (path, translations.read_catalogue(path)) for path in translations.catalogue_paths()
+        ]
         self.assertTrue(self.catalogues)
 
-    def test_nothing_lacks_and_nothing_is_unused(self):
-        """If this fails: ``python -m tools.translations``, then translate."""
-        said = {message.id for message in translations.sentences() if message.id}
-        self.assertGreater(len(said), 10)
+    def test_catalogues_have_no_missing_or_unused_messages(self):
+        """If this fails, run ``python -m tools.translations`` and translate the new messages."""
+        in_code = {message.id for message in translations.extract_messages() if message.id}
+        self.assertGreater(len(in_code), 10)
         for path, translated in self.catalogues:
-            self.assertEqual({message.id for message in translated if message.id} ^ said, set(), path)
+            self.assertEqual({message.id for message in translated if message.id} ^ in_code, set(), path)
             self.assertFalse(translated.obsolete, path)
 
-    def test_everything_is_translated_with_the_same_places(self):
+    def test_every_message_is_translated_with_the_same_placeholders(self):
         for path, translated in self.catalogues:
             for message in translated:
                 if not message.id:
                     continue
                 self.assertFalse(message.fuzzy, f"{path}: {message.id}")
-                for english, other in forms(message):
-                    self.assertTrue(other, f"{path}: not translated: {english}")
-                    self.assertEqual(places(english), places(other), f"{path}: {english}")
+                for english, translation in forms(message):
+                    self.assertTrue(translation, f"{path}: not translated: {english}")
+                    self.assertEqual(placeholders(english), placeholders(translation), f"{path}: {english}")
 
-    def test_no_sentence_is_in_an_f_string(self):
-        """There the extractor doesn't find it before Python 3.12, so nobody would translate it."""
+    def test_no_translatable_message_is_inside_an_f_string(self):
+        """Before Python 3.12 the extractor does not look inside f-strings, so it would stay untranslated."""
         for path in translations.PACKAGE.rglob("*.py"):
             nodes = ast.walk(ast.parse(path.read_text()))
             texts = [ast.unparse(node) for node in nodes if isinstance(node, ast.JoinedStr)]
             self.assertEqual([text for text in texts if "N_(" in text], [], path)
 
-    def test_the_compiled_form_is_of_today(self):
-        """If this fails: ``python -m tools.translations``."""
+    def test_compiled_catalogues_are_up_to_date(self):
+        """If this fails, run ``python -m tools.translations``."""
 
         def messages(data):
             catalogued = gettext.GNUTranslations(BytesIO(data))._catalog
@@ -66,12 +68,12 @@ class Catalogues(SynchronousTestCase):
 
         for path, translated in self.catalogues:
             installed = messages(path.with_suffix(".mo").read_bytes())
-            self.assertEqual(installed, messages(translations.compiled(translated)), path)
+            self.assertEqual(installed, messages(translations.compile_catalogue(translated)), path)
 
 
-class PageSentences(SynchronousTestCase):
-    def test_each_sentence_stands_once_in_both_languages(self):
-        """JavaScript takes the last of two values of one name, and says nothing."""
+class PageTranslationTests(SynchronousTestCase):
+    def test_each_page_message_is_defined_once_in_both_languages(self):
+        """JavaScript silently keeps the last value of a duplicate key."""
         for path in sorted(PAGE.glob("*sentences.js")):
             languages = [
                 re.findall(r"^ +(\w+): (?:'(.*)'|`(.*)`|\"(.*)\"),", block, re.MULTILINE)
@@ -80,7 +82,7 @@ class PageSentences(SynchronousTestCase):
                 )
             ]
             english, portuguese = (
-                {name: places("".join(text)) for name, *text in found} for found in languages
+                {name: placeholders("".join(text)) for name, *text in found} for found in languages
             )
             self.assertGreater(len(english), 10)
             self.assertEqual(english, portuguese, path)

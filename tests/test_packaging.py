@@ -1,4 +1,4 @@
-"""Whether what is installed is whole: every package, every command, and none that chooses a reactor by being looked at."""
+"""Tests that the distribution has every package and command, and that importing them installs no reactor."""
 
 import importlib
 import json
@@ -27,8 +27,8 @@ COMMANDS = {
     "bulletin-web",
 }
 
-# Looks at each command as twistd does, its options and its help; and at whether one of them chose a reactor.
-LOOK = """
+# Loads each command's options and help as twistd does, and reports whether that installed a reactor.
+INSPECT_COMMANDS = """
 import importlib, json, sys
 for name in sys.argv[1:]:
     module = importlib.import_module(name)
@@ -62,12 +62,12 @@ class PackagingTests(SynchronousTestCase):
             for top in ("bulletin", "twisted")
             for path in (ROOT / top).rglob("*.py")
         }
-        lost = {name for name in folders if not any(fnmatchcase(name, pattern) for pattern in patterns)}
-        self.assertEqual(lost, set())
+        excluded = {name for name in folders if not any(fnmatchcase(name, pattern) for pattern in patterns)}
+        self.assertEqual(excluded, set())
         self.assertFalse([pattern for pattern in patterns if fnmatchcase("tests.core", pattern)])
 
-    def test_every_folder_of_the_package_is_a_package(self):
-        """A folder without ``__init__.py`` works in a checkout, and is easily lost on the way into a wheel."""
+    def test_every_source_folder_has_an_init_file(self):
+        """A folder without ``__init__.py`` works in a checkout, but is easily left out of a wheel."""
         bare = {
             str(path.parent.relative_to(ROOT))
             for path in (ROOT / "bulletin").rglob("*.py")
@@ -75,40 +75,44 @@ class PackagingTests(SynchronousTestCase):
         }
         self.assertEqual(bare, set())
 
-    def test_twisteds_own_namespace_is_left_alone(self):
-        """An ``__init__.py`` there would hide Twisted itself, or all other plugins."""
+    def test_twisted_plugin_folder_has_no_init_file(self):
+        """An ``__init__.py`` there would shadow Twisted itself, or all other plugins."""
         self.assertEqual(list((ROOT / "twisted").rglob("__init__.py")), [])
 
-    def test_the_marker_for_type_checkers_is_there(self):
+    def test_py_typed_marker_exists(self):
         self.assertTrue((ROOT / "bulletin" / "py.typed").exists())
 
-    def test_twistd_has_the_commands(self):
+    def test_twistd_finds_every_command(self):
         self.assertEqual(set(commands()), COMMANDS)
 
-    def test_each_script_is_there(self):
+    def test_every_console_script_is_callable(self):
         config = ConfigParser()
         config.read(ROOT / "setup.cfg")
         for line in config["options.entry_points"]["console_scripts"].split("\n")[1:]:
             module, _, function = line.partition(" = ")[2].partition(":")
             self.assertTrue(callable(getattr(importlib.import_module(module), function)), line)
 
-    def test_the_plugins_name_modules_and_import_none(self):
+    def test_loading_the_plugins_does_not_import_bulletin(self):
         code = (
             "import sys; from importlib import import_module; import_module('twisted.plugins.bulletin_plugins'); "
             "sys.exit(any(name.split('.')[0] == 'bulletin' for name in sys.modules))"
         )
         subprocess.run([sys.executable, "-c", code], check=True, cwd=ROOT)
 
-    def test_every_command_has_options_and_a_service_and_chooses_no_reactor(self):
+    def test_every_command_has_options_and_a_service_and_installs_no_reactor(self):
         modules = sorted(commands().values())
-        done = subprocess.run(
-            [sys.executable, "-c", LOOK, *modules], capture_output=True, text=True, cwd=ROOT, check=False
+        result = subprocess.run(
+            [sys.executable, "-c", INSPECT_COMMANDS, *modules],
+            capture_output=True,
+            text=True,
+            cwd=ROOT,
+            check=False,
         )
-        self.assertEqual(done.returncode, 0, done.stderr)
-        right = {"options": True, "makes": True, "reactor": False, "txzmq": False}
+        self.assertEqual(result.returncode, 0, result.stderr)
+        expected = {"options": True, "makes": True, "reactor": False, "txzmq": False}
         self.assertEqual(
-            [json.loads(line) for line in done.stdout.splitlines()],
-            [{"module": module, **right} for module in modules],
+            [json.loads(line) for line in result.stdout.splitlines()],
+            [{"module": module, **expected} for module in modules],
         )
 
     def test_every_module_can_be_imported(self):
@@ -118,7 +122,7 @@ class PackagingTests(SynchronousTestCase):
 
 
 class VersionTests(SynchronousTestCase):
-    """``pip install --upgrade git+URL`` replaces what is installed only where the version is another one."""
+    """``pip install --upgrade git+URL`` replaces an installation only if the version differs."""
 
     def setUp(self):
         self.tree = Path(self.mktemp())
@@ -126,14 +130,16 @@ class VersionTests(SynchronousTestCase):
         shutil.copy(ROOT / "pyproject.toml", self.tree)
 
     def version(self):
-        line = [sys.executable, "-m", "setuptools_scm"]
-        return Version(subprocess.run(line, cwd=self.tree, check=True, capture_output=True, text=True).stdout)
+        command = [sys.executable, "-m", "setuptools_scm"]
+        return Version(
+            subprocess.run(command, cwd=self.tree, check=True, capture_output=True, text=True).stdout
+        )
 
     def git(self, *arguments):
         identity = ("-c", "user.name=test", "-c", "user.email=test@example.org")
         subprocess.run(["git", *identity, *arguments], cwd=self.tree, check=True, capture_output=True)
 
-    def test_it_rises_with_each_commit_though_nothing_is_tagged(self):
+    def test_version_increases_with_each_commit_without_tags(self):
         self.git("init")
         versions = [Version("0.1.0")]
         for _ in range(2):
@@ -141,5 +147,5 @@ class VersionTests(SynchronousTestCase):
             versions.append(self.version())
         self.assertEqual(versions, sorted(set(versions)))
 
-    def test_an_archive_without_git_s_files_has_one_too(self):
+    def test_archive_without_git_metadata_gets_the_fallback_version(self):
         self.assertEqual(self.version(), Version("0.1.0"))

@@ -1,4 +1,4 @@
-"""What no linter says: names and leftovers in the tree."""
+"""Checks of the source tree that no linter covers: module names, leftovers and unused modules."""
 
 import ast
 from pathlib import Path
@@ -7,55 +7,55 @@ from twisted.trial.unittest import SynchronousTestCase
 
 ROOT = Path(__file__).parent.parent
 PACKAGE = sorted((ROOT / "bulletin").rglob("*.py"))
-TEXTS = [
+TEXT_FILES = [
     *PACKAGE,
     *sorted((ROOT / "tests").rglob("*.py")),
     *sorted((ROOT / "docs").rglob("*.md")),
     *sorted(ROOT.glob("*.md")),
 ]
-FOR_OTHERS = {
-    # The library for programs that use a board.
+ALLOWED_UNIMPORTED = {
+    # The public client library.
     "bulletin.client",
-    # The store's twin: shipped, so that it is held to the same interface.
+    # The in-memory store. It is shipped so that it is checked against the real store's interface.
     "bulletin.simulation.store",
-    # The exhaustive search, for the tests of the other checkers of histories.
+    # The exhaustive search, against which the other history checkers are tested.
     "bulletin.linearizability.search",
-    # The judge of whole boards by their logs, for simulations.
+    # The checker that simulations use to verify a whole board against its log.
     "bulletin.linearizability.log_order",
 }
 FORBIDDEN_NAMES = {"utils", "util", "helpers", "common", "misc"}
 
 
-class TidyTests(SynchronousTestCase):
-    def test_no_module_is_named_for_nothing(self):
+class SourceTreeTests(SynchronousTestCase):
+    def test_no_module_has_a_generic_name(self):
         self.assertEqual([str(path) for path in PACKAGE if path.stem in FORBIDDEN_NAMES], [])
 
-    def test_every_package_explains_itself(self):
-        silent = [
+    def test_every_package_has_a_docstring(self):
+        undocumented = [
             str(path.relative_to(ROOT))
             for path in PACKAGE
             if path.name == "__init__.py" and not ast.get_docstring(ast.parse(path.read_text()))
         ]
-        self.assertEqual(silent, [])
+        self.assertEqual(undocumented, [])
 
-    def test_nothing_is_left_unwritten(self):
+    def test_source_has_no_todo_markers_or_stubs(self):
         for path in PACKAGE:
             for number, line in enumerate(path.read_text().splitlines(), 1):
                 for word in ("TODO", "FIXME", "XXX", "NotImplementedError"):
                     self.assertNotIn(word, line, f"{path.relative_to(ROOT)}:{number}")
 
-    def test_no_conflict_of_a_merge_is_left(self):
+    def test_no_merge_conflict_markers_remain(self):
         marks = tuple(7 * mark + " " for mark in "<>|")
         found = [
             f"{path.relative_to(ROOT)}:{number}"
-            for path in TEXTS
+            for path in TEXT_FILES
             for number, line in enumerate(path.read_text().splitlines(), 1)
             if line.startswith(marks)
         ]
         self.assertEqual(found, [])
 
-    def test_no_module_of_the_package_is_dead(self):
-        """Every module is imported by another one, or is a command or its entry, or named by a unit of systemd's."""
+    def test_no_module_is_unused(self):
+        """Every module is imported by another one, is an entry point, or is named in a systemd unit."""
         imported = set()
         for path in [*PACKAGE, *(ROOT / "twisted").rglob("*.py")]:
             for node in ast.walk(ast.parse(path.read_text())):
@@ -67,12 +67,12 @@ class TidyTests(SynchronousTestCase):
         plugins = (ROOT / "twisted/plugins/bulletin_plugins.py").read_text()
         units = "".join(path.read_text() for path in (ROOT / "deploy/systemd").glob("*.service"))
         scripts = (ROOT / "setup.cfg").read_text()
-        dead = []
+        unused = []
         for path in PACKAGE:
             if path.name in {"__init__.py", "__main__.py"} or '__name__ == "__main__"' in path.read_text():
                 continue
             name = ".".join(path.relative_to(ROOT).with_suffix("").parts)
             named = f'"{name}"' in plugins or f"={name}." in units or f"= {name}:" in scripts
-            if name not in imported | FOR_OTHERS and not named:
-                dead.append(name)
-        self.assertEqual(dead, [])
+            if name not in imported | ALLOWED_UNIMPORTED and not named:
+                unused.append(name)
+        self.assertEqual(unused, [])

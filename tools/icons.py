@@ -1,4 +1,4 @@
-"""Makes the page's icons for home screens from icon.svg: ``python -m tools.icons``."""
+"""Render the page's home screen icons from icon.svg: ``python -m tools.icons``."""
 
 import base64
 from pathlib import Path
@@ -8,28 +8,28 @@ from tests.browser.people import Person
 
 PAGE = Path(web.__file__).parent / "page"
 
-SQUARE = "svg { background: #27695a } rect { rx: 0 }"
-"""Apple and Android round the corners themselves."""
+SQUARE_STYLE = "svg { background: #27695a } rect { rx: 0 }"
+"""Removes the rounded corners, because iOS and Android add their own."""
 
 ICONS = (
     ("icon-192.png", 192, ""),
     ("icon-512.png", 512, ""),
-    ("icon-180.png", 180, SQUARE),
-    ("icon-maskable.png", 512, SQUARE + "path { transform: scale(0.8); transform-origin: center }"),
+    ("icon-180.png", 180, SQUARE_STYLE),
+    ("icon-maskable.png", 512, SQUARE_STYLE + "path { transform: scale(0.8); transform-origin: center }"),
 )
 
 
 def main():
-    artist = Person(None, "icons")
-    command = artist.driver.execute_cdp_cmd
+    renderer = Person(None, "icons")
+    command = renderer.driver.execute_cdp_cmd
     command("Emulation.setDefaultBackgroundColorOverride", {"color": {"r": 0, "g": 0, "b": 0, "a": 0}})
     picture = (PAGE / "icon.svg").read_text()
     for name, size, style in ICONS:
-        artist.look(size, size)
+        renderer.set_viewport(size, size)
         html = f"<!doctype html><style>body {{ margin: 0 }} svg {{ display: block }} {style}</style>{picture}"
-        artist.driver.get("data:text/html;base64," + base64.b64encode(html.encode()).decode())
+        renderer.driver.get("data:text/html;base64," + base64.b64encode(html.encode()).decode())
         (PAGE / name).write_bytes(base64.b64decode(command("Page.captureScreenshot", {})["data"]))
-    artist.quit()
+    renderer.quit()
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Makes the pictures of the page for README and docs: ``python -m tools.screenshots DIRECTORY``."""
+"""Take the screenshots for the README and the docs: ``python -m tools.screenshots DIRECTORY``."""
 
 import os
 import struct
@@ -48,7 +48,7 @@ PICTURES = Path(__file__).parents[1] / "docs/pictures"
 
 
 def upload(page, user, path):
-    """A picture for a post."""
+    """Upload a PNG file, and return the attachment entry for a post."""
     content, file = path.read_bytes(), os.urandom(16).hex()
     for number in range(pieces_in(len(content))):
         piece = b64encode(content[number * PIECE_BYTES :][:PIECE_BYTES]).decode()
@@ -57,47 +57,47 @@ def upload(page, user, path):
     return {"id": file, "name": path.name, "type": "image/png", "width": width, "height": height}
 
 
-def talk(page, picture, channel, topic, others, posts):
-    """What the pictures show. The fourth post has a picture, and the last one answers the one before it."""
-    for name in (channel, *others):
+def post_conversation(page, picture, channel, topic, other_channels, posts):
+    """Post the sample conversation. The fourth post has a picture, and the last one is a reply."""
+    for name in (channel, *other_channels):
         page.write("channel", channel=name)
     page.write("set", user=posts[0][0], channel=channel, setting="topico", value=topic)
     for number, (user, text) in enumerate(posts, 1):
-        more = {"files": [upload(page, user, picture)]} if number == 4 else {}
+        extra_fields = {"files": [upload(page, user, picture)]} if number == 4 else {}
         if number == len(posts):
-            more = {"reply": number - 1}
-        page.write("publish", user=user, channel=channel, message=text, **more)
+            extra_fields = {"reply": number - 1}
+        page.write("publish", user=user, channel=channel, message=text, **extra_fields)
     for user, emoji in (("bia", "🎉"), ("caio", "🎉"), ("caio", "❤️")):
         page.write("react", user=user, channel=channel, seq=len(posts), emoji=emoji)
 
 
 def kill_leader(page, board, person, channel, posts):
-    """What the page about the servers shows then."""
+    """Kill the leader, and wait until the cluster page shows it as silent and lagging."""
     person.open("/cluster")
     beats = "return document.querySelector('#servers path').getAttribute('d').split('L').length > 50"
-    person.until(lambda: person.run(beats), "a line full of heartbeats")
+    person.wait_until(lambda: person.run(beats), "a line full of heartbeats")
     board.leader().kill()
     person.find("#servers [data-role=silent]")
     for user, text in posts:
         page.write("publish", user=user, channel=channel, message=text)
-    person.until(
-        lambda: len(person.all("#servers [data-entry=missing]")) >= len(posts), "what the dead one lacks"
+    person.wait_until(
+        lambda: len(person.find_all("#servers [data-entry=missing]")) >= len(posts), "what the dead one lacks"
     )
 
 
-def make(directory, suffix, language, channel, topic, others, posts):
-    """One board, seen by caio."""
+def take_screenshots(directory, suffix, language, channel, topic, other_channels, posts):
+    """Start a board, and take the screenshots of one language as the user caio."""
     with tempfile.TemporaryDirectory() as folder:
         board = Board(Path(folder))
         page = Page(board)
         try:
             board.start()
-            talk(page, PICTURES / f"cluster{suffix}.png", channel, topic, others, posts)
+            post_conversation(page, PICTURES / f"cluster{suffix}.png", channel, topic, other_channels, posts)
             caio = Person(page, "caio", language)
             try:
                 caio.log_in(f"/#{channel}")
-                caio.sees([posts[-1][1]])
-                page.write("publish", user="bia", channel=others[0], message="!")
+                caio.wait_for_posts([posts[-1][1]])
+                page.write("publish", user="bia", channel=other_channels[0], message="!")
                 page.write("message", user="bia", dst="caio", message="🙂")
                 page.write("present", user="bia")
                 caio.find("#people .here .calls")
@@ -105,13 +105,13 @@ def make(directory, suffix, language, channel, topic, others, posts):
                 caio.driver.execute_cdp_cmd(
                     "Input.dispatchMouseEvent", {"type": "mouseMoved", "x": 0, "y": 0}
                 )
-                caio.look(1000, 820, scale=1.5)
-                caio.picture(directory / f"chat{suffix}.png")
-                caio.look(360, 820, dark=True, scale=1.5)
-                caio.picture(directory / f"phone{suffix}.png")
-                caio.look(1280, 720, scale=1.1)
+                caio.set_viewport(1000, 820, scale=1.5)
+                caio.save_screenshot(directory / f"chat{suffix}.png")
+                caio.set_viewport(360, 820, dark=True, scale=1.5)
+                caio.save_screenshot(directory / f"phone{suffix}.png")
+                caio.set_viewport(1280, 720, scale=1.1)
                 kill_leader(page, board, caio, channel, posts)
-                caio.picture(directory / f"cluster{suffix}.png")
+                caio.save_screenshot(directory / f"cluster{suffix}.png")
             finally:
                 caio.quit()
         finally:
@@ -121,8 +121,8 @@ def make(directory, suffix, language, channel, topic, others, posts):
 def main():
     directory = Path(sys.argv[1])
     directory.mkdir(parents=True, exist_ok=True)
-    make(directory, "", "en", *ENGLISH)
-    make(directory, ".pt-BR", "pt-BR", *PORTUGUESE)
+    take_screenshots(directory, "", "en", *ENGLISH)
+    take_screenshots(directory, ".pt-BR", "pt-BR", *PORTUGUESE)
 
 
 if __name__ == "__main__":

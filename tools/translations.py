@@ -1,7 +1,7 @@
-"""Brings the catalogues up to date with the sentences in the code: ``python -m tools.translations``.
+"""Update the translation catalogues from the messages in the code: ``python -m tools.translations``.
 
-New sentences come in empty, to be translated; those that are no longer in the code go.  Run it again after translating: it
-compiles, too.  A merge conflict in a compiled catalogue is solved by running it, once the other one is merged.
+New messages are added untranslated, and obsolete ones are removed. Run it again after translating, because it
+also compiles the catalogues. To resolve a merge conflict in a .mo file, merge the .po file and run it.
 """
 
 from io import BytesIO
@@ -18,45 +18,44 @@ PACKAGE = LOCALE.parent
 KEYWORDS = {"N_": None, "count": (1, 2)}
 
 
-def files():
-    """The catalogue of each language."""
+def catalogue_paths():
+    """Return the path of each language's .po file."""
     return sorted(LOCALE.glob(f"*/LC_MESSAGES/{DOMAIN}.po"))
 
 
-def sentences():
-    """What the code says: a catalogue without translations."""
-    found = Catalog(domain=DOMAIN, project="bulletinboard", copyright_holder="", fuzzy=False)
+def extract_messages():
+    """Return a catalogue of all translatable messages in the code, without translations."""
+    template = Catalog(domain=DOMAIN, project="bulletinboard", copyright_holder="", fuzzy=False)
     extracted = extract_from_dir(PACKAGE, keywords=KEYWORDS, comment_tags=("Translators:",))
     for path, _line, message, comments, _context in extracted:
-        found.add(message, locations=[(path, 0)], auto_comments=comments)
-    return found
+        template.add(message, locations=[(path, 0)], auto_comments=comments)
+    return template
 
 
-def read(path: Path) -> Catalog:
-    """A catalogue with its translations."""
+def read_catalogue(path: Path) -> Catalog:
     with path.open("rb") as file:
         return read_po(file, locale=path.parent.parent.name, domain=DOMAIN)
 
 
-def compiled(catalogue: Catalog) -> bytes:
-    """As ``gettext`` reads it."""
+def compile_catalogue(catalogue: Catalog) -> bytes:
+    """Return the catalogue in the .mo format that ``gettext`` reads."""
     file = BytesIO()
     write_mo(file, catalogue)
     return file.getvalue()
 
 
-def refresh(path: Path) -> list[str]:
-    """Bring one up to date, and compile it; returns what it lacks."""
-    catalogue = read(path)
-    catalogue.update(sentences(), no_fuzzy_matching=True, update_creation_date=False)
+def update_catalogue(path: Path) -> list[str]:
+    """Update and compile a catalogue, and return its untranslated messages."""
+    catalogue = read_catalogue(path)
+    catalogue.update(extract_messages(), no_fuzzy_matching=True, update_creation_date=False)
     catalogue.msgid_bugs_address = catalogue.last_translator = catalogue.language_team = ""
     with path.open("wb") as file:
         write_po(file, catalogue, width=110, sort_output=True, ignore_obsolete=True, no_location=True)
-    path.with_suffix(".mo").write_bytes(compiled(catalogue))
+    path.with_suffix(".mo").write_bytes(compile_catalogue(catalogue))
     return [str(message.id) for message in catalogue if message.id and not message.string]
 
 
 if __name__ == "__main__":
-    for po in files():
-        for sentence in refresh(po):
-            print(f"{po.relative_to(PACKAGE.parent)}: not translated: {sentence}")
+    for po in catalogue_paths():
+        for untranslated in update_catalogue(po):
+            print(f"{po.relative_to(PACKAGE.parent)}: not translated: {untranslated}")

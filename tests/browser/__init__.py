@@ -1,1 +1,1 @@
-"""The page in a real browser, on a real board."""
+"""Tests of the web page in a real browser, against a real board."""

@@ -1,4 +1,4 @@
-"""Chromium, used as a person uses it: open a link, log in, read, write."""
+"""Drive Chromium the way a user would: open a link, log in, read and post."""
 
 import json
 import shutil
@@ -20,13 +20,13 @@ DRIVER = shutil.which("chromedriver")
 MISSING = None if CHROMIUM and DRIVER else "Debian's packages chromium and chromium-driver are not installed"
 
 AXE = Path(__file__).parent / "node_modules/axe-core/axe.min.js"
-"""``npm install`` in this directory brings it."""
+"""Installed by running ``npm install`` in this directory."""
 
-PATIENCE = 60.0
+WAIT_TIMEOUT_SECONDS = 60.0
 
 
 class Page:
-    """The role that serves the page, and requests to it as a script sends them."""
+    """Adds a web role to a board, and calls its HTTP API."""
 
     def __init__(self, board):
         self.address = f"http://127.0.0.1:{board.base + 4}"
@@ -39,26 +39,27 @@ class Page:
         body = json.dumps(fields).encode()
         headers = {"Content-Type": "application/json"}
         with urllib.request.urlopen(
-            urllib.request.Request(f"{self.address}/api/{operation}", body, headers), timeout=PATIENCE
-        ) as answer:
-            return json.load(answer)
+            urllib.request.Request(f"{self.address}/api/{operation}", body, headers),
+            timeout=WAIT_TIMEOUT_SECONDS,
+        ) as response:
+            return json.load(response)
 
 
 class Person:
-    """A browser of its own.
+    """A user with a Chromium process and profile of their own.
 
-    :param language: of the browser.
+    :param language: the browser's preferred language.
     """
 
     def __init__(self, page, name, language="pt-BR", size=(1200, 800)):
         self.page = page
         self.name = name
         self.profile = tempfile.mkdtemp(prefix="bulletin-browser-")
-        self.driver = self.browser(language)
-        self.look(*size)
+        self.driver = self.start_browser(language)
+        self.set_viewport(*size)
 
-    def browser(self, language):
-        """Starts it."""
+    def start_browser(self, language):
+        """Start the browser and return its WebDriver."""
         options = webdriver.ChromeOptions()
         options.binary_location = CHROMIUM
         for option in (
@@ -82,48 +83,52 @@ class Person:
         self.driver.quit()
         shutil.rmtree(self.profile, ignore_errors=True)
 
-    def look(self, width, height, dark=False, scale=1):
-        """Through a window of this size, with this colour scheme."""
+    def set_viewport(self, width, height, dark=False, scale=1):
+        """Set the viewport's size and colour scheme, and turn animations off."""
         command = self.driver.execute_cdp_cmd
         size = {"width": width, "height": height, "deviceScaleFactor": scale, "mobile": False}
         command("Emulation.setDeviceMetricsOverride", size)
         scheme = {"name": "prefers-color-scheme", "value": "dark" if dark else "light"}
-        still = {"name": "prefers-reduced-motion", "value": "reduce"}
-        command("Emulation.setEmulatedMedia", {"features": [scheme, still]})
+        reduced_motion = {"name": "prefers-reduced-motion", "value": "reduce"}
+        command("Emulation.setEmulatedMedia", {"features": [scheme, reduced_motion]})
 
-    def all(self, selector):
+    def find_all(self, selector):
         return self.driver.find_elements(By.CSS_SELECTOR, selector)
 
     def find(self, selector):
-        """The first visible element that matches, as soon as there is one."""
-        return self.until(
-            lambda: next((each for each in self.all(selector) if each.is_displayed()), None), selector
+        """Wait for a visible element that matches the selector, and return the first one."""
+        return self.wait_until(
+            lambda: next((each for each in self.find_all(selector) if each.is_displayed()), None), selector
         )
 
-    def until(self, condition, what):
-        def steadily():
+    def wait_until(self, condition, description):
+        def check():
             try:
                 return condition()
-            except StaleElementReferenceException:  # the page changed between two looks
+            except StaleElementReferenceException:  # the page changed while the condition was evaluated
                 return None
 
-        return until(steadily, lambda: f"{self.name}: {what}. The page shows:\n{self.everything()}", PATIENCE)
+        return until(
+            check,
+            lambda: f"{self.name}: {description}. The page shows:\n{self.page_text()}",
+            WAIT_TIMEOUT_SECONDS,
+        )
 
-    def everything(self):
-        """The address, and all texts on the page: what a person would see who wonders why nothing happens."""
+    def page_text(self):
+        """Return the URL fragment and all visible text, for failure messages."""
         return self.run("return `${location.hash}\\n${document.body.innerText}`")
 
     def run(self, script, *arguments):
         return self.driver.execute_script(script, *arguments)
 
-    def barriers(self):
-        """What axe-core's rules find on the page as it is now: rules, and where each is broken."""
+    def accessibility_violations(self):
+        """Run axe-core on the page, and return the offending elements for each violated rule."""
         if not self.run("return Boolean(window.axe)"):
             self.run(AXE.read_text())
-        found = self.driver.execute_async_script(
+        violations = self.driver.execute_async_script(
             "axe.run({resultTypes: ['violations']}).then((found) => arguments[0](found.violations))"
         )
-        return {rule["id"]: [node["target"] for node in rule["nodes"]] for rule in found}
+        return {rule["id"]: [node["target"] for node in rule["nodes"]] for rule in violations}
 
     def open(self, path="/"):
         self.driver.get(self.page.address + path)
@@ -133,48 +138,50 @@ class Person:
         self.find("#login-name").send_keys(self.name, Keys.ENTER)
         if (
             self.find("#side, #login-yes").get_attribute("id") == "login-yes"
-        ):  # somebody wrote under this name
+        ):  # the name is already in use, so the page asks for confirmation
             self.find("#login-yes").click()
             self.find("#side")
 
-    def say(self, *texts):
+    def send_posts(self, *texts):
         field = self.find("#text")
         for text in texts:
             field.send_keys(text, Keys.ENTER)
 
-    def offers(self, post):
-        """The buttons of a post, by what they do."""
+    def post_actions(self, post):
+        """Return the action names of a post's buttons."""
         script = "arguments[0].focus(); return [...arguments[0].querySelectorAll('.actions button')].map((each) => each.dataset.action)"
         return self.run(script, post)
 
-    def act(self, post, action):
-        """Presses a button of a post, with the keyboard."""
-        self.until(lambda: action in self.offers(post), action)
+    def press_action(self, post, action):
+        """Press one of a post's buttons with the keyboard."""
+        self.wait_until(lambda: action in self.post_actions(post), action)
         self.run("arguments[0].querySelector(`[data-action=${arguments[1]}]`).focus()", post, action)
         self.driver.switch_to.active_element.send_keys(Keys.ENTER)
 
-    def texts(self):
-        """The posts on the page that the board has."""
+    def post_texts(self):
+        """Return the texts of the displayed posts that the board has acknowledged."""
         return self.run(
             "return [...document.querySelectorAll('.post:not(.waiting) .text')].map((each) => each.textContent)"
         )
 
-    def numbers(self):
-        """The numbers of the posts on the page."""
+    def post_numbers(self):
+        """Return the sequence numbers of the displayed posts."""
         script = (
             "return [...document.querySelectorAll('.post:not(.waiting)')].map((each) => each.dataset.key)"
         )
         return [int(key.removeprefix("post ")) for key in self.run(script)]
 
-    def complaints(self):
-        """Errors in the browser's console."""
+    def console_errors(self):
+        """Return the errors that the browser's console logged since the last call."""
         return [entry["message"] for entry in self.driver.get_log("browser") if entry["level"] == "SEVERE"]
 
-    def sees(self, texts):
-        self.until(lambda: set(texts) <= set(self.texts()), texts)
+    def wait_for_posts(self, texts):
+        self.wait_until(lambda: set(texts) <= set(self.post_texts()), texts)
 
-    def until_gone(self, selector):
-        self.until(lambda: not any(each.is_displayed() for each in self.all(selector)), f"no {selector}")
+    def wait_until_gone(self, selector):
+        self.wait_until(
+            lambda: not any(each.is_displayed() for each in self.find_all(selector)), f"no {selector}"
+        )
 
-    def picture(self, path: Path):
+    def save_screenshot(self, path: Path):
         self.driver.save_screenshot(str(path))

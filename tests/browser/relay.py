@@ -1,4 +1,4 @@
-"""A network between a browser and the web role that a test can cut."""
+"""A TCP relay between the browser and the web role, which a test can cut to simulate a network outage."""
 
 import socket
 from contextlib import suppress
@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 
 def _copy(source, target):
-    with suppress(OSError):  # a cut ends the copying, and so does either side
+    with suppress(OSError):  # the relay was cut, or either side closed
         while data := source.recv(65536):
             target.sendall(data)
     _disconnect(target)
@@ -20,7 +20,7 @@ def _disconnect(connection):
 
 
 class Relay(ThreadingTCPServer):
-    """Passes connections on to a page. Give it to a ``Person`` in place of that page."""
+    """Forwards connections to the web role. Pass it to a ``Person`` in place of the ``Page``."""
 
     daemon_threads = True
     request_queue_size = 64
@@ -44,7 +44,7 @@ class Relay(ThreadingTCPServer):
             _copy(request, upstream)
 
     def cut(self):
-        """End all connections, and accept none until :meth:`restore`."""
+        """Close all connections, and reject new ones until :meth:`restore` is called."""
         with self._lock:
             self._is_cut = True
             while self._connections:

@@ -1,8 +1,8 @@
-"""No name and no post breaks the page."""
+"""Tests that unusual names and posts do not break the page."""
 
 from urllib.request import Request, urlopen
 
-from tests.browser.people import PATIENCE
+from tests.browser.people import WAIT_TIMEOUT_SECONDS
 from tests.browser.test_chat import BrowserCase
 
 BREAK_ELEMENT = """
@@ -15,9 +15,9 @@ BREAK_ELEMENT = """
 """
 
 
-class AnyTextTests(BrowserCase):
-    def test_no_name_or_post_hides_anything(self):
-        """JavaScript objects have properties of these names, so a careless lookup finds something for them."""
+class UnusualTextTests(BrowserCase):
+    def test_builtin_property_names_and_render_errors_hide_no_content(self):
+        """Every JavaScript object inherits properties with these names, so a careless lookup finds a value."""
         channels = ["__proto__", "constructor", "hasOwnProperty"]
         for channel in channels:
             self.page.write("channel", channel=channel)
@@ -29,34 +29,40 @@ class AnyTextTests(BrowserCase):
 
         seq = publish("the constructor of my_class")
         publish("~~old~~ [plan](https://a.example/b)")
-        reader.sees(["the constructor of my_class", "old plan (a.example)"])
-        self.assertEqual([each.text for each in reader.all("#channels bdi")], channels)
+        reader.wait_for_posts(["the constructor of my_class", "old plan (a.example)"])
+        self.assertEqual([each.text for each in reader.find_all("#channels bdi")], channels)
         self.assertEqual(reader.find("#title").text, "#constructor")
         self.assertEqual(reader.find(".text s").text, "old")
         self.assertEqual(reader.find(".text a").get_property("href"), "https://a.example/b")
 
         for user, emoji in (("toString", "❤"), ("valueOf", "❤\ufe0f")):
             self.page.write("react", user=user, channel="constructor", seq=seq, emoji=emoji)
-        reader.until(lambda: reader.find(".reactions button span").text == "2", "one reaction of two people")
+        reader.wait_until(
+            lambda: reader.find(".reactions button span").text == "2", "one reaction of two people"
+        )
         reader.find(".reactions [aria-pressed=true]").click()
-        reader.until(lambda: reader.find(".reactions [aria-pressed=false] span").text == "1", "the other's")
-        self.assertEqual(reader.complaints(), [])
+        reader.wait_until(
+            lambda: reader.find(".reactions [aria-pressed=false] span").text == "1", "the other's"
+        )
+        self.assertEqual(reader.console_errors(), [])
 
         key = "bib_" + "k" * 32
         self.page.write("create_webhook", channel="constructor", name="alerts", key=key)
         hook = Request(f"{self.page.address}/hooks/constructor/alerts/{key}", b'{"text": "disk full"}')
-        urlopen(hook, timeout=PATIENCE).close()
+        urlopen(hook, timeout=WAIT_TIMEOUT_SECONDS).close()
         self.page.write("publish", user="newcomer", channel="constructor", message="hello")
         reader.find("#people [href='#@newcomer']")
-        self.assertEqual(reader.all("#people [href='#@alerts']"), [])  # nobody can write to a webhook
+        self.assertEqual(
+            reader.find_all("#people [href='#@alerts']"), []
+        )  # webhooks cannot receive private messages
 
         reader.run(BREAK_ELEMENT, "s")
         seq = publish("~~fails to render~~")
         self.page.write("react", user="valueOf", channel="constructor", seq=seq, emoji="🎉")
         publish("*still here*")
-        reader.sees(["~~fails to render~~", "still here"])
+        reader.wait_for_posts(["~~fails to render~~", "still here"])
         reader.find(f"[data-key='post {seq}'] .reactions")
 
-        reader.run(BREAK_ELEMENT, "time")  # a fault outside the text
+        reader.run(BREAK_ELEMENT, "time")  # fail outside the post's text
         publish("*unformatted*")
-        reader.sees(["*unformatted*"])
+        reader.wait_for_posts(["*unformatted*"])

@@ -53,7 +53,7 @@ def with_exif(png):
     )
 
 
-def silence():
+def silent_wav():
     content = io.BytesIO()
     with wave.open(content, "wb") as sound:
         sound.setparams((1, 2, 8000, 0, "NONE", ""))
@@ -62,30 +62,30 @@ def silence():
 
 
 class AttachmentTests(BrowserCase):
-    def test_attachments(self):
-        """One board and one browser for all of it: starting them takes longer than each part."""
+    def test_attachments_are_cleaned_uploaded_displayed_and_cancelled(self):
+        """The steps share one board and one browser, because starting them takes longer than any step."""
         self.page.write("channel", channel="geral")
         self.ana = self.person("ana")
         self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
         self.ana.log_in("/#geral")
         self.ana.find("#text")
         self.ana.run(RECORD_UPLOADS)
-        self.a_photo_that_cannot_be_cleaned_waits_for_consent()
-        self.a_png_loses_only_its_metadata()
-        self.long_screenshots_stay_readable()
-        self.removed_files_are_cancelled()
-        self.an_upload_that_the_board_dropped_starts_again()
-        self.editing_keeps_the_files()
-        self.a_post_whose_file_was_dropped_keeps_its_attachments()
-        self.a_picture_of_unknown_size_moves_nothing()
-        self.a_failed_picture_is_loaded_again()
-        self.the_viewer_closes_with_its_post()
-        self.a_video_without_a_picture_can_be_heard_and_saved()
-        self.a_reaction_does_not_disturb_a_player()
-        self.closing_the_page_cancels_its_uploads()
-        self.assertEqual([each for each in self.ana.complaints() if "/api/" not in each], [])
+        self.check_photo_with_unremovable_metadata_needs_consent()
+        self.check_png_loses_only_its_metadata()
+        self.check_long_screenshots_stay_readable()
+        self.check_removing_a_file_cancels_its_upload()
+        self.check_dropped_upload_restarts()
+        self.check_editing_keeps_attachments()
+        self.check_resent_post_keeps_attachments_after_a_dropped_upload()
+        self.check_picture_of_unknown_size_does_not_shift_layout()
+        self.check_failed_picture_is_reloaded()
+        self.check_viewer_closes_when_its_post_is_deleted()
+        self.check_audio_only_video_can_be_played_and_saved()
+        self.check_reaction_does_not_detach_the_player()
+        self.check_closing_the_page_cancels_its_uploads()
+        self.assertEqual([each for each in self.ana.console_errors() if "/api/" not in each], [])
 
-    def choose(self, files):
+    def choose_files(self, files):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
         self.addCleanup(folder.cleanup)
         for name, content in files.items():
@@ -93,60 +93,60 @@ class AttachmentTests(BrowserCase):
         paths = "\n".join(f"{folder.name}/{name}" for name in files)
         self.ana.run("return document.getElementById('files')").send_keys(paths)
 
-    def picture(self, width, height, media_type):
+    def draw_picture(self, width, height, media_type):
         return base64.b64decode(self.ana.run(PICTURE, width, height, media_type))
 
-    def newest(self):
+    def newest_post(self):
         return self.page.write("history", channel="geral", limit=1)["messages"][0]
 
     def send(self, text):
-        """The files of the post, as the board has them."""
-        self.ana.say(text)
-        self.ana.sees([text])
-        return self.newest()["arquivos"]
+        """Send a post, and return its attachments as the board stores them."""
+        self.ana.send_posts(text)
+        self.ana.wait_for_posts([text])
+        return self.newest_post()["arquivos"]
 
-    def content(self, file):
-        with urllib.request.urlopen(f"{self.page.address}/api/file/{file['id']}/x") as answer:
-            return answer.read()
+    def download(self, file):
+        with urllib.request.urlopen(f"{self.page.address}/api/file/{file['id']}/x") as response:
+            return response.read()
 
-    def accessible(self):
-        if AXE.exists():  # a test of the cluster's page says so where it is missing
-            self.assertEqual(self.ana.barriers(), {})
+    def assert_accessible(self):
+        if AXE.exists():  # test_cluster.py reports a skip if axe-core is missing
+            self.assertEqual(self.ana.accessibility_violations(), {})
 
-    def a_photo_that_cannot_be_cleaned_waits_for_consent(self):
+    def check_photo_with_unremovable_metadata_needs_consent(self):
         ana = self.ana
-        self.choose({"a.heic": HEIC, "misnamed.jpg": HEIC, "raw.dng": b"II*\0" + POSITION})
-        ana.until(lambda: len(ana.all("#attached .asking")) == 3, "three questions")
-        ana.say("Holiday")
+        self.choose_files({"a.heic": HEIC, "misnamed.jpg": HEIC, "raw.dng": b"II*\0" + POSITION})
+        ana.wait_until(lambda: len(ana.find_all("#attached .asking")) == 3, "three questions")
+        ana.send_posts("Holiday")
         ana.find("#attached-state")
-        self.accessible()
-        self.assertEqual((ana.run("return uploads"), ana.all(".post")), ([], []))
+        self.assert_accessible()
+        self.assertEqual((ana.run("return uploads"), ana.find_all(".post")), ([], []))
         for _ in range(2):
             ana.find("#attached li:last-child .icon").click()
         ana.find("#attached .consent").click()
         ana.find("#send").click()
-        ana.sees(["Holiday"])
-        self.assertEqual(self.content(*self.newest()["arquivos"]), HEIC)
+        ana.wait_for_posts(["Holiday"])
+        self.assertEqual(self.download(*self.newest_post()["arquivos"]), HEIC)
 
-    def a_png_loses_only_its_metadata(self):
-        png = self.picture(300, 200, "image/png")
-        self.choose({"a.png": with_exif(png)})
-        self.assertEqual(self.content(*self.send("A drawing")), png)
+    def check_png_loses_only_its_metadata(self):
+        png = self.draw_picture(300, 200, "image/png")
+        self.choose_files({"a.png": with_exif(png)})
+        self.assertEqual(self.download(*self.send("A drawing")), png)
 
-    def long_screenshots_stay_readable(self):
+    def check_long_screenshots_stay_readable(self):
         ana = self.ana
         for size in ((1080, 12000), (12000, 1080)):
-            self.choose({"long.jpg": self.picture(*size, "image/jpeg")})
+            self.choose_files({"long.jpg": self.draw_picture(*size, "image/jpeg")})
             (file,) = self.send(f"A screenshot of {size}")
             self.assertEqual((file["largura"], file["altura"]), size)
             ana.find(".post:last-child .picture").click()
-            ana.until(lambda: min(ana.find("dialog.large img").size.values()) > 500, "a readable size")
-            self.accessible()
+            ana.wait_until(lambda: min(ana.find("dialog.large img").size.values()) > 500, "a readable size")
+            self.assert_accessible()
             ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
-            ana.until_gone("dialog.large")
+            ana.wait_until_gone("dialog.large")
 
     def has_upload(self, file):
-        """Whether the board takes the last piece of a file, as it does only while it has the first."""
+        """Return whether the board still has an upload: only then does it accept the last piece."""
         data = base64.b64encode(TWO_PIECES[98304:]).decode()
         try:
             self.page.write("upload", user="ana", file=file, size=len(TWO_PIECES), part=2, data=data)
@@ -156,109 +156,111 @@ class AttachmentTests(BrowserCase):
         return True
 
     def start_upload(self):
-        """The id of an upload whose first piece the board has."""
-        self.choose({"notes.bin": TWO_PIECES})
+        """Start an upload, wait until the board has its first piece, and return its id."""
+        self.choose_files({"notes.bin": TWO_PIECES})
         progress = "return document.querySelector('#attached progress')?.value"
-        self.ana.until(lambda: self.ana.run(progress), "the first piece")
+        self.ana.wait_until(lambda: self.ana.run(progress), "the first piece")
         return self.ana.run("return uploads.at(-1)")
 
-    def removed_files_are_cancelled(self):
+    def check_removing_a_file_cancels_its_upload(self):
         ana = self.ana
         for finished in (True, False):
             ana.run(HOLD_SECOND_PIECE)
             file = self.start_upload()
             if finished:
                 ana.run("release()")
-                ana.until_gone("#attached progress")
+                ana.wait_until_gone("#attached progress")
                 self.assertTrue(self.has_upload(file))
             ana.find("#attached li .icon").click()
             ana.run("release()")
-            ana.until(lambda file=file: not self.has_upload(file), "the board has dropped the file")
+            ana.wait_until(lambda file=file: not self.has_upload(file), "the board has dropped the file")
 
-    def an_upload_that_the_board_dropped_starts_again(self):
+    def check_dropped_upload_restarts(self):
         self.ana.run(HOLD_SECOND_PIECE)
         self.page.write("cancel_upload", user="ana", file=self.start_upload())
         self.ana.run("release()")
-        self.assertEqual(self.content(*self.send("Notes")), TWO_PIECES)
+        self.assertEqual(self.download(*self.send("Notes")), TWO_PIECES)
 
-    def editing_keeps_the_files(self):
-        """Also without any text. Old clients still get a line for each."""
+    def check_editing_keeps_attachments(self):
+        """Attachments survive an edit that removes all text, and old clients still get a line for each."""
         ana = self.ana
-        ana.act(ana.find(".post:last-child"), "edit")
+        ana.press_action(ana.find(".post:last-child"), "edit")
         self.assertEqual(ana.find("#text").get_property("value"), "Notes")
-        ana.say(Keys.BACKSPACE * len("Notes"))
+        ana.send_posts(Keys.BACKSPACE * len("Notes"))
         ana.find(".post:last-child .edited")
         self.assertIn("notes.bin", ana.find(".post:last-child .file").text)
-        self.assertRegex(self.newest()["message"], r"\Anotes\.bin http\S+\Z")
+        self.assertRegex(self.newest_post()["message"], r"\Anotes\.bin http\S+\Z")
 
-    def a_post_whose_file_was_dropped_keeps_its_attachments(self):
+    def check_resent_post_keeps_attachments_after_a_dropped_upload(self):
         ana = self.ana
         uploaded = "return [...document.querySelectorAll('#attached progress')].map((each) => each.hidden)"
-        self.choose({"a.txt": b"first", "b.txt": b"second"})
-        ana.until(lambda: ana.run(uploaded) == [True, True], "two uploaded files")
+        self.choose_files({"a.txt": b"first", "b.txt": b"second"})
+        ana.wait_until(lambda: ana.run(uploaded) == [True, True], "two uploaded files")
         self.page.write("cancel_upload", user="ana", file=ana.run("return uploads.at(-1)"))
-        ana.say("Both")
+        ana.send_posts("Both")
         ana.find("#notice.problem")
         ana.find("#send").click()
-        ana.sees(["Both"])
-        self.assertEqual([self.content(file) for file in self.newest()["arquivos"]], [b"first", b"second"])
+        ana.wait_for_posts(["Both"])
+        self.assertEqual(
+            [self.download(file) for file in self.newest_post()["arquivos"]], [b"first", b"second"]
+        )
 
     def post_by_script(self, name, content):
-        """Posts a file as scripts do, without its width and height, and waits until the page has the post."""
+        """Post a file without its width and height, as scripts do, and wait until the page shows the post."""
         address = f"{self.page.address}/api/files/{name}?user=bia&channel=geral&message=Sent+{name}"
         urllib.request.urlopen(urllib.request.Request(address, content, method="PUT")).close()
-        self.ana.sees([f"Sent {name}"])
+        self.ana.wait_for_posts([f"Sent {name}"])
 
-    def a_picture_of_unknown_size_moves_nothing(self):
+    def check_picture_of_unknown_size_does_not_shift_layout(self):
         ana = self.ana
         heights = set()
         for width, height in ((400, 300), (400, 900), (100, 2000), (900, 100)):
-            self.post_by_script(f"{width}x{height}.png", self.picture(width, height, "image/png"))
+            self.post_by_script(f"{width}x{height}.png", self.draw_picture(width, height, "image/png"))
             image = ana.find(".post:last-child img")
-            ana.until(lambda image=image: image.get_property("naturalWidth"), "the picture")
+            ana.wait_until(lambda image=image: image.get_property("naturalWidth"), "the picture")
             heights.add(image.size["height"])
         self.assertEqual(len(heights), 1)
 
-    def a_failed_picture_is_loaded_again(self):
-        """Also if the connection for events was never lost."""
+    def check_failed_picture_is_reloaded(self):
+        """A picture that failed to load is retried even if the event stream never disconnected."""
         ana = self.ana
         ana.driver.execute_cdp_cmd("Network.enable", {})
         ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": ["*/api/file/*"]})
-        self.choose({"late.png": self.picture(300, 200, "image/png")})
+        self.choose_files({"late.png": self.draw_picture(300, 200, "image/png")})
         self.send("Late")
         ana.find(".post:last-child .file")
         ana.driver.execute_cdp_cmd("Network.setBlockedURLs", {"urls": []})
         ana.run("halfAMinutePasses()")
         ana.find(".post:last-child .picture")
 
-    def the_viewer_closes_with_its_post(self):
+    def check_viewer_closes_when_its_post_is_deleted(self):
         ana = self.ana
         post = ana.find(".post:last-child")
         ana.find(".post:last-child .picture").click()
         ana.find("dialog.large")
         secret = ana.run("return Object.entries(localStorage).find(([key]) => key.includes('secret'))[1]")[8:]
-        self.page.write("delete", user="ana", channel="geral", seq=self.newest()["seq"], secret=secret)
-        ana.until_gone("dialog.large")
-        ana.until(lambda: ana.driver.switch_to.active_element == post, "the focus is on the post")
+        self.page.write("delete", user="ana", channel="geral", seq=self.newest_post()["seq"], secret=secret)
+        ana.wait_until_gone("dialog.large")
+        ana.wait_until(lambda: ana.driver.switch_to.active_element == post, "the focus is on the post")
 
-    def a_video_without_a_picture_can_be_heard_and_saved(self):
-        """To a browser, a video whose codec it lacks is such a file."""
-        self.post_by_script("clip.webm", silence())
+    def check_audio_only_video_can_be_played_and_saved(self):
+        """A browser treats a video whose codec it lacks as audio only."""
+        self.post_by_script("clip.webm", silent_wav())
         self.ana.find(".post:last-child audio")
         self.assertIn("clip.webm", self.ana.find(".post:last-child .file").text)
 
-    def a_reaction_does_not_disturb_a_player(self):
-        """A player that is detached for a moment loses the focus, and leaves full screen."""
+    def check_reaction_does_not_detach_the_player(self):
+        """A player that is briefly detached from the DOM would lose the focus and leave full screen."""
         ana = self.ana
         player = ana.find(".post:last-child audio")
         ana.run("arguments[0].focus()", player)
-        self.page.write("react", user="bia", channel="geral", seq=self.newest()["seq"], emoji="🎉")
+        self.page.write("react", user="bia", channel="geral", seq=self.newest_post()["seq"], emoji="🎉")
         ana.find(".post:last-child .reactions")
         self.assertEqual(ana.driver.switch_to.active_element, player)
 
-    def closing_the_page_cancels_its_uploads(self):
+    def check_closing_the_page_cancels_its_uploads(self):
         ana = self.ana
         ana.run(HOLD_SECOND_PIECE)
         file = self.start_upload()
         ana.driver.refresh()
-        ana.until(lambda: not self.has_upload(file), "the board has dropped the file")
+        ana.wait_until(lambda: not self.has_upload(file), "the board has dropped the file")

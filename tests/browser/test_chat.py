@@ -30,8 +30,7 @@ class BrowserCase(SynchronousTestCase):
 
 
 class FaultTests(BrowserCase):
-    def test_two_people_talk_while_roles_are_killed(self):
-        """Each sees every post once, in the same order, whatever was dead when it was written."""
+    def test_users_see_every_post_once_and_in_order_while_roles_are_killed(self):
         ana, bia = self.person("ana"), self.person("bia", language="en")
         ana.log_in()
         ana.find("#nothing button").click()  # an empty board offers to create the first channel
@@ -42,75 +41,75 @@ class FaultTests(BrowserCase):
             role.kill()
             for person in (ana, bia):
                 texts = [f"{person.name}, {role.name}, {number}" for number in (1, 2)]
-                person.say(*texts)
+                person.send_posts(*texts)
                 expected += texts
             if role is self.page.role:
-                ana.find("#notice")  # says that the connection is away
+                ana.find("#notice")  # the page reports the lost connection
             role.start()
             role.wait_ready()
             for person in (ana, bia):
-                person.sees(expected)
-        self.assertEqual(sorted(ana.texts()), sorted(expected))
-        self.assertEqual(ana.texts(), bia.texts())
+                person.wait_for_posts(expected)
+        self.assertEqual(sorted(ana.post_texts()), sorted(expected))
+        self.assertEqual(ana.post_texts(), bia.post_texts())
         for person in (ana, bia):
             own = [text for text in expected if text.startswith(person.name)]
-            self.assertEqual([text for text in ana.texts() if text.startswith(person.name)], own)
-            person.until_gone("#notice")
+            self.assertEqual([text for text in ana.post_texts() if text.startswith(person.name)], own)
+            person.wait_until_gone("#notice")
 
 
-class DayTests(BrowserCase):
-    def test_a_day_on_the_board(self):
-        """One board and one browser for all of it: to start them takes longer than each part."""
+class WalkthroughTests(BrowserCase):
+    def test_main_features_work_in_one_session(self):
+        """The steps share one board and one browser, because starting them takes longer than any step."""
         bia = self.person("bia")
-        for part in (
-            self.first_screens,
-            self.what_people_write_stays_text,
-            self.shortcuts_and_drawer,
-            self.the_whole_history,
-            self.private_messages,
-            self.refused_and_waiting_posts,
-            self.several_tabs,
-            self.passwords,
-            self.change_and_delete,
-            self.search_and_topic,
-            self.private_channels,
-            self.look_after_a_channel,
-            self.another_device,
-            self.another_name,
-            self.many_people,
-            self.muted,
-            self.everybody_needs_a_password,
+        for step in (
+            self.check_login_and_empty_board,
+            self.check_user_input_is_not_rendered_as_html,
+            self.check_shortcuts_and_drawer,
+            self.check_scrolling_through_history,
+            self.check_private_messages,
+            self.check_refused_and_pending_posts,
+            self.check_tabs_share_one_event_stream,
+            self.check_password_login,
+            self.check_edit_and_delete,
+            self.check_search_and_topic,
+            self.check_private_channels,
+            self.check_channel_administration,
+            self.check_second_device,
+            self.check_existing_name_needs_confirmation,
+            self.check_long_user_list,
+            self.check_muted_user,
+            self.check_accounts_policy,
         ):
-            part(bia)
+            step(bia)
 
-    def accessible(self, person, screen):
-        """No rule of axe-core is broken, wide in light colours, and narrow in dark ones."""
-        if AXE.exists():  # a test of the cluster's page says so where it is missing
+    def assert_accessible(self, person, screen):
+        """Assert that axe-core finds no violation, in a wide light window and in a narrow dark one."""
+        if AXE.exists():  # test_cluster.py reports a skip if axe-core is missing
             for size, dark in (((1200, 800), False), ((360, 740), True)):
-                person.look(*size, dark)
-                self.assertEqual(person.barriers(), {}, (screen, size, dark))
-        person.look(1200, 800)
+                person.set_viewport(*size, dark)
+                self.assertEqual(person.accessibility_violations(), {}, (screen, size, dark))
+        person.set_viewport(1200, 800)
 
-    def first_screens(self, bia):
+    def check_login_and_empty_board(self, bia):
         bia.open()
         bia.find("#login-name")
-        self.accessible(bia, "login")
+        self.assert_accessible(bia, "login")
         bia.find("#login-name").send_keys("bia", Keys.ENTER)
         bia.find("#nothing button")
-        self.accessible(bia, "an empty board")
+        self.assert_accessible(bia, "an empty board")
 
-    def what_people_write_stays_text(self, bia):
+    def check_user_input_is_not_rendered_as_html(self, bia):
         channel, user = "<b>música</b>", "مريم"
         text = "<img src=x onerror=alert(1)> https://example.org/a_(b). Oi, @bia!\n\tjavascript:alert(2)"
         self.page.write("channel", channel=channel)
         self.page.write("publish", user=user, channel=channel, message=text)
         bia.find("#channels a").click()
-        bia.sees([text])
+        bia.wait_for_posts([text])
         link = bia.find("#list .text a")
         self.assertEqual(link.get_attribute("href"), "https://example.org/a_(b)")
         self.assertEqual(link.get_attribute("rel"), "noopener noreferrer nofollow")
         self.assertEqual(bia.find("#list mark").text, "@bia")
-        self.assertEqual(bia.all("#list img, #list b, #side b"), [])
+        self.assertEqual(bia.find_all("#list img, #list b, #side b"), [])
         program = "  <b>um</b>\n\n\tdois\n  três  "
         self.page.write(
             "publish", user=user, channel=channel, message=f"> *Oi*\n- a\n```html\n{program}\n```"
@@ -119,29 +118,29 @@ class DayTests(BrowserCase):
         field = bia.find("#text")
         field.send_keys(Keys.CONTROL, "v")
         self.assertEqual(field.get_property("value"), program)
-        self.accessible(bia, "a channel")
+        self.assert_accessible(bia, "a channel")
         bia.find("#block").click()
         self.assertEqual(field.get_property("value"), f"```\n{program}\n```\n")
         field.clear()
 
-    def shortcuts_and_drawer(self, bia):
+    def check_shortcuts_and_drawer(self, bia):
         bia.find("#keys-open").click()
-        self.accessible(bia, "shortcuts")
+        self.assert_accessible(bia, "shortcuts")
         bia.find("#keys button").click()
-        bia.look(360, 740)
+        bia.set_viewport(360, 740)
         bia.find("#menu").click()
         if AXE.exists():
-            self.assertEqual(bia.barriers(), {})
+            self.assertEqual(bia.accessibility_violations(), {})
         bia.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
         self.assertEqual(bia.driver.switch_to.active_element, bia.find("#menu"))
-        bia.look(1200, 800)
-        bia.until(lambda: bia.all("link[rel=manifest]"), "a manifest")
+        bia.set_viewport(1200, 800)
+        bia.wait_until(lambda: bia.find_all("link[rel=manifest]"), "a manifest")
         found = bia.driver.execute_cdp_cmd("Page.getInstallabilityErrors", {})
         self.assertEqual(found, {"installabilityErrors": []})
-        self.assertEqual(bia.complaints(), [])
+        self.assertEqual(bia.console_errors(), [])
 
-    def the_whole_history(self, bia):
-        """All the way back, a screen at a time: posts stay complete, and few enough to scroll smoothly."""
+    def check_scrolling_through_history(self, bia):
+        """Paging back to the first post leaves no gaps, and keeps few enough posts to scroll smoothly."""
         write = self.page.write
         write("login", user="Ana")
         write("channel", channel="longo")
@@ -151,41 +150,41 @@ class DayTests(BrowserCase):
             ]
         self.assertEqual({post.result()["seq"] for post in posts}, set(range(1, 341)))
         longo = "#channels [href='#longo']"
-        bia.until(lambda: bia.find(f"{longo} .count").text == "340", "exact number of unread posts")
+        bia.wait_until(lambda: bia.find(f"{longo} .count").text == "340", "exact number of unread posts")
 
         bia.find(longo).click()
         bia.find(".post")
         seen = set()
 
         def at_the_beginning():
-            numbers = bia.numbers()
+            numbers = bia.post_numbers()
             self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
             self.assertLess(len(numbers), 330)
             seen.update(numbers)
             bia.find("#text").send_keys(Keys.PAGE_UP)
-            return bia.all(".beginning")
+            return bia.find_all(".beginning")
 
-        bia.until(at_the_beginning, "the first post")
-        self.assertEqual(seen | set(bia.numbers()), set(range(1, 341)))
+        bia.wait_until(at_the_beginning, "the first post")
+        self.assertEqual(seen | set(bia.post_numbers()), set(range(1, 341)))
         bia.find("#text").send_keys(Keys.ESCAPE)
-        bia.until(lambda: bia.numbers()[-1] == 340, "the last post")
-        bia.until_gone(f"{longo} .count")
+        bia.wait_until(lambda: bia.post_numbers()[-1] == 340, "the last post")
+        bia.wait_until_gone(f"{longo} .count")
         bia.find("#scroller").send_keys(Keys.HOME)
-        bia.until(lambda: bia.numbers()[0] == 1, "the first post")
+        bia.wait_until(lambda: bia.post_numbers()[0] == 1, "the first post")
         bia.find("#text").send_keys(Keys.ESCAPE)
 
-    def private_messages(self, bia):
+    def check_private_messages(self, bia):
         self.page.write("message", user="Ana", dst="bia", message="Oi, bia")
-        bia.until(lambda: bia.driver.title.startswith("(1)"), "a number in the title")
+        bia.wait_until(lambda: bia.driver.title.startswith("(1)"), "a number in the title")
         bia.find("#people .calls").click()
-        bia.sees(["Oi, bia"])
+        bia.wait_for_posts(["Oi, bia"])
         bia.find("#text").send_keys("Oi, @Ana")
         bia.find("#names li")
-        bia.say("")  # nothing is left to complete, so Enter sends
-        bia.sees(["Oi, bia", "Oi, @Ana"])
+        bia.send_posts("")  # nothing is left to complete, so Enter sends
+        bia.wait_for_posts(["Oi, bia", "Oi, @Ana"])
 
-    def refused_and_waiting_posts(self, bia):
-        """What the board refuses comes back. What it did not answer survives a reload, and is sent once."""
+    def check_refused_and_pending_posts(self, bia):
+        """A refused post returns to the input field. An unanswered one survives a reload and is sent once."""
         text = "á" * 40_000
         bia.run("arguments[0].value = arguments[1]", bia.find("#text"), text)
         bia.find("#send").click()
@@ -193,48 +192,48 @@ class DayTests(BrowserCase):
         self.assertEqual(bia.find("#text").get_property("value"), text)
         bia.run("arguments[0].value = ''", bia.find("#text"))
         self.board.broker.kill()
-        bia.say("Até já", "Volto logo")
-        bia.find("#notice")  # says that the posts wait
+        bia.send_posts("Até já", "Volto logo")
+        bia.find("#notice")  # the page reports that posts are pending
         bia.driver.refresh()
-        bia.until(lambda: len(bia.all(".waiting")) == 2, "two waiting posts")
+        bia.wait_until(lambda: len(bia.find_all(".waiting")) == 2, "two waiting posts")
         self.board.broker.start()
-        bia.sees(["Até já", "Volto logo"])
-        self.assertEqual(bia.texts(), ["Oi, bia", "Oi, @Ana", "Até já", "Volto logo"])
+        bia.wait_for_posts(["Até já", "Volto logo"])
+        self.assertEqual(bia.post_texts(), ["Oi, bia", "Oi, @Ana", "Até já", "Volto logo"])
 
-    def several_tabs(self, bia):
-        """A browser opens six connections to a site: all tabs share the one that waits for events."""
+    def check_tabs_share_one_event_stream(self, bia):
+        """All tabs share one event stream, because a browser opens at most six connections to a site."""
         texts = ["segunda aba", "terceira aba"]
         for text in texts:
             bia.driver.switch_to.new_window("tab")
             bia.open("/#longo")
-            bia.say(text)
-            bia.sees([text])
+            bia.send_posts(text)
+            bia.wait_for_posts([text])
 
         def connections():
             return values_of(self.page.role.get("/metrics")[1])["bulletin_web_listeners"]
 
-        bia.until(lambda: connections() == 1, "one connection for three tabs")
-        bia.driver.close()  # the tab that has it
+        bia.wait_until(lambda: connections() == 1, "one connection for three tabs")
+        bia.driver.close()  # the tab that holds the event stream
         bia.driver.switch_to.window(bia.driver.window_handles[0])
         bia.find("#channels [href='#longo']").click()
-        bia.sees(texts)
+        bia.wait_for_posts(texts)
         self.page.write("publish", user="Ana", channel="longo", message="Quantas abas!")
-        bia.sees(["Quantas abas!"])
+        bia.wait_for_posts(["Quantas abas!"])
 
-    def passwords(self, bia):
-        """A name gets one, and from then on nobody enters without it; the page itself never has the token."""
+    def check_password_login(self, bia):
+        """Once a user has a password, logging in requires it. The page's scripts never see the token."""
         before = bia.find("#leave").text
         bia.find("#password").click()
-        self.accessible(bia, "a dialog")
-        chosen, again = bia.all("#question input[type=password]")
-        chosen.send_keys("segredos")
-        again.send_keys("segredoz", Keys.ENTER)
-        bia.until(lambda: bia.find("#question .error").text, "told that the passwords differ")
-        again.send_keys(Keys.BACKSPACE, "s", Keys.ENTER)
-        bia.until_gone("#question")
-        bia.until(lambda: bia.find("#leave").text != before, "a way to log out")
-        bia.say("Sou eu")
-        bia.sees(["Sou eu"])
+        self.assert_accessible(bia, "a dialog")
+        password_field, confirmation_field = bia.find_all("#question input[type=password]")
+        password_field.send_keys("segredos")
+        confirmation_field.send_keys("segredoz", Keys.ENTER)
+        bia.wait_until(lambda: bia.find("#question .error").text, "told that the passwords differ")
+        confirmation_field.send_keys(Keys.BACKSPACE, "s", Keys.ENTER)
+        bia.wait_until_gone("#question")
+        bia.wait_until(lambda: bia.find("#leave").text != before, "a way to log out")
+        bia.send_posts("Sou eu")
+        bia.wait_for_posts(["Sou eu"])
         self.assertNotIn(
             "bib_", bia.run("return document.cookie + JSON.stringify({...localStorage, ...sessionStorage})")
         )
@@ -242,56 +241,58 @@ class DayTests(BrowserCase):
         bia.find("#login-name").send_keys("BIA", Keys.ENTER)
         bia.find("#login-yes").click()
         bia.find("#login-password").send_keys("errada", Keys.ENTER)
-        bia.until(
-            lambda: bia.find("#login-button").is_enabled() and bia.all("#login-problem:not(:empty)"),
+        bia.wait_until(
+            lambda: bia.find("#login-button").is_enabled() and bia.find_all("#login-problem:not(:empty)"),
             "a refusal",
         )
-        self.accessible(bia, "login with a password")
+        self.assert_accessible(bia, "login with a password")
         bia.find("#login-password").send_keys("segredos", Keys.ENTER)
         bia.find("#side")
 
-    def change_and_delete(self, bia):
-        """Somebody who is looking at the page sees it at once."""
+    def check_edit_and_delete(self, bia):
+        """Other users see edits and deletions immediately."""
         self.ana = self.person("Ana")
         for person in (self.ana, bia):
             if person is self.ana:
                 person.log_in("/#longo")
             person.run("location.hash = '#longo'")
-        bia.say("Até amanhã")
-        self.ana.sees(["Até amanhã"])
+        bia.send_posts("Até amanhã")
+        self.ana.wait_for_posts(["Até amanhã"])
         bia.find("#text").send_keys(Keys.ARROW_UP)
         bia.find("#text").send_keys(" cedo", Keys.ENTER)
-        self.ana.sees(["Até amanhã cedo"])
-        self.assertNotIn("edit", self.ana.offers(self.ana.all(".post")[-1]))
-        self.assertIn("delete", bia.offers(bia.all(".post")[-1]))
-        self.accessible(bia, "buttons of a post")
-        bia.act(bia.all(".post")[-1], "delete")
+        self.ana.wait_for_posts(["Até amanhã cedo"])
+        self.assertNotIn("edit", self.ana.post_actions(self.ana.find_all(".post")[-1]))
+        self.assertIn("delete", bia.post_actions(bia.find_all(".post")[-1]))
+        self.assert_accessible(bia, "buttons of a post")
+        bia.press_action(bia.find_all(".post")[-1], "delete")
         bia.find("#question footer button:last-child").click()
-        self.ana.until(lambda: not any("Até amanhã" in text for text in self.ana.texts()), "it is gone")
-        bia.say("Até logo")  # the field has the focus again
-        self.ana.sees(["Até logo"])
+        self.ana.wait_until(
+            lambda: not any("Até amanhã" in text for text in self.ana.post_texts()), "it is gone"
+        )
+        bia.send_posts("Até logo")  # the field has the focus again
+        self.ana.wait_for_posts(["Até logo"])
 
-    def search_and_topic(self, bia):
+    def check_search_and_topic(self, bia):
         bia.find("#search-open").click()
         bia.find("#search-text").send_keys("terceira")
         bia.find("#found button")
-        self.accessible(bia, "search")
-        everywhere = len(bia.all("#found button"))
+        self.assert_accessible(bia, "search")
+        everywhere = len(bia.find_all("#found button"))
         self.page.write("channel", channel="outro")
         self.page.write("publish", user="Ana", channel="outro", message="terceira vez")
         bia.find("#search-text").send_keys(Keys.ENTER)
-        bia.until(lambda: len(bia.all("#found button")) == everywhere + 1, "one more")
+        bia.wait_until(lambda: len(bia.find_all("#found button")) == everywhere + 1, "one more")
         bia.find("#search-here").click()
-        bia.until(lambda: len(bia.all("#found button")) == everywhere, "those of this channel")
+        bia.wait_until(lambda: len(bia.find_all("#found button")) == everywhere, "those of this channel")
         bia.find("#found button").click()
         self.assertEqual(bia.find(".found .text").text, "terceira aba")
         bia.find("#topic").click()
         bia.driver.switch_to.active_element.send_keys("Conversa longa", Keys.ENTER)
-        bia.until_gone("#settings")
-        bia.until(lambda: bia.find("#topic").text == "Conversa longa", "the topic")
+        bia.wait_until_gone("#settings")
+        bia.wait_until(lambda: bia.find("#topic").text == "Conversa longa", "the topic")
 
-    def private_channels(self, bia):
-        """Members read them live, and others don't know them."""
+    def check_private_channels(self, bia):
+        """Members see a private channel's posts live, and other users do not see the channel at all."""
         token = self.page.write("login", user="dora", password="segredo")["token"]
 
         def dora(operation, **fields):
@@ -304,107 +305,107 @@ class DayTests(BrowserCase):
         for person in (bia, self.ana):
             person.driver.refresh()
         bia.find("#channels [href='#equipe']").click()
-        bia.sees(["Só para nós"])
+        bia.wait_for_posts(["Só para nós"])
         dora("publish", channel="equipe", message="Ao vivo")
         dora("message", dst="bia", message="Psiu")
         deleted = dora("message", dst="bia", message="Ops")
-        bia.sees(["Ao vivo"])
-        bia.until(lambda: bia.find("#people .calls").text == "2", "two private messages")
+        bia.wait_for_posts(["Ao vivo"])
+        bia.wait_until(lambda: bia.find("#people .calls").text == "2", "two private messages")
         dora("delete", dst="bia", seq=deleted["seq"])
-        bia.until(lambda: bia.find("#people .calls").text == "1", "one less")
+        bia.wait_until(lambda: bia.find("#people .calls").text == "1", "one less")
         bia.driver.refresh()
         self.assertEqual(bia.find("#people .calls").text, "1")
         self.ana.find("#channels [href='#longo']")
-        self.assertEqual(self.ana.all("#channels [href='#equipe']"), [])
+        self.assertEqual(self.ana.find_all("#channels [href='#equipe']"), [])
 
-    def look_after_a_channel(self, bia):
-        """Whatever its owner changes, the other one sees at once: her page asks for nothing by itself."""
+    def check_channel_administration(self, bia):
+        """Members see the owner's changes immediately, even with the page's polling turned off."""
         ana, clube = self.ana, "#channels [href='#clube']"
         ana.find("#password").click()
-        for field in ana.all("#question input[type=password]"):
+        for field in ana.find_all("#question input[type=password]"):
             field.send_keys("segredos")
         ana.find("#question footer button:last-child").click()
-        ana.until_gone("#question")
-        late = """
+        ana.wait_until_gone("#question")
+        delay_events = """
             setInterval = () => 0;
             const listen = EventSource.prototype.addEventListener;
             EventSource.prototype.addEventListener = function (kind, then) {
                 listen.call(this, kind, kind === 'fetch' ? (event) => setTimeout(then, 1000, event) : then);
             };
-        """  # that there is a new post is heard after what was settled later
-        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": late})
+        """  # delays the notification of a new post until after later changes to the settings
+        ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": delay_events})
         ana.driver.refresh()
         ana.find("#channels a")
 
         bia.find("#new-channel").click()
         bia.find("#channel-private").click()
-        self.accessible(bia, "a new channel")
+        self.assert_accessible(bia, "a new channel")
         bia.find("#channel-name").send_keys("clube", Keys.ENTER)
         bia.find("#private")
-        bia.say("Bem-vindas")
+        bia.send_posts("Bem-vindas")
         bia.find("#settings-open").click()
         bia.run("""
             const send = fetch, later = new Promise((resolve) => (window.answer = resolve));
             fetch = (...request) => later.then(() => send(...request));
-        """)  # the board answers when she is typing in the next form already
+        """)  # holds the board's reply until the user is already typing in the next form
         bia.find("#members .add input").send_keys("Ana", Keys.ENTER)
         bia.find("#muted .add input").send_keys("A")
         bia.run("answer()")
-        bia.until_gone("#members[inert]")
+        bia.wait_until_gone("#members[inert]")
         bia.driver.switch_to.active_element.send_keys("na", Keys.ENTER)
         bia.find("#muted li")
-        self.accessible(bia, "settings of a channel")
+        self.assert_accessible(bia, "settings of a channel")
 
         ana.find(f"{clube} svg")
         ana.find(clube).click()
-        ana.sees(["Bem-vindas"])
+        ana.wait_for_posts(["Bem-vindas"])
         ana.find("#private")
-        ana.say("Posso?")
+        ana.send_posts("Posso?")
         ana.find("#notice.problem")
         ana.find("#settings-open").click()
         self.assertFalse(ana.find("#settings-private").is_enabled())
-        self.assertEqual(len(ana.all("#members li")), 2)
-        self.assertEqual([each for each in ana.all("#settings .add") if each.is_displayed()], [])
+        self.assertEqual(len(ana.find_all("#members li")), 2)
+        self.assertEqual([each for each in ana.find_all("#settings .add") if each.is_displayed()], [])
         ana.find("#settings header button").click()
 
         bia.find("#muted li button").click()
-        bia.until_gone("#muted li")
-        ana.find("#text").send_keys(Keys.ENTER)  # it was given back
-        bia.sees(["Posso?"])
+        bia.wait_until_gone("#muted li")
+        ana.find("#text").send_keys(Keys.ENTER)  # the refused text is back in the field
+        bia.wait_for_posts(["Posso?"])
         bia.find("#members select [value=moderador]").click()
-        ana.until(
-            lambda: all("delete" in ana.offers(post) for post in ana.all(".post")),
+        ana.wait_until(
+            lambda: all("delete" in ana.post_actions(post) for post in ana.find_all(".post")),
             "buttons for the posts of both",
         )
         bia.find("#settings-topic").send_keys("Livros")
         bia.find("#settings-days").send_keys("30", Keys.ENTER)
-        bia.until_gone("#settings")
-        ana.until(lambda: ana.find("#topic").text == "Livros", "the topic")
+        bia.wait_until_gone("#settings")
+        ana.wait_until(lambda: ana.find("#topic").text == "Livros", "the topic")
 
-        bia.say("Qual lemos?")
-        bia.sees(["Qual lemos?"])
+        bia.send_posts("Qual lemos?")
+        bia.wait_for_posts(["Qual lemos?"])
         bia.find("#settings-open").click()
         bia.find("#settings-topic").send_keys(" novos", Keys.ENTER)
-        bia.until_gone("#settings")
-        ana.sees(["Qual lemos?"])
+        bia.wait_until_gone("#settings")
+        ana.wait_for_posts(["Qual lemos?"])
 
         bia.find("#settings-open").click()
         self.assertEqual(bia.find("#settings-days").get_property("value"), "30")
         bia.find("#members li select + button").click()
-        ana.until_gone(clube)
+        ana.wait_until_gone(clube)
         ana.find("#nothing h2")
         bia.find("#settings-private").click()
         bia.find("#settings-form button:not([type])").click()
-        ana.sees(["Bem-vindas", "Posso?", "Qual lemos?"])
-        ana.until_gone(f"{clube} svg")
+        ana.wait_for_posts(["Bem-vindas", "Posso?", "Qual lemos?"])
+        ana.wait_until_gone(f"{clube} svg")
 
-    def another_device(self, bia):
-        """What was read on one is read on the other; who looks at the page is shown as present."""
+    def check_second_device(self, bia):
+        """Read markers are shared between devices, and a user with the page open is shown as present."""
         bia.find("#people .calls").click()
-        bia.sees(["Psiu"])
+        bia.wait_for_posts(["Psiu"])
         self.ana.find("#people .here[href='#@bia']")
 
-        def read():
+        def read_marker():
             return phone.run(
                 "const key = Object.keys(localStorage).find((key) => key.endsWith('read/bia'));"
                 "return JSON.parse(localStorage[key] ?? 'null')?.['@dora']"
@@ -417,64 +418,66 @@ class DayTests(BrowserCase):
         phone.find("#login-name").send_keys("bia", Keys.ENTER)
         phone.find("#login-password").send_keys("segredos", Keys.ENTER)
         phone.find("#text")
-        phone.until(lambda: phone.driver.refresh() or (phone.find("#text") and read()), "what was read")
+        phone.wait_until(
+            lambda: phone.driver.refresh() or (phone.find("#text") and read_marker()), "what was read"
+        )
         phone.find("#menu").click()
         phone.find("#people .here[href='#@Ana']")
-        self.assertEqual(phone.all("#people .unread"), [])
+        self.assertEqual(phone.find_all("#people .unread"), [])
         self.assertEqual(phone.find("#channels [href='#novidades'] .count").text, "1")
         phone.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
 
-        bia.find("#password").click()  # the phone gets lost
+        bia.find("#password").click()  # revoke the phone's login
         bia.find("#question li button")
-        self.accessible(bia, "devices")
-        before = len(bia.all("#question li"))
+        self.assert_accessible(bia, "devices")
+        before = len(bia.find_all("#question li"))
         bia.find("#question li button").click()
-        bia.until(lambda: len(bia.all("#question li")) == before - 1, "one device less")
+        bia.wait_until(lambda: len(bia.find_all("#question li")) == before - 1, "one device less")
         bia.find("#question footer button").click()
-        phone.say("Achei um telefone")
+        phone.send_posts("Achei um telefone")
         phone.find("#login-password")
         bia.find("#leave").click()
         bia.find("#login-name").send_keys("caio", Keys.ENTER)
         bia.find("#side")
 
-    def another_name(self, bia):
-        """A name that somebody has, or that differs from theirs in capitals only, is asked about."""
+    def check_existing_name_needs_confirmation(self, bia):
+        """The page asks for confirmation if a name is in use, or differs from one only in case."""
         self.page.write("login", user="Zeca")
         for typed, name in (("zeca", "Zeca"), ("مريم", "مريم")):
             bia.find("#leave").click()
             bia.find("#login-name").send_keys(typed, Keys.ENTER)
             bia.find("#login-yes").click()
-            bia.until(lambda name=name: bia.find("#me bdi").text == name, "the existing name")
+            bia.wait_until(lambda name=name: bia.find("#me bdi").text == name, "the existing name")
 
-    def many_people(self, bia):
-        """Their list scrolls, and not the page."""
+    def check_long_user_list(self, bia):
+        """A long user list scrolls by itself, without making the page scroll."""
         for number in range(30):
             self.page.write("login", user=f"aluna {number}")
         bia.driver.refresh()
-        bia.until(lambda: len(bia.all("#people li")) > 30, "all of them")
+        bia.wait_until(lambda: len(bia.find_all("#people li")) > 30, "all of them")
         self.assertEqual(*bia.run("return [document.scrollingElement.scrollHeight, innerHeight]"))
 
-    def administer(self, *words):
-        run("bulletin-admin", "--data", self.board.folder, *words).check_returncode()
+    def run_admin(self, *arguments):
+        run("bulletin-admin", "--data", self.board.folder, *arguments).check_returncode()
 
-    def muted(self, bia):
-        """On the whole board: the page says until when."""
-        self.administer("users", bia.find("#me bdi").text, "mute", "2h")
+    def check_muted_user(self, bia):
+        """A user who is muted on the whole board is told when the mute ends."""
+        self.run_admin("users", bia.find("#me bdi").text, "mute", "2h")
         bia.find("#channels a").click()
-        bia.say("Posso?")
-        bia.until(lambda: re.search(r"\d:\d\d", bia.find("#notice.problem").text), "a time")
+        bia.send_posts("Posso?")
+        bia.wait_until(lambda: re.search(r"\d:\d\d", bia.find("#notice.problem").text), "a time")
 
-    def everybody_needs_a_password(self, bia):
-        """A newcomer is told to choose one; whoever has a password, to type it."""
+    def check_accounts_policy(self, bia):
+        """A new user is asked to choose a password, and an existing user to enter theirs."""
         bia.find("#leave").click()
         bia.find("#login-name")
-        self.administer("policy", "accounts")  # an open conversation would notice, and load the page anew
-        told = []
+        self.run_admin("policy", "accounts")  # after logout: an open conversation would reload the page
+        prompts = []
         for name in ("dora", "novata"):
             bia.find("#login-name").clear()
             bia.find("#login-name").send_keys(name, Keys.ENTER)
             bia.find("#login-password")
-            told.append(bia.find("#login-problem").text)
-        self.assertNotEqual(*told)
+            prompts.append(bia.find("#login-problem").text)
+        self.assertNotEqual(*prompts)
         bia.find("#login-password").send_keys("segredos", Keys.ENTER)
         bia.find("#side")

@@ -1,10 +1,10 @@
-"""A channel that keeps no post for long."""
+"""Tests of the page when the retention policy removes a channel's posts."""
 
 import sys
 
 from bulletin.torture import cluster
 from bulletin.torture.waiting import until
-from tests.browser.people import PATIENCE
+from tests.browser.people import WAIT_TIMEOUT_SECONDS
 from tests.browser.test_chat import BrowserCase
 
 SHORT_DAYS = """
@@ -16,13 +16,13 @@ run()
 """
 
 
-class OldPostsTests(BrowserCase):
+class RetentionTests(BrowserCase):
     def setUp(self):
         self.patch(cluster, "TWISTD", [sys.executable, "-c", SHORT_DAYS, "-n", "--pidfile="])
         super().setUp()
 
-    def test_all_posts_are_gone(self):
-        """The channel is empty, nothing in it is new, and the next post is seen. Nobody takes the board for another one."""
+    def test_channel_stays_usable_after_all_its_posts_expire(self):
+        """The channel is empty, has no unread posts and shows the next one. The page assumes no board reset."""
         token = self.page.write("login", user="bia", password="segredo")["token"]
         bia = {"user": "bia", "token": token}
         for channel in ("geral", "outro"):
@@ -30,29 +30,31 @@ class OldPostsTests(BrowserCase):
             self.page.write("publish", channel=channel, message="um", **bia)
         ana = self.person("ana")
         ana.log_in("/#geral")
-        ana.sees(["um"])
+        ana.wait_for_posts(["um"])
         ana.find("#channels [href='#outro']").click()
         ana.find("#text")
         self.page.write("publish", channel="geral", message="dois", **bia)
-        ana.until(lambda: ana.find("#channels [href='#geral'] .count").text == "1", "an unread post")
+        ana.wait_until(lambda: ana.find("#channels [href='#geral'] .count").text == "1", "an unread post")
         marks = "return localStorage.getItem('bulletin / read/ana')"
         self.assertIn("#outro", ana.run(marks))
         self.page.write("set", channel="geral", setting="guardar_dias", value=1, **bia)
         until(
             lambda: not self.page.write("history", channel="geral")["messages"],
             "all posts are gone",
-            PATIENCE,
+            WAIT_TIMEOUT_SECONDS,
         )
 
         self.page.role.kill()
         ana.find("#notice")
         ana.run("window.sameDocument = true")
         self.page.role.start()
-        ana.until_gone("#notice")
-        ana.until_gone("#channels [href='#geral'] .count")
+        ana.wait_until_gone("#notice")
+        ana.wait_until_gone("#channels [href='#geral'] .count")
         ana.find("#channels [href='#geral']").click()
-        ana.until(lambda: ana.run("return location.hash") == "#geral" and not ana.texts(), "no posts")
+        ana.wait_until(
+            lambda: ana.run("return location.hash") == "#geral" and not ana.post_texts(), "no posts"
+        )
         self.page.write("publish", channel="geral", message="três", **bia)
-        ana.sees(["três"])
-        self.assertEqual(ana.texts(), ["três"])
+        ana.wait_for_posts(["três"])
+        self.assertEqual(ana.post_texts(), ["três"])
         self.assertTrue(ana.run("return window.sameDocument"), "the page began anew")

@@ -1,4 +1,4 @@
-"""The page that docs/http.md shows, on a site of its own."""
+"""Tests the example page of docs/http.md, served from another origin."""
 
 import re
 from contextlib import contextmanager
@@ -8,31 +8,31 @@ from threading import Event, Thread
 
 from selenium.webdriver.common.keys import Keys
 
-from tests.browser.people import PATIENCE
+from tests.browser.people import WAIT_TIMEOUT_SECONDS
 from tests.browser.test_chat import BrowserCase
 
 MANUAL = Path(__file__).parents[2] / "docs/http.md"
 
 
-class Answer(BaseHTTPRequestHandler):
-    """The same answer to each request."""
+class StaticHandler(BaseHTTPRequestHandler):
+    """Sends the same response to every request."""
 
     def do_GET(self):
         self.send_response(self.server.status)
         self.send_header("Content-Type", "text/html; charset=utf-8")
         self.end_headers()
         self.wfile.write(self.server.page)
-        self.server.asked.set()
+        self.server.requested.set()
 
     def log_message(self, *_):
         pass
 
 
 @contextmanager
-def site(status, body, port=0):
-    """A web server, and whether it was asked for anything."""
-    server = ThreadingHTTPServer(("127.0.0.1", port), Answer)
-    server.status, server.page, server.asked = status, body, Event()
+def static_site(status, body, port=0):
+    """Run a web server with a fixed response. Its ``requested`` event is set by the first request."""
+    server = ThreadingHTTPServer(("127.0.0.1", port), StaticHandler)
+    server.status, server.page, server.requested = status, body, Event()
     thread = Thread(target=server.serve_forever)
     thread.start()
     try:
@@ -43,42 +43,42 @@ def site(status, body, port=0):
         server.server_close()
 
 
-class OtherSite(BrowserCase):
-    def test_the_documented_page(self):
+class CrossOriginTests(BrowserCase):
+    def test_documented_page_works_from_an_allowed_origin_and_reconnects(self):
         (text,) = re.findall(r"^```html\n(.*?)^```", MANUAL.read_text(), re.MULTILINE | re.DOTALL)
         address = self.page.address
         self.assertIn("http://127.0.0.1:5559", text)
         self.page.write("channel", channel="geral", user="ana")
         self.page.write("publish", user="bia", channel="geral", message="um")
         ana = self.person("ana")
-        with site(200, text.replace("http://127.0.0.1:5559", address).encode()) as other:
+        with static_site(200, text.replace("http://127.0.0.1:5559", address).encode()) as other:
             origin = f"http://localhost:{other.server_port}"
             ana.driver.get(origin)
-            ana.until(ana.complaints, "the board refuses a site that is not allowed")
+            ana.wait_until(ana.console_errors, "the board refuses a site that is not allowed")
             self.assertEqual(self.lines(ana), [])
             self.page.role.environment["BULLETIN_ORIGINS"] = origin
-            self.restart()
+            self.restart_web_role()
             ana.driver.refresh()
-            self.sees(ana, "bia: um")
+            self.wait_for_lines(ana, "bia: um")
             ana.find("input").send_keys("dois", Keys.ENTER)
-            self.sees(ana, "bia: um", "ana: dois")
+            self.wait_for_lines(ana, "bia: um", "ana: dois")
             self.page.role.kill()
-            with site(
+            with static_site(
                 502, b"", int(address.rpartition(":")[2])
-            ) as proxy:  # as one says while the board is away
-                self.assertTrue(proxy.asked.wait(PATIENCE))
-            self.restart()
+            ) as proxy:  # what a reverse proxy returns while the board is down
+                self.assertTrue(proxy.requested.wait(WAIT_TIMEOUT_SECONDS))
+            self.restart_web_role()
             self.page.write("publish", user="bia", channel="geral", message="três")
-            self.sees(ana, "bia: um", "ana: dois", "bia: três")
+            self.wait_for_lines(ana, "bia: um", "ana: dois", "bia: três")
 
-    def restart(self):
+    def restart_web_role(self):
         role = self.page.role
         role.kill()
         role.start()
         role.wait_ready()
 
     def lines(self, person):
-        return [line.text for line in person.all("li")]
+        return [line.text for line in person.find_all("li")]
 
-    def sees(self, person, *lines):
-        person.until(lambda: self.lines(person) == list(lines), lines)
+    def wait_for_lines(self, person, *lines):
+        person.wait_until(lambda: self.lines(person) == list(lines), lines)

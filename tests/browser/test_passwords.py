@@ -1,4 +1,4 @@
-"""Choosing a password on the page, and logging in with it."""
+"""Tests of choosing a password in the page and logging in with it."""
 
 import unicodedata
 
@@ -16,28 +16,28 @@ OVERLOADED = """
         return new Response('{"erro": "sobrecarregado", "tente_em": 0.5}', { status: 503 });
     };
 """
-"""The board has too many passwords to check, and says so twice."""
+"""Makes the first two requests with a password fail as if the board were overloaded."""
 
 
 class PasswordTests(BrowserCase):
-    def choose(self, person, *passwords):
-        """Type them into the dialog."""
-        for field, password in zip(person.all("#question input[type=password]"), passwords, strict=True):
+    def submit_passwords(self, person, *passwords):
+        """Type the passwords into the dialog's fields, and submit it."""
+        for field, password in zip(person.find_all("#question input[type=password]"), passwords, strict=True):
             field.clear()
             field.send_keys(password)
         person.find("#question footer button:last-child").click()
 
-    def test_passwords(self):
-        """A new one has eight characters; an old one may have less. Accents may come in another form, and everybody gets a turn."""
+    def test_passwords_are_length_checked_normalized_and_retried_on_overload(self):
+        """A new password needs eight characters, but an existing one may be shorter. NFC and NFD both work."""
         composed, decomposed = (unicodedata.normalize(form, "corações") for form in ("NFC", "NFD"))
         ana = self.person("ana")
         ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": OVERLOADED})
         ana.log_in()
         ana.find("#password").click()
-        self.choose(ana, unicodedata.normalize("NFD", "coração"), decomposed)
-        ana.until(lambda: ana.find("#question .error").text, "told that it is too short")
-        self.choose(ana, composed, decomposed)
-        ana.until_gone("#question")
+        self.submit_passwords(ana, unicodedata.normalize("NFD", "coração"), decomposed)
+        ana.wait_until(lambda: ana.find("#question .error").text, "told that it is too short")
+        self.submit_passwords(ana, composed, decomposed)
+        ana.wait_until_gone("#question")
 
         phone = self.person("phone", language="en")
         phone.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": OVERLOADED})
@@ -50,9 +50,9 @@ class PasswordTests(BrowserCase):
         phone.find("#leave").click()
         phone.find("#login-name").send_keys("bia", Keys.ENTER)
         phone.find("#login-password")
-        told = phone.find("#login-problem").text
+        prompt = phone.find("#login-problem").text
         phone.find("#login-password").send_keys("segredo", Keys.ENTER)
-        phone.until(lambda: phone.find("#login-problem").text != told, "told that it is too short")
+        phone.wait_until(lambda: phone.find("#login-problem").text != prompt, "told that it is too short")
         phone.find("#login-password").send_keys("segredos", Keys.ENTER)
         phone.find("#nothing")
 
@@ -61,7 +61,7 @@ class PasswordTests(BrowserCase):
         phone.find("#login-name").send_keys(unicodedata.normalize("NFD", "inês"), Keys.ENTER)
         phone.find("#login-password").send_keys("curta", Keys.ENTER)
         phone.find("#password").click()
-        self.choose(phone, "curta", "curtas", "curtas")
-        phone.until(lambda: phone.find("#question .error").text, "told that it is too short")
-        self.choose(phone, "curta", "compridas", "compridas")
-        phone.until_gone("#question")
+        self.submit_passwords(phone, "curta", "curtas", "curtas")
+        phone.wait_until(lambda: phone.find("#question .error").text, "told that it is too short")
+        self.submit_passwords(phone, "curta", "compridas", "compridas")
+        phone.wait_until_gone("#question")

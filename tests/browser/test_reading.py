@@ -1,4 +1,4 @@
-"""Texts of several scripts, paper, and the keyboard of a phone."""
+"""Tests of text direction, unread counts, on-screen keyboards and printing."""
 
 import base64
 import re
@@ -8,25 +8,25 @@ from selenium.webdriver.common.keys import Keys
 from tests.browser.test_chat import BrowserCase
 
 
-class ReadingTests(BrowserCase):
-    def test_reading(self):
-        """One board and one browser for all of it. The browser lacks what Safari 15 and Firefox 102 lack."""
+class DisplayTests(BrowserCase):
+    def test_page_is_readable_in_old_browsers_on_touch_devices_and_in_print(self):
+        """The steps share one board and one browser, stripped of the APIs missing in Safari 15 and Firefox 102."""
         self.page.write("channel", channel="عام")
         self.page.write("login", user="ana maria")
-        for part in (
-            self.each_line_has_its_direction,
-            self.what_counts_as_unread,
-            self.calls_in_another_tab,
-            self.the_keyboard_of_a_tablet,
-            self.the_open_channel_is_in_sight,
-            self.the_drawer_takes_the_focus,
-            self.the_keyboard_of_an_iphone,
-            self.on_paper,
+        for step in (
+            self.check_each_line_has_its_own_direction,
+            self.check_unread_counts,
+            self.check_mentions_in_a_hidden_tab,
+            self.check_tablet_keyboard,
+            self.check_open_channel_is_scrolled_into_view,
+            self.check_drawer_takes_the_focus,
+            self.check_iphone_keyboard,
+            self.check_printing,
         ):
-            part()
+            step()
 
-    def left(self, selector, text):
-        """Where this text begins on the screen."""
+    def left_edge(self, selector, text):
+        """Return the x coordinate at which this text starts on the screen."""
         return self.ana.run(
             """const [element, text] = arguments;
             const nodes = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
@@ -42,54 +42,54 @@ class ReadingTests(BrowserCase):
             text,
         )
 
-    def each_line_has_its_direction(self):
+    def check_each_line_has_its_own_direction(self):
         text = "سلام دوستان!\nHow are you?\nخوبم."
         self.page.write("publish", user="مریم", channel="عام", message=text)
         self.ana = self.person("ana")
-        lacking = "delete AbortSignal.timeout; delete Array.prototype.findLast; delete Intl.Segmenter"
-        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": lacking})
+        remove_apis = "delete AbortSignal.timeout; delete Array.prototype.findLast; delete Intl.Segmenter"
+        self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": remove_apis})
         self.ana.log_in("/#عام")
-        self.ana.sees([text])
+        self.ana.wait_for_posts([text])
         self.ana.find("#search-open").click()
         self.ana.find("#search-text").send_keys("دوستان")
         self.ana.find("#found button")
-        for place in ("#list .text", "#found .excerpt"):
-            self.assertLess(self.left(place, "How"), self.left(place, "?"), place)
-            self.assertLess(self.left(place, "!"), self.left(place, "سلام"), place)
+        for selector in ("#list .text", "#found .excerpt"):
+            self.assertLess(self.left_edge(selector, "How"), self.left_edge(selector, "?"), selector)
+            self.assertLess(self.left_edge(selector, "!"), self.left_edge(selector, "سلام"), selector)
         self.ana.find("#search header button").click()
 
-    def what_counts_as_unread(self):
-        """Not the reader's own posts from elsewhere, nor what is deleted or too old."""
+    def check_unread_counts(self):
+        """The user's own posts from other devices, deleted posts and expired posts do not count as unread."""
         token = self.page.write("login", user="dora", password="uma senha")["token"]
 
         def dora(operation, **fields):
             return self.page.write(operation, user="dora", token=token, channel="avisos", **fields)
 
-        def counts(number, calls):
-            badge = "#channels [href='#avisos'] .count" + (".calls" if calls else ":not(.calls)")
-            for _ in range(2):  # live, and after a new start
-                self.ana.until(lambda: self.ana.find(badge).text == number, f"{number} unread")
+        def wait_for_badge(number, has_mention):
+            badge = "#channels [href='#avisos'] .count" + (".calls" if has_mention else ":not(.calls)")
+            for _ in range(2):  # once live, and once after a reload
+                self.ana.wait_until(lambda: self.ana.find(badge).text == number, f"{number} unread")
                 self.ana.driver.refresh()
 
         dora("channel")
         for text in ("Um", "Oi, @ana maria", "`@ana`"):
             dora("publish", message=text)
         self.page.write("publish", user="ana", channel="avisos", message="Do telefone")
-        counts("3", calls=False)
-        call = dora("publish", message="@ana!")["seq"]
-        counts("4", calls=True)
-        dora("delete", seq=call)
-        counts("3", calls=False)
+        wait_for_badge("3", has_mention=False)
+        mention_seq = dora("publish", message="@ana!")["seq"]
+        wait_for_badge("4", has_mention=True)
+        dora("delete", seq=mention_seq)
+        wait_for_badge("3", has_mention=False)
         dora("set", setting="guardar_posts", value=3)
-        self.ana.until(
+        self.ana.wait_until(
             lambda: (
                 self.ana.driver.refresh() or self.ana.find("#channels [href='#avisos'] .count").text == "1"
             ),
             "two posts less",
         )
 
-    def calls_in_another_tab(self):
-        """Somebody whose name is longer is new, and a hidden page has not heard of her."""
+    def check_mentions_in_a_hidden_tab(self):
+        """A hidden tab does not mistake the mention of a new user with a longer name for its own user."""
         browser = self.ana.driver
         here = browser.current_window_handle
         self.ana.run("""
@@ -103,32 +103,32 @@ class ReadingTests(BrowserCase):
         self.page.write("login", user="ana maria luz")
         for text in ("@ana maria luz", "@ana"):
             self.page.write("publish", user="bia", channel="avisos", message=text)
-        self.ana.until(lambda: self.ana.run("return localStorage.told"), "a notification")
+        self.ana.wait_until(lambda: self.ana.run("return localStorage.told"), "a notification")
         self.assertEqual(self.ana.run("return localStorage.told"), "@ana")
         browser.close()
         browser.switch_to.window(here)
 
-    def the_keyboard_of_a_tablet(self):
-        """Enter begins a new line, as on a phone. Ctrl+Enter sends."""
+    def check_tablet_keyboard(self):
+        """On a tablet, as on a phone, Enter inserts a line break and Ctrl+Enter sends."""
         size = {"width": 1200, "height": 800, "deviceScaleFactor": 1}
         self.ana.driver.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", {**size, "mobile": True})
         self.ana.driver.execute_cdp_cmd("Emulation.setTouchEmulationEnabled", {"enabled": True})
         self.assertTrue(self.ana.run("return matchMedia('(pointer: coarse)').matches"))
         self.ana.driver.refresh()
         self.ana.find("#text").send_keys("Oi", Keys.ENTER, "pessoal", Keys.CONTROL, Keys.ENTER)
-        self.ana.sees(["Oi\npessoal"])
+        self.ana.wait_for_posts(["Oi\npessoal"])
         self.ana.driver.execute_cdp_cmd("Emulation.setTouchEmulationEnabled", {"enabled": False})
-        self.ana.look(1200, 800)
+        self.ana.set_viewport(1200, 800)
 
-    def the_open_channel_is_in_sight(self):
-        """Beside more channels than the side bar has room for, in both directions."""
+    def check_open_channel_is_scrolled_into_view(self):
+        """The sidebar scrolls up or down to the open channel when the list is too long to fit."""
         names = [f"sala {number}" for number in range(10, 50)]
         for name in names:
             self.page.write("channel", channel=name)
-        self.ana.until(lambda: len(self.ana.all("#channels li")) > len(names), "all channels")
+        self.ana.wait_until(lambda: len(self.ana.find_all("#channels li")) > len(names), "all channels")
         for name in (names[-1], names[0]):
             self.ana.run("location.hash = arguments[0]", f"#{name}")
-            self.ana.until(
+            self.ana.wait_until(
                 lambda name=name: self.ana.run(
                     """const current = document.querySelector('#channels [aria-current]');
                     const { left, top, bottom } = current.getBoundingClientRect();
@@ -140,9 +140,9 @@ class ReadingTests(BrowserCase):
             )
         self.ana.run("location.hash = '#عام'")
 
-    def the_drawer_takes_the_focus(self):
-        """Though it moves, as it does for most people."""
-        self.ana.look(390, 780)
+    def check_drawer_takes_the_focus(self):
+        """The drawer takes the focus even with animations on, as they are for most users."""
+        self.ana.set_viewport(390, 780)
         self.ana.driver.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": []})
         self.ana.find("#menu").click()
         focused = "return document.activeElement.matches(arguments[0])"
@@ -151,10 +151,10 @@ class ReadingTests(BrowserCase):
         self.ana.find("#text").send_keys(Keys.CONTROL, "k")
         self.assertTrue(self.ana.run(focused, "#filter"))
         self.ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
-        self.ana.look(1200, 800)
+        self.ana.set_viewport(1200, 800)
 
-    def the_keyboard_of_an_iphone(self):
-        """It makes only the visual viewport smaller, and moves it down."""
+    def check_iphone_keyboard(self):
+        """The iPhone keyboard only shrinks the visual viewport and moves it down; the layout must follow."""
         self.ana.run("""
             Object.defineProperties(visualViewport, { height: { value: 300 }, offsetTop: { value: 200 } });
             visualViewport.dispatchEvent(new Event('resize'));
@@ -165,10 +165,10 @@ class ReadingTests(BrowserCase):
         top, composer = self.ana.run(edges)
         self.assertEqual((top["top"], composer["bottom"]), (200, 500))
 
-    def on_paper(self):
+    def check_printing(self):
         for number in range(60):
             self.page.write("publish", user="bia", channel="عام", message=f"{number}\n\n\nfim")
         self.ana.driver.refresh()
-        self.ana.until(lambda: len(self.ana.texts()) == 62, "all posts")
-        paper = base64.b64decode(self.ana.driver.execute_cdp_cmd("Page.printToPDF", {})["data"])
-        self.assertGreater(len(re.findall(rb"/Type\s*/Page\b", paper)), 3)
+        self.ana.wait_until(lambda: len(self.ana.post_texts()) == 62, "all posts")
+        pdf = base64.b64decode(self.ana.driver.execute_cdp_cmd("Page.printToPDF", {})["data"])
+        self.assertGreater(len(re.findall(rb"/Type\s*/Page\b", pdf)), 3)

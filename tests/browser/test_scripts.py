@@ -1,4 +1,4 @@
-"""The page's modules that need no browser, tested with Node's own runner."""
+"""Runs the page's JavaScript unit tests, which need no browser, with Node's test runner."""
 
 import shutil
 import subprocess
@@ -12,10 +12,10 @@ NODE = shutil.which("node")
 class ScriptTests(SynchronousTestCase):
     skip = None if NODE else "Debian's package nodejs is not installed"
 
-    def test_unit_tests_pass(self):
+    def test_javascript_unit_tests_pass(self):
         files = sorted((Path(__file__).parent / "unit").glob("*.test.js"))
         self.assertNotEqual(files, [])
-        done = subprocess.run(
+        result = subprocess.run(
             [NODE, "--test", *files], capture_output=True, text=True, timeout=120, check=False
         )
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)

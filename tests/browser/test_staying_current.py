@@ -1,4 +1,4 @@
-"""Everything on the screen follows the board, also after a lost connection or a lost publication."""
+"""Tests that the page catches up with the board after a lost connection or a lost publication."""
 
 from contextlib import contextmanager
 
@@ -14,10 +14,10 @@ MANUAL_TIMER = """
     window.setInterval = (job, interval) => (interval === 30000 ? jobs.push(job) : every(job, interval));
     window.halfAMinutePasses = () => jobs.forEach((job) => job());
 """
-"""The periodic refresh runs only when the test says so, so it can't hide a reconnection that refreshes nothing."""
+"""Runs the periodic refresh only on demand, so that it cannot mask a missing refresh on reconnection."""
 
 
-class StayingCurrentTests(BrowserCase):
+class RefreshTests(BrowserCase):
     def setUp(self):
         super().setUp()
         self.tokens = {
@@ -29,8 +29,8 @@ class StayingCurrentTests(BrowserCase):
         self.addCleanup(self.ana.quit)
         self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
 
-    def test_the_screen_follows_the_board(self):
-        """One board and one browser for all of it: starting them takes longer than each part."""
+    def test_page_catches_up_after_lost_connections_and_publications(self):
+        """The steps share one board and one browser, because starting them takes longer than any step."""
         self.write("channel", channel="geral")
         for number in range(1, 201):
             self.write("publish", channel="geral", message=f"post {number}")
@@ -38,13 +38,15 @@ class StayingCurrentTests(BrowserCase):
         self.ana.find("#login-name").send_keys("ana", Keys.ENTER)
         self.ana.find("#login-password").send_keys("segredos", Keys.ENTER)
         self.ana.find("#text")
-        self.older_pages()
+        self.check_older_pages()
         for name, outage in (("offline", self.lost_connection), ("silent", self.lost_publications)):
-            self.posts_quotes_and_reactions(name, outage)
-            self.search_results_and_channels(name, outage)
-            self.private_messages(name, outage)
+            self.check_posts_quotes_and_reactions(name, outage)
+            self.check_search_results_and_channels(name, outage)
+            self.check_private_messages(name, outage)
         expected = ("/api/", "net::ERR_")
-        self.assertEqual([each for each in self.ana.complaints() if not any(map(each.count, expected))], [])
+        self.assertEqual(
+            [each for each in self.ana.console_errors() if not any(map(each.count, expected))], []
+        )
 
     def write(self, operation, user="bia", **fields):
         return self.page.write(operation, user=user, token=self.tokens[user], **fields)
@@ -57,48 +59,52 @@ class StayingCurrentTests(BrowserCase):
 
     @contextmanager
     def lost_publications(self):
-        """The browser stays connected, and hears of no change."""
+        """Drop all publications while the browser stays connected, then run the periodic refresh."""
         if self.board.proxy.alive:
             self.board.proxy.kill()
         yield
         self.ana.run("halfAMinutePasses()")
 
-    def shows(self, selector, expected):
+    def wait_for_texts(self, selector, expected):
         script = "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)"
-        self.ana.until(lambda: self.ana.run(script, selector) == expected, f"{selector} shows {expected}")
+        self.ana.wait_until(
+            lambda: self.ana.run(script, selector) == expected, f"{selector} shows {expected}"
+        )
 
-    def go(self, channel):
+    def open_channel(self, channel):
         self.ana.run("halfAMinutePasses()")
         self.ana.find(f"#channels [href='#{channel}']").click()
-        self.shows("#title", [f"#{channel}"])
+        self.wait_for_texts("#title", [f"#{channel}"])
 
-    def older_pages(self):
+    def check_older_pages(self):
         ana = self.ana
-        ana.sees(["post 200"])
+        ana.wait_for_posts(["post 200"])
         scroll_up = "document.getElementById('scroller').scrollTop = 0"
-        ana.until(lambda: ana.run(scroll_up) or 1 in ana.numbers(), "the first post")
+        ana.wait_until(lambda: ana.run(scroll_up) or 1 in ana.post_numbers(), "the first post")
         with self.lost_connection():
             for seq in (1, 100, 200):
                 self.write("edit", channel="geral", seq=seq, message=f"edited {seq}")
-        ana.sees(["edited 1", "edited 100", "edited 200"])
+        ana.wait_for_posts(["edited 1", "edited 100", "edited 200"])
         with self.lost_connection():
             self.write("set", channel="geral", setting="guardar_posts", value=100)
-            ana.until(
+            ana.wait_until(
                 lambda: self.write("history", channel="geral").get("apagado_ate") == 100, "expired posts"
             )
-        ana.until(lambda: ana.numbers() == list(range(101, 201)), "only the posts that the channel keeps")
+        ana.wait_until(
+            lambda: ana.post_numbers() == list(range(101, 201)), "only the posts that the channel keeps"
+        )
 
-    def posts_quotes_and_reactions(self, channel, outage):
+    def check_posts_quotes_and_reactions(self, channel, outage):
         ana = self.ana
         self.write("channel", channel=channel)
         for number in range(1, 161):
             self.write("publish", channel=channel, message=f"post {number}")
         self.write("publish", channel=channel, message="reply", reply=1)
         self.write("set", user="ana", setting="lido", which=channel, value=161)
-        self.go(channel)
-        self.shows(".quote span", ["post 1"])
-        self.assertNotIn(1, ana.numbers())
-        ana.act(ana.find("[data-key='post 159']"), "reply")
+        self.open_channel(channel)
+        self.wait_for_texts(".quote span", ["post 1"])
+        self.assertNotIn(1, ana.post_numbers())
+        ana.press_action(ana.find("[data-key='post 159']"), "reply")
         ana.find("#settings-open").click()
         with outage():
             self.write("edit", channel=channel, seq=1, message="quoted anew")
@@ -106,16 +112,16 @@ class StayingCurrentTests(BrowserCase):
             self.write("edit", channel=channel, seq=159, message="corrected")
             self.write("react", channel=channel, seq=160, emoji="🎉")
             self.write("set", channel=channel, setting="topico", value="A new topic")
-        ana.sees(["corrected", "Esta mensagem foi apagada."])
-        self.assertNotIn("post 158", ana.texts())
-        self.shows(".quote span", ["quoted anew"])
-        self.shows("#answering span", ["corrected"])
-        self.shows(".reactions button", ["🎉1"])
-        self.shows("#topic", ["A new topic"])
+        ana.wait_for_posts(["corrected", "Esta mensagem foi apagada."])
+        self.assertNotIn("post 158", ana.post_texts())
+        self.wait_for_texts(".quote span", ["quoted anew"])
+        self.wait_for_texts("#answering span", ["corrected"])
+        self.wait_for_texts(".reactions button", ["🎉1"])
+        self.wait_for_texts("#topic", ["A new topic"])
         self.assertEqual(ana.find("#settings-topic").get_property("value"), "A new topic")
         ana.find("#settings header button").click()
 
-    def search_results_and_channels(self, word, outage):
+    def check_search_results_and_channels(self, word, outage):
         ana = self.ana
         private, doomed, renamed = (f"{word}-{kind}" for kind in ("private", "doomed", "renamed"))
         for channel in (private, doomed, renamed):
@@ -124,34 +130,34 @@ class StayingCurrentTests(BrowserCase):
         self.write("publish", channel=renamed, message=f"{word} typo")
         self.write("set", channel=private, setting="privado", value=True)
         self.write("set", channel=private, setting="papel", which="ana", value="membro")
-        self.go(private)
-        ana.sees([f"{word} in {private}"])
+        self.open_channel(private)
+        ana.wait_for_posts([f"{word} in {private}"])
         ana.find("#search-open").click()
         ana.find("#search-text").send_keys(word, Keys.ENTER)
-        ana.until(lambda: len(ana.all("#found li")) == 4, "four results")
+        ana.wait_until(lambda: len(ana.find_all("#found li")) == 4, "four results")
         with outage():
             self.write("set", channel=private, setting="papel", which="ana", value=None)
             self.write("set", channel=doomed, setting="removido", value=True)
             self.write("set", channel=renamed, setting="titulo", value=f"Title {word}")
             self.write("delete", channel=renamed, seq=1)
             self.write("edit", channel=renamed, seq=2, message=f"{word} fixed")
-        self.shows("#found .excerpt", [f"bia: {word} fixed"])
-        self.shows(f"#channels [href^='#{word}-'] bdi", [f"Title {word}"])
+        self.wait_for_texts("#found .excerpt", [f"bia: {word} fixed"])
+        self.wait_for_texts(f"#channels [href^='#{word}-'] bdi", [f"Title {word}"])
         if outage == self.lost_publications:  # posts out of view are read again every five minutes
             ana.run("for (let count = 0; count < 10; count += 1) halfAMinutePasses()")
-        self.shows(f"#channels [href='#{renamed}'] .count", ["1"])
-        self.shows(".post", [])
+        self.wait_for_texts(f"#channels [href='#{renamed}'] .count", ["1"])
+        self.wait_for_texts(".post", [])
         ana.find("#search header button").click()
 
-    def private_messages(self, word, outage):
+    def check_private_messages(self, word, outage):
         ana = self.ana
         ana.find("#people [href='#@bia']").click()
-        self.shows("#title", ["bia"])
+        self.wait_for_texts("#title", ["bia"])
         with outage():
             received = self.write("message", dst="ana", message=f"{word} question")["seq"]
             sent = self.write("message", user="ana", dst="bia", message=f"{word} from another device")["seq"]
-        ana.sees([f"{word} question", f"{word} from another device"])
+        ana.wait_for_posts([f"{word} question", f"{word} from another device"])
         with outage():
             self.write("edit", dst="ana", seq=received, message=f"{word} better question")
             self.write("edit", user="ana", dst="bia", seq=sent, message=f"{word} answer")
-        ana.sees([f"{word} better question", f"{word} answer"])
+        ana.wait_for_posts([f"{word} better question", f"{word} answer"])

@@ -1,4 +1,4 @@
-"""What people write, and what their browsers keep of it."""
+"""Tests of drafts, pending posts and logins in the browser's storage."""
 
 import json
 import shutil
@@ -16,7 +16,7 @@ from tests.browser.test_chat import BrowserCase
 
 NGINX = shutil.which("nginx")
 
-SITE = """
+NGINX_CONFIG = """
 daemon off;
 pid pid;
 error_log error.log;
@@ -34,15 +34,17 @@ http {{
 }}
 """
 
-PRESS = """
+PRESS_ENTER = """
 const [target, properties] = arguments;
 target.dispatchEvent(new KeyboardEvent('keydown', {key: 'Enter', bubbles: true, ...properties}));
 """
 
-KEPT = "return JSON.stringify([{...localStorage}, {...sessionStorage}, document.cookie, location.href])"
+DUMP_STORAGE = (
+    "return JSON.stringify([{...localStorage}, {...sessionStorage}, document.cookie, location.href])"
+)
 READ_BY_ANA = "return Object.entries(localStorage).find(([key]) => key.endsWith('read/ana'))?.[1] ?? ''"
 
-FULL = """
+FILL_STORAGE = """
 let size = 2 ** 20;
 for (let number = 0; size; number += 1) {
   try {
@@ -52,17 +54,17 @@ for (let number = 0; size; number += 1) {
   }
 }
 """
-"""Another page of the same host has left no room."""
+"""Fills localStorage, as another page on the same host might."""
 
 
-class CarefulPerson(Person):
-    """Blocks cookies. Chromium then blocks all storage."""
+class CookieBlockingPerson(Person):
+    """A user who blocks cookies, which makes Chromium block all storage."""
 
-    def browser(self, language):
+    def start_browser(self, language):
         preferences = Path(self.profile) / "Default/Preferences"
         preferences.parent.mkdir()
         preferences.write_text(json.dumps({"profile": {"default_content_setting_values": {"cookies": 2}}}))
-        return super().browser(language)
+        return super().start_browser(language)
 
 
 class WritingTests(BrowserCase):
@@ -74,37 +76,36 @@ class WritingTests(BrowserCase):
         self.ana.log_in("/#geral")
         self.ana.find("#text")
 
-    def fill(self, text):
-        """Paste a text."""
+    def paste(self, text):
         script = "arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))"
         self.ana.run(script, self.ana.find("#text"), text)
 
     def draft(self):
         return self.ana.find("#text").get_property("value")
 
-    def go(self, channel):
+    def open_channel(self, channel):
         self.ana.run("location.hash = arguments[0]", channel)
-        self.ana.until(lambda: self.ana.find("#title").text == f"#{channel}", channel)
+        self.ana.wait_until(lambda: self.ana.find("#title").text == f"#{channel}", channel)
 
-    def test_what_is_typed(self):
-        """It is posted as it is, indentation and all. Keys of an input method send nothing: they choose characters."""
+    def test_text_is_posted_verbatim_and_ime_enter_does_not_send(self):
+        """Indentation is preserved. In an input method, Enter only confirms the chosen characters."""
         ana, code = self.ana, "    if ready:\n        go()\n"
-        self.fill(code)
+        self.paste(code)
         field = ana.find("#text")
         field.send_keys(Keys.ENTER)
         shown = code.removesuffix("\n")
-        ana.sees([shown])
+        ana.wait_for_posts([shown])
         (post,) = self.page.write("history", channel="geral")["messages"]
         self.assertEqual(post["message"], code)
         field.send_keys("   ", Keys.ENTER)  # nothing to post
         field.clear()
         field.send_keys("こんにちは")
         for confirmed in ({"keyCode": 229}, {"isComposing": True}):  # in Safari, and in other browsers
-            ana.run(PRESS, field, confirmed)
+            ana.run(PRESS_ENTER, field, confirmed)
             self.assertEqual(self.draft(), "こんにちは")
-        ana.run(PRESS, field, {"keyCode": 13})
-        ana.sees(["こんにちは"])
-        self.assertEqual(ana.texts(), [shown, "こんにちは"])
+        ana.run(PRESS_ENTER, field, {"keyCode": 13})
+        ana.wait_for_posts(["こんにちは"])
+        self.assertEqual(ana.post_texts(), [shown, "こんにちは"])
 
     def test_each_tab_has_its_own_draft(self):
         ana, long = self.ana, "Uma carta comprida"
@@ -114,70 +115,70 @@ class WritingTests(BrowserCase):
         ana.open("/#geral")
         ana.find("#text")
         self.assertEqual(self.draft(), "")
-        ana.say("Rápido")
-        ana.sees(["Rápido"])
+        ana.send_posts("Rápido")
+        ana.wait_for_posts(["Rápido"])
         second = ana.driver.current_window_handle
 
         ana.driver.switch_to.window(first)
         self.assertEqual(self.draft(), long)
-        self.go("jogos")
+        self.open_channel("jogos")
         self.assertEqual(self.draft(), "")
-        self.go("geral")
+        self.open_channel("geral")
         self.assertEqual(self.draft(), long)
         ana.driver.refresh()
         self.assertEqual(self.draft(), long)
 
         ana.driver.close()  # the other tab inherits it
         ana.driver.switch_to.window(second)
-        self.go("jogos")
-        self.go("geral")
-        ana.until(lambda: self.draft() == long, "the draft of the closed tab")
+        self.open_channel("jogos")
+        self.open_channel("geral")
+        ana.wait_until(lambda: self.draft() == long, "the draft of the closed tab")
         ana.find("#text").send_keys(Keys.ENTER)
-        ana.sees([long])
+        ana.wait_for_posts([long])
         ana.driver.refresh()
         self.assertEqual(self.draft(), "")
 
-    def test_a_full_storage(self):
-        """People write and send all the same, also while the board is away."""
+    def test_posting_works_when_storage_is_full(self):
+        """Posts are also queued while the board is down."""
         ana = self.ana
-        ana.run(FULL)
-        ana.say("Cabe?")
-        ana.sees(["Cabe?"])
-        self.assertEqual(ana.complaints(), [])
+        ana.run(FILL_STORAGE)
+        ana.send_posts("Cabe?")
+        ana.wait_for_posts(["Cabe?"])
+        self.assertEqual(ana.console_errors(), [])
         self.board.broker.kill()
-        ana.say("Espera")
+        ana.send_posts("Espera")
         ana.find(".waiting")
-        stays = "return !dispatchEvent(new Event('beforeunload', {cancelable: true}))"
-        self.assertTrue(ana.run(stays), "the browser asks before it forgets a post")
+        blocks_unload = "return !dispatchEvent(new Event('beforeunload', {cancelable: true}))"
+        self.assertTrue(ana.run(blocks_unload), "the browser asks before it forgets a post")
         self.board.broker.start()
-        ana.sees(["Cabe?", "Espera"])
-        self.assertFalse(ana.run(stays))
+        ana.wait_for_posts(["Cabe?", "Espera"])
+        self.assertFalse(ana.run(blocks_unload))
 
-    def test_a_blocked_storage(self):
-        """The page works without it. Only a password needs cookies, and the page says so instead of locking the person out."""
-        bia = CarefulPerson(self.page, "bia")
+    def test_page_works_when_storage_is_blocked(self):
+        """Only passwords need cookies. The page explains that instead of locking the user out."""
+        bia = CookieBlockingPerson(self.page, "bia")
         self.addCleanup(bia.quit)
         bia.log_in("/#geral")
-        bia.say("Sem memória")
-        bia.sees(["Sem memória"])
+        bia.send_posts("Sem memória")
+        bia.wait_for_posts(["Sem memória"])
         bia.find("#password").click()
-        for field in bia.all("#question input[type=password]"):
+        for field in bia.find_all("#question input[type=password]"):
             field.send_keys("um segredo")
         bia.find("#question footer button:last-child").click()
-        bia.until(lambda: bia.find("#question .error").text, "the reason")
+        bia.wait_until(lambda: bia.find("#question .error").text, "the reason")
         self.assertEqual(self.page.write("login", user="bia")["status"], "sucesso")  # she has no password
-        self.assertEqual(bia.complaints(), [])
+        self.assertEqual(bia.console_errors(), [])
 
 
-class LeavingTests(BrowserCase):
-    def enter(self, person, name, password=None):
+class LogoutTests(BrowserCase):
+    def submit_login(self, person, name, password=None):
         person.find("#login-name").send_keys(name, Keys.ENTER)
         if password:
             person.find("#login-password").send_keys(password, Keys.ENTER)
         person.find("#text")
 
-    def test_a_shared_computer(self):
-        """Who leaves is out at once, in all tabs, and leaves nothing. Before that, the page tells what would be lost."""
+    def test_logout_applies_to_all_tabs_and_leaves_no_data(self):
+        """Logout is immediate even while the board is down. The page first warns about unsent text."""
         self.page.write("channel", channel="geral")
         self.page.write("login", user="bia")
         token = self.page.write("login", user="ana", password="segredo")["token"]
@@ -186,7 +187,7 @@ class LeavingTests(BrowserCase):
         self.page.write("set", channel="surpresa", user="ana", token=token, **private)
         ana = self.person("ana", language="en")
         ana.open()
-        self.enter(ana, "ana", "segredo")
+        self.submit_login(ana, "ana", "segredo")
         first = ana.driver.current_window_handle
         ana.driver.switch_to.new_window("tab")
         ana.open("/#surpresa")
@@ -195,35 +196,35 @@ class LeavingTests(BrowserCase):
         second = ana.driver.current_window_handle
         ana.driver.switch_to.window(first)
         ana.run("location.hash = '#@bia'")
-        ana.until(lambda: ana.find("#title").text == "bia", "a private conversation")
-        ana.say("Está na escuta?")
-        ana.sees(["Está na escuta?"])
+        ana.wait_until(lambda: ana.find("#title").text == "bia", "a private conversation")
+        ana.send_posts("Está na escuta?")
+        ana.wait_for_posts(["Está na escuta?"])
 
         self.board.broker.kill()
-        ana.say("Adivinha")
+        ana.send_posts("Adivinha")
         ana.find("#text").send_keys("Um segredo pela met")
         ana.find("#leave").click()
         ana.find("#question")
         ana.find("#question .plain").click()  # stay
-        ana.until_gone("#question")
+        ana.wait_until_gone("#question")
         self.assertEqual(ana.find("#text").get_property("value"), "Um segredo pela met")
         ana.find("#leave").click()
         ana.find("#question footer button:last-child").click()
         for tab in (first, second):
             ana.driver.switch_to.window(tab)
             ana.find("#login-name")
-            kept = ana.run(KEPT)
+            stored = ana.run(DUMP_STORAGE)
             for word in ("bia", "surpresa", "segredo", "Adivinha", "conte", "%40"):
-                self.assertNotIn(word, kept)
+                self.assertNotIn(word, stored)
         self.board.broker.start()
-        ana.until(lambda: "ana" not in ana.run(KEPT), "the login has ended")
+        ana.wait_until(lambda: "ana" not in ana.run(DUMP_STORAGE), "the login has ended")
         logins = self.page.write("settings", user="ana", token=token)["settings"]["ficha"]
-        self.assertEqual(len(logins), 1)  # that of this test
+        self.assertEqual(len(logins), 1)  # only the test's own login remains
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#login-password")
 
-    def test_a_browser_that_deletes_its_storage(self):
-        """Safari does so after seven days without a visit. What was read before still counts as read, and what came since is new."""
+    def test_read_markers_survive_cleared_storage(self):
+        """Safari clears storage after seven days without a visit. Posts that came since still count as unread."""
         for text in ("um", "dois"):
             self.page.write("channel", channel="avisos")
             self.page.write("publish", user="bia", channel="avisos", message=text)
@@ -231,13 +232,13 @@ class LeavingTests(BrowserCase):
         self.page.write("message", user="bia", dst="ana", message="Oi")
         ana = self.person("ana")
         ana.log_in("/#@bia")
-        ana.sees(["Oi"])
-        ana.until(lambda: "@bia" in ana.run(READ_BY_ANA), "it counts as read")
+        ana.wait_for_posts(["Oi"])
+        ana.wait_until(lambda: "@bia" in ana.run(READ_BY_ANA), "it counts as read")
         ana.run("location.hash = '#avisos'")
-        ana.sees(["um", "dois"])
-        ana.driver.switch_to.new_window("tab")  # a page that nobody sees tells what was read
+        ana.wait_for_posts(["um", "dois"])
+        ana.driver.switch_to.new_window("tab")  # hiding the page makes it save its read markers
         ana.open("/icon.svg")
-        ana.until(lambda: "avisos=2" in ana.run("return document.cookie"), "a cookie")
+        ana.wait_until(lambda: "avisos=2" in ana.run("return document.cookie"), "a cookie")
         ana.driver.switch_to.window(ana.driver.window_handles[0])
         ana.open("/icon.svg")
         ana.run("localStorage.clear(); sessionStorage.clear()")
@@ -245,8 +246,8 @@ class LeavingTests(BrowserCase):
             self.page.write("publish", user="bia", channel="avisos", message="novo")
         self.page.write("channel", channel="outro")
         ana.open("/#outro")
-        ana.until(lambda: ana.find("#channels [href='#avisos'] .count").text == "3", "three new posts")
-        ana.until(lambda: not ana.all("#people .unread"), "the private message counts as read")
+        ana.wait_until(lambda: ana.find("#channels [href='#avisos'] .count").text == "3", "three new posts")
+        ana.wait_until(lambda: not ana.find_all("#people .unread"), "the private message counts as read")
         self.assertEqual(ana.find("#me bdi").text, "ana")
 
 
@@ -268,20 +269,20 @@ class TwoBoardsTests(SynchronousTestCase):
         self.address = f"http://127.0.0.1:{self.boards[0].base + 39}"
         addresses = {"address": self.address.removeprefix("http://")}
         addresses |= {name: page.address for name, page in zip("ab", self.pages, strict=True)}
-        (Path(folder.name) / "nginx.conf").write_text(SITE.format(**addresses))
+        (Path(folder.name) / "nginx.conf").write_text(NGINX_CONFIG.format(**addresses))
         proxy = subprocess.Popen([NGINX, "-p", folder.name, "-c", "nginx.conf"])
         self.addCleanup(proxy.wait)
         self.addCleanup(proxy.terminate)
         self.ana = Person(self, "ana")
         self.addCleanup(self.ana.quit)
 
-    def test_they_share_nothing(self):
-        """One host, two paths, the same name on both."""
+    def test_boards_on_one_host_share_no_browser_state(self):
+        """The two boards are served under different paths, and the user has the same name on both."""
         ana, (on_a, on_b) = self.ana, self.pages
         first = ana.driver.current_window_handle
 
-        # What was kept before names had the path in them is taken over by the board that is opened first.
-        until(lambda: self.reaches("/a/icon.svg"), "nginx answers")
+        # Storage keys of the old format, without the path, are adopted by the first board that is opened.
+        until(lambda: self.is_reachable("/a/icon.svg"), "nginx answers")
         old = {
             "name": "ana",
             "read/ana": json.dumps({"#geral": 0}),
@@ -293,9 +294,11 @@ class TwoBoardsTests(SynchronousTestCase):
             old,
         )
         ana.open("/a/")
-        ana.until(lambda: ana.find("#title").text == "#geral", "the conversation of the post that waited")
+        ana.wait_until(
+            lambda: ana.find("#title").text == "#geral", "the conversation of the post that waited"
+        )
         self.assertEqual(ana.find("#text").get_property("value"), "esperava\nmeio escrito")
-        self.assertEqual(ana.texts(), [])
+        self.assertEqual(ana.post_texts(), [])
         ana.find("#text").clear()
         ana.find("#text").send_keys(" ", Keys.BACKSPACE)
 
@@ -304,34 +307,34 @@ class TwoBoardsTests(SynchronousTestCase):
         ana.find("#login-name").send_keys("ana", Keys.ENTER)
         ana.find("#text")
         on_b.write("publish", user="bia", channel="geral", message="só na B")
-        ana.sees(["só na B"])
+        ana.wait_for_posts(["só na B"])
         second = ana.driver.current_window_handle
 
         ana.driver.switch_to.window(first)
         on_a.role.kill()
-        ana.say("só na A")
+        ana.send_posts("só na A")
         ana.find(".waiting")
         ana.driver.switch_to.window(second)
-        ana.say("também na B")
-        ana.sees(["só na B", "também na B"])
-        self.assertEqual(len(ana.texts()), 2)
+        ana.send_posts("também na B")
+        ana.wait_for_posts(["só na B", "também na B"])
+        self.assertEqual(len(ana.post_texts()), 2)
         on_a.role.start()
         ana.driver.switch_to.window(first)
-        ana.sees(["só na A"])
-        self.assertEqual(ana.texts(), ["só na A"])
+        ana.wait_for_posts(["só na A"])
+        self.assertEqual(ana.post_texts(), ["só na A"])
 
         for tab, password in ((first, "segredo A"), (second, "segredo B")):
             ana.driver.switch_to.window(tab)
             ana.find("#password").click()
-            for field in ana.all("#question input[type=password]"):
+            for field in ana.find_all("#question input[type=password]"):
                 field.send_keys(password)
             ana.find("#question footer button:last-child").click()
-            ana.until_gone("#question")
+            ana.wait_until_gone("#question")
         for tab in (first, second):  # one login doesn't end the other
             ana.driver.switch_to.window(tab)
             ana.driver.refresh()
-            ana.say("Ainda aqui")
-            ana.sees(["Ainda aqui"])
+            ana.send_posts("Ainda aqui")
+            ana.wait_for_posts(["Ainda aqui"])
         ana.find("#leave").click()
         ana.find("#login-name")
         ana.driver.switch_to.window(first)
@@ -340,8 +343,8 @@ class TwoBoardsTests(SynchronousTestCase):
 
         ana.open("/forgetful/")  # this proxy hides the address that the browser uses
         ana.find("#login-name").send_keys("bia", Keys.ENTER)
-        ana.until(lambda: "Host" in ana.find("#login-problem").text, "what the proxy must pass on")
+        ana.wait_until(lambda: "Host" in ana.find("#login-problem").text, "what the proxy must pass on")
 
-    def reaches(self, path):
+    def is_reachable(self, path):
         self.ana.open(path)
         return self.ana.run("return document.contentType") == "image/svg+xml"

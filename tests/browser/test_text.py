@@ -1,4 +1,4 @@
-"""What the page makes of texts, tried in Chromium without a board."""
+"""Tests of the page's text formatting, run in Chromium without a board."""
 
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
@@ -12,11 +12,11 @@ from tests.browser.people import MISSING, Person
 from tests.support.mention_cases import CALLED, PEOPLE
 
 
-class Files(SimpleHTTPRequestHandler):
-    """Those of the page."""
+class QuietFileHandler(SimpleHTTPRequestHandler):
+    """Serves the page's static files."""
 
     def log_message(self, *arguments):
-        """The test's output stays readable."""
+        """Suppress the access log."""
 
 
 class TextTests(SynchronousTestCase):
@@ -24,7 +24,7 @@ class TextTests(SynchronousTestCase):
 
     def setUp(self):
         folder = Path(web.__file__).parent / "page"
-        server = ThreadingHTTPServer(("127.0.0.1", 0), partial(Files, directory=folder))
+        server = ThreadingHTTPServer(("127.0.0.1", 0), partial(QuietFileHandler, directory=folder))
         self.address = f"http://127.0.0.1:{server.server_port}"
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -33,13 +33,13 @@ class TextTests(SynchronousTestCase):
         self.addCleanup(self.reader.quit)
         self.reader.open("/icon.svg")
 
-    def each(self, function, *lists, module="markup"):
-        """What a function, written as an expression, gives for each list of arguments."""
+    def evaluate(self, function, *lists, module="markup"):
+        """Call a JavaScript function, given as an expression, with each argument list; return the results."""
         script = f"const [lists, done] = arguments; import('/{module}.js').then((text) => done(lists.map(({function}))))"
         return self.reader.driver.execute_async_script(script, lists)
 
-    def shown(self, *texts):
-        """What ana sees: marks for what is not plain text, and a | between blocks."""
+    def render(self, *texts):
+        """Render texts for the user ana, with tags for styles and a | between blocks."""
         script = """([each]) => text.blocks(each).map((block) => {
           const { kind, language, mark, depth = 0 } = block;
           const sign = { text: '', item: `${' '.repeat(depth)}[${mark}]`, code: `[code ${language}]` }[kind] ?? `[${kind}]`;
@@ -48,21 +48,21 @@ class TextTests(SynchronousTestCase):
             return Object.keys(styles).filter((key) => styles[key]).sort().reduce((inside, key) => `<${key} ${inside}>`, text);
           }).join('');
         }).join('|')"""
-        return self.each(script, *([text] for text in texts))
+        return self.evaluate(script, *([text] for text in texts))
 
-    def test_texts(self):
-        """One browser for all of it."""
-        self.emphasis_and_code()
-        self.what_only_looks_like_marks()
-        self.blocks_of_lines()
-        self.long_texts_take_no_time()
-        self.links_end_where_the_sentence_goes_on()
-        self.lines_break_as_in_the_terminal()
-        self.the_longest_known_name_is_called()
-        self.emoji_stay_whole()
-        self.notifications_are_offered_where_they_work()
+    def test_markup_links_mentions_and_emoji_are_rendered(self):
+        """The steps share one browser."""
+        self.check_emphasis_and_code()
+        self.check_markup_lookalikes_stay_plain()
+        self.check_lists_quotes_and_code_blocks()
+        self.check_long_texts_render_quickly()
+        self.check_links_exclude_trailing_punctuation()
+        self.check_lines_break_as_in_the_terminal()
+        self.check_longest_known_name_is_mentioned()
+        self.check_emoji_are_not_split()
+        self.check_notifications_are_offered_only_if_supported()
 
-    def emphasis_and_code(self):
+    def check_emphasis_and_code(self):
         cases = {
             "*a*, **b** e _c_!": "<bold a>, <bold b> e <italic c>!",
             "_*a* b_ (*c*) *“d”*": "<italic <bold a>><italic  b> (<bold c>) <bold “d”>",
@@ -71,9 +71,9 @@ class TextTests(SynchronousTestCase):
             "*veja https://a.example/b_c*": "<bold veja ><href <bold https://a.example/b_c>>",
             "*um\ndois* _três": "*um\ndois* _três",
         }
-        self.assertEqual(dict(zip(cases, self.shown(*cases), strict=True)), cases)
+        self.assertEqual(dict(zip(cases, self.render(*cases), strict=True)), cases)
 
-    def what_only_looks_like_marks(self):
+    def check_markup_lookalikes_stay_plain(self):
         texts = [
             *("2*3*4", "2 * 3 * 4", "__init__", "get_user_name", "x_1 + x_2", "rm *.py *.js"),
             *("C:\\temp\\*.log", "C:\\temp\\_x\\*.log", "f(*args, **kw)", "COUNT(*), SUM(*)"),
@@ -82,16 +82,16 @@ class TextTests(SynchronousTestCase):
             *("a` noite e a` tarde", "`a escola e `a casa", "``a``", "`", "```", "``````"),
             *("# nota", ">>> f(1)", ">:(", "-5 graus", "1.5 litro", "<b>a</b> &amp;"),
         ]
-        self.assertEqual(self.shown(*texts), texts)
+        self.assertEqual(self.render(*texts), texts)
         pasted = [
             "def f(x):\n    return *x*, _y_, `z`",
             "12:00:01 *início*\n\tdetalhe: _x_\n- fim",
             "a:\n  - b",
             "  recuo",
         ]
-        self.assertEqual(self.shown(*pasted), [f"[typed]{text}" for text in pasted])
+        self.assertEqual(self.render(*pasted), [f"[typed]{text}" for text in pasted])
 
-    def blocks_of_lines(self):
+    def check_lists_quotes_and_code_blocks(self):
         cases = {
             "a:\n- b\n  - *c*\n10. d\ne": "a:|[- ]b|  [- ]<bold c>|[10. ]d|e",
             "a\n\n- b\n\nc": "a\n\n|[- ]b|\nc",
@@ -101,13 +101,13 @@ class TextTests(SynchronousTestCase):
             "```a\n```": "[code ]a",
             "```\na": "```\na",
         }
-        self.assertEqual(dict(zip(cases, self.shown(*cases), strict=True)), cases)
+        self.assertEqual(dict(zip(cases, self.render(*cases), strict=True)), cases)
 
-    def long_texts_take_no_time(self):
-        """The largest text that a board takes, made of what could be the beginning of something."""
-        beginnings = ["*", "*a ", "*a* ", "*a _b ", "*_", "`", "`a ", "a`b", "```", "````", "- a\n", ">\n"]
-        beginnings += ["  \n", "http://[", "www.", "http://a(", "@ana "]
-        beginnings += ["~~a ", "[", "](http://a)", "[a](http://a) ", "[a](http://a", "[a.bc](http://a)"]
+    def check_long_texts_render_quickly(self):
+        """Texts of the maximum size that repeat an opening markup token must not take quadratic time."""
+        prefixes = ["*", "*a ", "*a* ", "*a _b ", "*_", "`", "`a ", "a`b", "```", "````", "- a\n", ">\n"]
+        prefixes += ["  \n", "http://[", "www.", "http://a(", "@ana "]
+        prefixes += ["~~a ", "[", "](http://a)", "[a](http://a) ", "[a](http://a", "[a.bc](http://a)"]
         script = """([each]) => {
           const long = each.repeat(65536 / each.length);
           const begin = performance.now();
@@ -118,13 +118,13 @@ class TextTests(SynchronousTestCase):
         slow = {
             each: time
             for each, time in zip(
-                beginnings, self.each(script, *([each] for each in beginnings)), strict=True
+                prefixes, self.evaluate(script, *([each] for each in prefixes)), strict=True
             )
-            if time > 2000  # a step that compares each with each takes a minute
+            if time > 2000  # a quadratic algorithm takes about a minute
         }
         self.assertEqual(slow, {})
 
-    def links_end_where_the_sentence_goes_on(self):
+    def check_links_exclude_trailing_punctuation(self):
         cases = {
             "（https://example.org/a）": "https://example.org/a",
             "“https://example.org/a”, «https://example.org/b»": "https://example.org/a https://example.org/b",
@@ -142,37 +142,37 @@ class TextTests(SynchronousTestCase):
         }
         parts = "text.parts({ kind: 'typed', text: each }, 'ana')"
         links = f"([each]) => {parts}.filter((part) => part.href).map((part) => part.text).join(' ')"
-        found = self.each(links, *([text] for text in cases))
+        found = self.evaluate(links, *([text] for text in cases))
         self.assertEqual(dict(zip(cases, found, strict=True)), cases)
-        whole = self.each(
+        whole = self.evaluate(
             f"([each]) => {parts}.map((part) => part.text).join('')", *([text] for text in cases)
         )
         self.assertEqual(whole, list(cases))
 
-    def lines_break_as_in_the_terminal(self):
-        self.assertEqual(self.shown("a\rb\r\nc\u2028d\u2029e\nf"), ["\n".join("abcdef")])
+    def check_lines_break_as_in_the_terminal(self):
+        self.assertEqual(self.render("a\rb\r\nc\u2028d\u2029e\nf"), ["\n".join("abcdef")])
 
-    def the_longest_known_name_is_called(self):
-        called = "([each, names]) => names.filter((name) => text.timesCalled(each, name, names))"
-        found = self.each(called, *([text, PEOPLE] for text in CALLED))
+    def check_longest_known_name_is_mentioned(self):
+        mentioned = "([each, names]) => names.filter((name) => text.timesCalled(each, name, names))"
+        found = self.evaluate(mentioned, *([text, PEOPLE] for text in CALLED))
         self.assertEqual(dict(zip(CALLED, map(set, found), strict=True)), CALLED)
 
-    def emoji_stay_whole(self):
+    def check_emoji_are_not_split(self):
         emoji = ["👩‍👩‍👧", "🇧🇷", "👍🏽", "❤️", "1️⃣"]
         for each in emoji:
             size = len(each.encode("utf-16-le")) // 2
-            cut = self.each(
+            cut = self.evaluate(
                 "([each, length]) => text.beginning(each, length)",
                 *([f"a{each}b", 1 + part] for part in range(size + 1)),
                 module="text",
             )
             self.assertEqual(cut, ["a"] * size + [f"a{each}"])
         self.assertEqual(
-            self.each("([each]) => text.initial(each)", *([each] for each in emoji), module="text"), emoji
+            self.evaluate("([each]) => text.initial(each)", *([each] for each in emoji), module="text"), emoji
         )
 
-    def notifications_are_offered_where_they_work(self):
-        """Chrome for Android has the class, but its constructor throws."""
+    def check_notifications_are_offered_only_if_supported(self):
+        """Chrome for Android has the Notification class, but its constructor throws."""
         script = """
             const [throws, done] = arguments;
             window.Notification = class {

@@ -1,1 +1,1 @@
-"""Containers and units for systemd, run for real where ``DOCKER_HOST`` names an engine that tests may use."""
+"""Tests of the deployment files. Containers and systemd units run on the engine that ``DOCKER_HOST`` names."""

@@ -1,4 +1,7 @@
-"""The Docker engine that ``DOCKER_HOST`` names.  Tests use no other: somebody's board may run there."""
+"""Helpers for tests that need Docker.
+
+Tests use only the engine that ``DOCKER_HOST`` names, because a real board may be running on the default one.
+"""
 
 import os
 import subprocess
@@ -9,25 +12,25 @@ from twisted.trial.unittest import SkipTest
 ROOT = Path(__file__).parents[2]
 
 
-def run(*command, folder=ROOT, **given):
-    """The standard output of a program.
+def run(*command, folder=ROOT, **options):
+    """Run a program and return its standard output.
 
-    :raises AssertionError: it failed; with all that it wrote.
+    :raises AssertionError: if it fails. The message includes all its output.
     """
-    done = subprocess.run(command, cwd=folder, capture_output=True, check=False, **given)
-    if done.returncode:
-        written = (done.stdout + done.stderr).decode(errors="replace")
-        raise AssertionError(f"{command} ended with status {done.returncode}:\n{written}")
-    return done.stdout.decode()
+    result = subprocess.run(command, cwd=folder, capture_output=True, check=False, **options)
+    if result.returncode:
+        output = (result.stdout + result.stderr).decode(errors="replace")
+        raise AssertionError(f"{command} ended with status {result.returncode}:\n{output}")
+    return result.stdout.decode()
 
 
-def patiently(line):
-    """A shell's line that is tried again if it fails, for half a minute."""
+def with_retries(line):
+    """Wrap a shell command so that it is retried for 30 seconds until it succeeds."""
     return f"for try in $(seq 30); do ({line}) && exit; sleep 1; done; exit 1"
 
 
-def need_engine():
-    """Skip the test where no engine with Compose can be had."""
+def require_docker():
+    """Skip the test unless a Docker engine with Compose is available."""
     if not os.environ.get("DOCKER_HOST"):
         raise SkipTest("DOCKER_HOST names no Docker engine for tests")
     try:
@@ -37,8 +40,8 @@ def need_engine():
         raise SkipTest(f"the Docker engine cannot be used: {error}") from None
 
 
-def documented(page, words):
-    """The block of commands in a page of the docs that has these words."""
+def documented_commands(page, words):
+    """Return the one code block in a page of the docs that contains ``words``."""
     blocks = [block.partition("\n")[2] for block in (ROOT / "docs" / page).read_text().split("```")[1::2]]
     (found,) = [block for block in blocks if words in block]
     return found

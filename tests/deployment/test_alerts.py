@@ -1,4 +1,4 @@
-"""What Prometheus makes of the alerts when a machine is lost, or a role is ill; its own ``promtool`` plays it."""
+"""Tests which Prometheus alerts fire when a machine is lost or a role is unhealthy, using ``promtool``."""
 
 import json
 import shutil
@@ -17,36 +17,36 @@ ROLES = [(FIRST, port) for port in (9101, 9102, 9103, 9104, 9111)] + [(SECOND, 9
 
 
 class AlertTests(SynchronousTestCase):
-    """Three machines as in docs/operations.md.  Something happens after five minutes, and is looked at half an hour later."""
+    """Three machines as in docs/operations.md. A fault starts after 5 minutes; alerts are checked after 35."""
 
     def setUp(self):
         if PROMTOOL is None:
             raise SkipTest("promtool is not installed (Debian: prometheus)")
         self.series = {}
         for host, port in ROLES:
-            self.sample("up", host, port, 1)
-            self.sample("bulletin_ready", host, port, 1)
+            self.set_series("up", host, port, 1)
+            self.set_series("bulletin_ready", host, port, 1)
         for host in (FIRST, SECOND, THIRD):
-            self.sample("bulletin_clock_bound_seconds", host, 9111, 0.01)
-            self.sample("bulletin_log_leader_known", host, 9111, 1)
+            self.set_series("bulletin_clock_bound_seconds", host, 9111, 0.01)
+            self.set_series("bulletin_log_leader_known", host, 9111, 1)
 
-    def sample(self, name, host, port, before, after=None, **labels):
-        """A series with one value before, and another one after; ``_`` stands for none."""
+    def set_series(self, name, host, port, before, after=None, **labels):
+        """Define a series by its values before and after the fault; ``_`` stands for a missing sample."""
         labels = {"job": "bulletin", "instance": f"{host}:{port}"} | labels
         series = f"{name}{{{','.join(f'{label}={json.dumps(value)}' for label, value in labels.items())}}}"
         self.series[series] = f"{before}x4 {before if after is None else after}x40"
 
-    def lose(self, lost):
-        """All roles of a machine are gone."""
+    def lose_machine(self, lost):
+        """Mark all roles of a machine as down."""
         for host, port in ROLES:
             if host == lost:
-                self.sample("up", host, port, 1, 0)
-                self.sample("bulletin_ready", host, port, 1, "_")
-        self.sample("bulletin_clock_bound_seconds", lost, 9111, 0.01, "_")
-        self.sample("bulletin_log_leader_known", lost, 9111, 1, "_")
+                self.set_series("up", host, port, 1, 0)
+                self.set_series("bulletin_ready", host, port, 1, "_")
+        self.set_series("bulletin_clock_bound_seconds", lost, 9111, 0.01, "_")
+        self.set_series("bulletin_log_leader_known", lost, 9111, 1, "_")
 
-    def check(self, **fires):
-        """Exactly these alerts fire, each once for each set of labels."""
+    def assert_firing(self, **fires):
+        """Assert that exactly these alerts fire, once for each set of labels."""
         (group,) = YAML(typ="safe").load(ALERTS.read_text())["groups"]
         rules = {rule["alert"]: rule["annotations"] for rule in group["rules"]}
         expected = [
@@ -58,7 +58,7 @@ class AlertTests(SynchronousTestCase):
             for name in rules
         ]
         for rule in group["rules"]:
-            rule["annotations"] = {}  # sentences are not what is tested
+            rule["annotations"] = {}  # the wording is not under test
         test = {
             "rule_files": ["rules.yml"],
             "evaluation_interval": "1m",
@@ -75,44 +75,43 @@ class AlertTests(SynchronousTestCase):
         with tempfile.TemporaryDirectory() as folder:
             (Path(folder) / "rules.yml").write_text(json.dumps({"groups": [group]}))
             (Path(folder) / "test.yml").write_text(json.dumps(test))
-            done = subprocess.run(
+            result = subprocess.run(
                 [PROMTOOL, "test", "rules", "test.yml"],
                 cwd=folder,
                 capture_output=True,
                 text=True,
                 check=False,
             )
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
 
-    def test_all_is_well(self):
-        self.check()
+    def test_healthy_board_fires_no_alert(self):
+        self.assert_firing()
 
-    def test_a_lost_server_is_one_alert(self):
-        self.lose(THIRD)
-        self.sample("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, 600, follower="three")
-        self.sample("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, follower="one")
-        self.check(BulletinRoleDown=[{"machine": THIRD}])
+    def test_lost_server_fires_one_alert(self):
+        self.lose_machine(THIRD)
+        self.set_series("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, 600, follower="three")
+        self.set_series("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, follower="one")
+        self.assert_firing(BulletinRoleDown=[{"machine": THIRD}])
 
-    def test_the_loss_of_the_first_machine_is_one_alert(self):
-        """The others miss its broker and its reference."""
-        self.lose(FIRST)
+    def test_losing_the_broker_machine_fires_one_alert(self):
+        """The other servers lose the broker and the reference too, which must not fire further alerts."""
+        self.lose_machine(FIRST)
         for host in (SECOND, THIRD):
-            self.sample("bulletin_ready", host, 9111, 1, 0)
-            self.sample("bulletin_clock_bound_seconds", host, 9111, 0.01, 0.9)
-        self.sample("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, 600, follower="one")
-        self.check(BulletinRoleDown=[{"machine": FIRST}])
+            self.set_series("bulletin_ready", host, 9111, 1, 0)
+            self.set_series("bulletin_clock_bound_seconds", host, 9111, 0.01, 0.9)
+        self.set_series("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, 600, follower="one")
+        self.assert_firing(BulletinRoleDown=[{"machine": FIRST}])
 
-    def test_a_server_that_others_do_not_reach(self):
-        self.sample("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, 600, follower="three")
-        self.check(BulletinFollowerCutOff=[{"follower": "three"}])
+    def test_unreachable_follower_fires_the_cut_off_alert(self):
+        self.set_series("bulletin_log_follower_silent_seconds", SECOND, 9111, 0, 600, follower="three")
+        self.assert_firing(BulletinFollowerCutOff=[{"follower": "three"}])
 
-    def test_a_role_that_is_ill(self):
-        self.sample("bulletin_ready", SECOND, 9111, 1, 0)
-        self.check(BulletinRoleNotReady=[{"job": "bulletin", "instance": f"{SECOND}:9111"}])
+    def test_unready_role_fires_the_not_ready_alert(self):
+        self.set_series("bulletin_ready", SECOND, 9111, 1, 0)
+        self.assert_firing(BulletinRoleNotReady=[{"job": "bulletin", "instance": f"{SECOND}:9111"}])
 
-    def test_a_second_loss(self):
-        """It stops the board."""
+    def test_losing_two_machines_also_fires_the_no_leader_alert(self):
         for lost in (SECOND, THIRD):
-            self.lose(lost)
-        self.sample("bulletin_log_leader_known", FIRST, 9111, 1, 0)
-        self.check(BulletinRoleDown=[{"machine": SECOND}, {"machine": THIRD}], BulletinNoLeader=[{}])
+            self.lose_machine(lost)
+        self.set_series("bulletin_log_leader_known", FIRST, 9111, 1, 0)
+        self.assert_firing(BulletinRoleDown=[{"machine": SECOND}, {"machine": THIRD}], BulletinNoLeader=[{}])

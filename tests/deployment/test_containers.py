@@ -1,4 +1,4 @@
-"""The board in containers: docker-compose.yml and the commands of docs/running.md, with a real engine."""
+"""Tests docker-compose.yml and the commands of docs/running.md on a real Docker engine."""
 
 import json
 import os
@@ -11,25 +11,25 @@ from urllib.request import urlopen
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
-from tests.deployment.engine import ROOT, documented, need_engine, patiently, run
+from tests.deployment.engine import ROOT, documented_commands, require_docker, run, with_retries
 
 ADDRESS = "127.0.0.55"
-"""For the published ports: another board of this machine may have those of 127.0.0.1."""
+"""The address for published ports, since another board may be using those of 127.0.0.1."""
 
-CONFINED = """
+CHECK_CONFINEMENT = """
 test $(id -u) = 10001
 grep -Eq ^CapBnd:.0+$ /proc/self/status
 grep -Eq ^NoNewPrivs:.1$ /proc/self/status
 ! touch /opt/bulletin/x 2> /dev/null
 """
-"""Whether a container may do no more than it must, as a script without quotes."""
+"""A script that fails if the container has needless privileges. It must not contain quotes."""
 
 
 class ContainerCase(SynchronousTestCase):
     timeout = 900
 
     def setUp(self):
-        need_engine()
+        require_docker()
         folder = tempfile.TemporaryDirectory(prefix="bulletin-containers-")
         self.addCleanup(folder.cleanup)
         self.folder = folder.name
@@ -43,12 +43,12 @@ class ContainerCase(SynchronousTestCase):
         }
 
     def sh(self, line):
-        """Run a line of a user; what it prints."""
+        """Run a shell command as a user would, and return its output."""
         return run("sh", "-ec", line, env=self.environment, folder=self.folder)
 
 
 class DefinitionTests(ContainerCase):
-    def test_ports_are_open_to_this_machine_only_unless_told_otherwise(self):
+    def test_ports_are_published_on_localhost_by_default(self):
         del self.environment["BULLETIN_PUBLISH"]
         services = json.loads(self.sh("docker compose --profile bot config --format json"))["services"]
         published = {
@@ -64,53 +64,53 @@ class DefinitionTests(ContainerCase):
 
 class BoardTests(ContainerCase):
     def history(self):
-        """The texts of the channel, read from outside the containers."""
+        """Return the channel's messages, read from outside the containers."""
         line = f"twistd bulletin-client --broker tcp://{ADDRESS}:5555 --json history geral"
         return [json.loads(post)["message"] for post in self.sh(line).splitlines()]
 
-    def page(self, path):
-        """What a browser of this machine gets."""
-        with urlopen(f"http://{ADDRESS}:5559/{path}", timeout=60) as answer:
-            return answer.read()
+    def http_get(self, path):
+        """Fetch a path from the web role's published port."""
+        with urlopen(f"http://{ADDRESS}:5559/{path}", timeout=60) as response:
+            return response.read()
 
     def post(self, text):
         self.sh(f"docker compose run --rm cliente publish geral {text}")
 
-    def documented(self, words):
-        """Run the commands of a block in the docs."""
-        self.sh(documented("running.md", words).replace("bulletin_", f"{self.project}_"))
+    def run_documented(self, words):
+        """Run the code block of the docs that contains ``words``."""
+        self.sh(documented_commands("running.md", words).replace("bulletin_", f"{self.project}_"))
 
     def restarts(self):
-        """How often the engine has started the first server again."""
+        """Return how often Docker has restarted the first server."""
         return int(self.sh("docker inspect --format '{{.RestartCount}}' $COMPOSE_PROJECT_NAME-servidor-1"))
 
-    def test_a_board(self):
+    def test_compose_board_survives_scaling_crashes_and_restore(self):
         self.addCleanup(self.sh, "docker compose --profile bot down --volumes --timeout 0")
         self.sh("docker compose up -d --build --wait")
         for service in ("broker", "servidor", "web", "cliente"):
-            self.sh(f"docker compose exec -T {service} sh -ec '{CONFINED}'")
+            self.sh(f"docker compose exec -T {service} sh -ec '{CHECK_CONFINEMENT}'")
         self.sh("docker compose run --rm cliente create geral")
         self.post("um")
         self.assertEqual(
-            [post["message"] for post in json.loads(self.page("api/history?channel=geral"))["messages"]],
+            [post["message"] for post in json.loads(self.http_get("api/history?channel=geral"))["messages"]],
             ["um"],
         )
-        self.assertIn(b"<html", self.page(""))
+        self.assertIn(b"<html", self.http_get(""))
         doctor = "docker compose exec -T servidor twistd bulletin-admin --data /var/lib/bulletin doctor"
-        self.sh(patiently(doctor))  # the last heartbeats may be from before the election
+        self.sh(with_retries(doctor))  # the last heartbeats may be from before the election
 
-        self.sh("docker compose up -d --wait --scale servidor=4")  # one more, which joins
+        self.sh("docker compose up -d --wait --scale servidor=4")  # the fourth server joins the cluster
         self.sh("docker compose up -d --wait --scale servidor=3")
 
         self.sh("docker compose exec -T servidor sh -c 'kill -9 -1'")
         self.post("dois")
         until(lambda: self.restarts() == 1, "the killed server runs again", every=0.5)
-        self.documented("backup /to/board.backup")
+        self.run_documented("backup /to/board.backup")
         self.sh("docker compose down")
         self.sh("docker compose up -d --wait")
         self.post("tarde")
         self.assertEqual(self.history(), ["um", "dois", "tarde"])
 
-        self.documented("restore --name")
+        self.run_documented("restore --name")
         self.assertEqual(self.history(), ["um", "dois"])
         self.sh("docker compose --profile bot up -d --wait --scale bot=2")

@@ -1,4 +1,4 @@
-"""``deploy/systemd/install`` into a directory, as makers of packages use it."""
+"""Tests of ``deploy/systemd/install`` with ``DESTDIR``, as packagers use it."""
 
 import re
 import subprocess
@@ -19,18 +19,17 @@ class InstallTests(SynchronousTestCase):
         self.units = self.root / "usr/local/lib/systemd/system"
 
     def install(self, *arguments):
-        """Its exit status; the directory is named relative to the present one."""
+        """Run the installer with a relative ``DESTDIR``, and return its exit status."""
         environment = {"DESTDIR": "root", "PATH": "/usr/bin:/bin"}
-        done = subprocess.run(
+        result = subprocess.run(
             [INSTALL, *arguments], env=environment, cwd=self.folder, capture_output=True, check=False
         )
-        return done.returncode
+        return result.returncode
 
     def files(self):
         return {path for path in self.root.rglob("*") if path.is_file()}
 
-    def test_a_second_time(self):
-        """It brings units up to date, and keeps files of options."""
+    def test_reinstalling_updates_units_and_keeps_option_files(self):
         self.assertEqual(self.install(), 0)
         before = self.files()
         options, unit = self.root / "etc/bulletin/broker.env", self.units / "bulletin.target"
@@ -41,7 +40,7 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual(options.read_text(), "BULLETIN_PENDING=1\n")
         self.assertIn("[Install]", unit.read_text())
 
-    def test_documents_of_the_units(self):
+    def test_documentation_that_units_refer_to_is_installed(self):
         self.install()
         named = set()
         for unit in self.units.glob("bulletin*"):
@@ -50,7 +49,7 @@ class InstallTests(SynchronousTestCase):
         self.assertTrue(named)
         self.assertEqual([name for name in named if not (self.root / name).exists()], [])
 
-    def test_an_argument_is_refused(self):
+    def test_installer_rejects_arguments(self):
         """``--help`` must not install anything."""
         self.assertEqual(self.install("--help"), 2)
         self.assertFalse(self.root.exists())

@@ -1,4 +1,4 @@
-"""The units of deploy/systemd, installed as docs/operations.md says, on a machine that is a container with systemd."""
+"""Tests the units of deploy/systemd, installed as docs/operations.md says, in a container that runs systemd."""
 
 import re
 import subprocess
@@ -7,10 +7,10 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
-from tests.deployment.engine import ROOT, documented, need_engine, patiently, run
+from tests.deployment.engine import ROOT, documented_commands, require_docker, run, with_retries
 
-MACHINE = Path(__file__).with_name("systemd.Dockerfile")
-AS_A_MACHINE = [
+DOCKERFILE = Path(__file__).with_name("systemd.Dockerfile")
+SYSTEMD_CONTAINER_OPTIONS = [
     "--cgroupns=host",
     "--volume=/sys/fs/cgroup:/sys/fs/cgroup:rw",
     "--tmpfs=/run:exec",
@@ -33,24 +33,24 @@ UNITS = (
     *(f"bulletin-server@{name}" for name in SERVERS),
 )
 EXPOSURE_MAX = 15
-"""Tenths, as ``systemd-analyze security`` has them: 1.5 of 10."""
+"""The highest exposure that ``systemd-analyze security`` may report, in tenths: 1.5 out of 10."""
 
-READ = """/opt/bulletin/venv/bin/python -c '
+READ_HISTORY = """/opt/bulletin/venv/bin/python -c '
 from urllib.request import urlopen
 print(urlopen("http://127.0.0.1:5559/api/history?channel=geral", timeout=60).read().decode())'"""
-"""The channel as a browser on the machine gets it, as a script without quotes."""
+"""A shell command that reads the channel's history over HTTP from inside the container."""
 
 CLIENT = "/opt/bulletin/venv/bin/twistd bulletin-client --user ana --timeout 60"
 
 
-class UnitTests(SynchronousTestCase):
+class SystemdUnitTests(SynchronousTestCase):
     timeout = 900
 
     def setUp(self):
-        need_engine()
-        with MACHINE.open("rb") as definition:
+        require_docker()
+        with DOCKERFILE.open("rb") as definition:
             image = run("docker", "build", "--quiet", "-", stdin=definition).strip()
-        self.machine = run("docker", "run", "--detach", *AS_A_MACHINE, image).strip()
+        self.machine = run("docker", "run", "--detach", *SYSTEMD_CONTAINER_OPTIONS, image).strip()
         self.addCleanup(run, "docker", "rm", "--force", "--volumes", self.machine)
         self.sh("mkdir /clone", folder="/")
         files = run("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard").encode()
@@ -64,15 +64,14 @@ class UnitTests(SynchronousTestCase):
         run("docker", "cp", "-", f"{self.machine}:/clone", input=clone.stdout)
 
     def sh(self, lines, folder="/clone"):
-        """Run lines of an operator on the machine; what they print."""
+        """Run shell commands in the container, and return their output."""
         return run("docker", "exec", "--workdir", folder, self.machine, "sh", "-ec", lines)
 
-    def shown(self, unit, name):
-        """A property of a unit."""
+    def unit_property(self, unit, name):
         return self.sh(f"systemctl show --value --property {name} {unit}").strip()
 
     def configure(self):
-        """Three servers on one machine; the watchdog of the first has less patience."""
+        """Configure three servers on one machine, the first with a short watchdog timeout."""
         for number, name in enumerate(SERVERS, 1):
             self.sh(
                 f"cat > /etc/bulletin/server-{name}.env << END\n"
@@ -84,19 +83,18 @@ class UnitTests(SynchronousTestCase):
             "systemctl daemon-reload"
         )
 
-    def restarted(self, unit):
-        """Wait until systemd has started a unit once more."""
-        until(lambda: self.shown(unit, "NRestarts") == "1", f"{unit} is restarted", every=0.5)
-        until(lambda: self.shown(unit, "ActiveState") == "active", f"{unit} is active", every=0.5)
+    def wait_for_restart(self, unit):
+        """Wait until systemd has restarted the unit once and it is active again."""
+        until(lambda: self.unit_property(unit, "NRestarts") == "1", f"{unit} is restarted", every=0.5)
+        until(lambda: self.unit_property(unit, "ActiveState") == "active", f"{unit} is active", every=0.5)
 
-    def encrypt(self):
-        """Give the page a certificate as the manual says; a browser of the machine opens it."""
-        self.sh(documented("operations.md", "twisted[tls]"))
-        drop_in = documented("operations.md", "LoadCredential")
+    def enable_tls(self):
+        """Give the web role a certificate as the docs describe, and fetch a page over HTTPS."""
+        self.sh(documented_commands("operations.md", "twisted[tls]"))
+        drop_in = documented_commands("operations.md", "LoadCredential")
         folder = re.search(r"/etc/letsencrypt/live/[^/]+", drop_in)[0]
-        self.sh(
-            "mount --make-rshared /"
-        )  # as on a machine that is no container: how systemd hands the files over
+        # systemd needs shared mounts to pass credentials; outside containers they are the default.
+        self.sh("mount --make-rshared /")
         self.sh(
             f"mkdir -p {folder} /etc/systemd/system/bulletin-web.service.d\n"
             f"openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost -addext subjectAltName=DNS:localhost "
@@ -104,12 +102,12 @@ class UnitTests(SynchronousTestCase):
             f"cat > /etc/systemd/system/bulletin-web.service.d/override.conf << 'END'\n{drop_in}END\n"
             "systemctl daemon-reload && systemctl restart bulletin-web\n"
             f"export SSL_CERT_FILE={folder}/fullchain.pem\n"
-            + READ.replace("http://127.0.0.1", "https://localhost")
+            + READ_HISTORY.replace("http://127.0.0.1", "https://localhost")
         )
 
-    def test_a_board(self):
+    def test_units_are_hardened_restart_failed_servers_and_stop_cleanly(self):
         self.sh("mkdir -p /etc/bulletin && echo BULLETIN_PENDING=1000 > /etc/bulletin/broker.env")
-        self.sh(documented("operations.md", "venv /opt/bulletin/venv"))
+        self.sh(documented_commands("operations.md", "venv /opt/bulletin/venv"))
         self.assertEqual(self.sh("cat /etc/bulletin/broker.env"), "BULLETIN_PENDING=1000\n")
 
         services = " ".join(f"{unit}.service" for unit in UNITS)
@@ -121,21 +119,23 @@ class UnitTests(SynchronousTestCase):
         self.sh("systemctl start bulletin-server@one")  # returns, though the server waits for the others
         self.sh("systemctl start bulletin.target")
         self.sh(f"{CLIENT} create geral && {CLIENT} publish geral um")
-        self.assertIn('"um"', self.sh(READ))
-        for line in documented("operations.md", "servers/two doctor").splitlines():
-            self.sh(patiently(line))  # the last heartbeats may be from before the election
+        self.assertIn('"um"', self.sh(READ_HISTORY))
+        for line in documented_commands("operations.md", "servers/two doctor").splitlines():
+            self.sh(with_retries(line))  # the last heartbeats may be from before the election
 
-        self.encrypt()
+        self.enable_tls()
 
         self.sh("systemctl kill --signal STOP bulletin-server@one")
         self.sh("systemctl kill --signal KILL bulletin-server@two")
         self.sh(f"{CLIENT} publish geral dois")
-        self.restarted("bulletin-server@two")
-        self.restarted("bulletin-server@one")
+        self.wait_for_restart("bulletin-server@two")
+        self.wait_for_restart("bulletin-server@one")
         self.assertIn("Fatal Python error: Aborted", self.sh("journalctl --unit bulletin-server@one"))
 
         self.sh("systemctl stop 'bulletin*'")
         for unit in UNITS:
             self.assertEqual(
-                (self.shown(unit, "ActiveState"), self.shown(unit, "Result")), ("inactive", "success"), unit
+                (self.unit_property(unit, "ActiveState"), self.unit_property(unit, "Result")),
+                ("inactive", "success"),
+                unit,
             )

@@ -1,12 +1,12 @@
-"""Every decoder of the package against any bytes: one table of targets, a corpus of small files, and who feeds them.
+"""Fuzz tests for every decoder in the package.
 
-* ``targets.py``: what is decoded, what it may refuse with, and what must hold of whatever comes out.
-* ``seeds.py``: one input of each kind that a target knows, in both dialects and encodings where there are two.  Their
-  files, and those that a fuzzer found worth keeping, are ``corpus/TARGET/``.
-* ``values.py``: values to be encoded and decoded again (hypothesis).
-* ``python -m tests.fuzzing TARGET --seconds N`` (or ``--all``): coverage-guided, by atheris; an input that breaks
-  something is written to a file, and ``python -m tests.fuzzing TARGET FILE`` feeds it again, with or without atheris.
+- ``targets.py`` lists the decoders, the exceptions each may raise, and the properties of its output.
+- ``seeds.py`` builds one input of each kind for each target, in both dialects and encodings where they apply.
+  ``corpus/TARGET/`` holds these seeds, and the inputs worth keeping that a fuzzer found.
+- ``values.py`` has Hypothesis strategies for round-trip tests.
+- ``python -m tests.fuzzing TARGET --seconds N`` (or ``--all``) runs coverage-guided fuzzing with atheris. A
+  failing input is saved to a file, which ``python -m tests.fuzzing TARGET FILE`` replays without atheris.
 
-A new decoder is a line in ``targets.py`` and a few inputs in ``seeds.py``; ``python -m tests.fuzzing --seeds`` writes their
-files.
+To add a decoder, add a line to ``targets.py`` and a few inputs to ``seeds.py``, then run ``python -m
+tests.fuzzing --seeds`` to write their corpus files.
 """

@@ -1,14 +1,14 @@
-"""Feed a decoder with what a fuzzer thinks of, guided by which lines of the package that reaches.
+"""Run coverage-guided fuzzing on the package's decoders.
 
     python -m tests.fuzzing peers --seconds 60       # one target; atheris must be installed ('.[fuzz]')
-    python -m tests.fuzzing --all --seconds 600      # so long in all, each target its share
-    python -m tests.fuzzing together --seconds 10    # all of them in one process: for a short look
-    python -m tests.fuzzing peers FILE               # this input alone, without a fuzzer
-    python -m tests.fuzzing --corpus                 # every file of the corpus, without a fuzzer
-    python -m tests.fuzzing --seeds                  # write the files of new seeds
+    python -m tests.fuzzing --all --seconds 600      # every target, each for an equal share of the time
+    python -m tests.fuzzing together --seconds 10    # all targets in one process, as a quick check
+    python -m tests.fuzzing peers FILE               # replay one input, without a fuzzer
+    python -m tests.fuzzing --corpus                 # replay the whole corpus, without a fuzzer
+    python -m tests.fuzzing --seeds                  # write corpus files for new seeds
 
-Exits with 1 where a decoder is broken.  The input that shows it is then in the file that is named, and how to feed it again is
-printed; once the decoder is mended, it belongs into the corpus: ``--keep FILE``.
+Exits with 1 if a decoder fails, after saving the input and printing the command that replays it. Once the
+decoder is fixed, add the input to the corpus with ``--keep FILE``.
 """
 
 import sys
@@ -18,37 +18,36 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from bulletin.simulation.command_line import Parser, carry_out, whole
-from tests.fuzzing.guided import ABSENT, TOGETHER, feed_of, fuzz, is_here, one_of_all
-from tests.fuzzing.seeds import CORPUS, corpus, file_name, write
+from tests.fuzzing.guided import ATHERIS_MISSING, TOGETHER, feed_function, fuzz, has_atheris, select_target
+from tests.fuzzing.seeds import CORPUS, corpus, file_name, write_seeds
 from tests.fuzzing.targets import TARGETS
 
 
-def feed(name: str, paths: Iterable[Path]) -> int:
-    """Feed a target with files; how many of them break it."""
-    broken = 0
+def replay(name: str, paths: Iterable[Path]) -> int:
+    """Feed files to a target, and return how many of them make it fail."""
+    failures = 0
     for path in paths:
         try:
-            feed_of(name)(path.read_bytes())
-        except Exception:  # noqa: BLE001 - whatever it is, that is what was looked for
+            feed_function(name)(path.read_bytes())
+        except Exception:  # noqa: BLE001 - any exception is a finding
             print(f"{name} {path}:\n{traceback.format_exc()}", flush=True)
-            broken += 1
-    return broken
+            failures += 1
+    return failures
 
 
-def guided(name: str, seconds: int, crashes: Path, seed: int) -> int:
-    """Fuzz a target and tell of it; 1 if it is broken."""
-    finding = fuzz(name, seconds, crashes, seed)
-    print(f"{name}: {finding.executed} inputs, {finding.new} of them reached something new", flush=True)
-    if not finding.said:
+def fuzz_and_report(name: str, seconds: int, crashes: Path, seed: int) -> int:
+    """Fuzz a target and print the result. Return 1 if it failed, otherwise 0."""
+    result = fuzz(name, seconds, crashes, seed)
+    print(f"{name}: {result.executed} inputs, {result.new} of them reached something new", flush=True)
+    if not result.failure_output:
         return 0
-    print(finding.said[-4000:])
-    for path in finding.broken:
+    print(result.failure_output[-4000:])
+    for path in result.crash_files:
         print(f"Again: python -m tests.fuzzing {name} {path}")
     return 1
 
 
-def arguments() -> Parser:
-    """What can be asked for."""
+def build_parser() -> Parser:
     parser = Parser("python -m tests.fuzzing", __doc__)
     parser.add_argument("target", nargs="?")
     parser.add_argument("file", nargs="?", type=Path)
@@ -64,43 +63,43 @@ def arguments() -> Parser:
     return parser
 
 
-def main(words: list[str] | None = None) -> int:
-    """Do what is asked for.
+def main(argv: list[str] | None = None) -> int:
+    """Run the command and return its exit status.
 
-    :param words: what was typed; None: this process's arguments.
+    :param argv: the command-line arguments; None uses ``sys.argv``.
     """
-    parser = arguments()
-    asked = parser.parse_args(words)
-    if asked.seeds:
-        print(f"{write()} files written")
+    parser = build_parser()
+    options = parser.parse_args(argv)
+    if options.seeds:
+        print(f"{write_seeds()} files written")
         return 0
-    if asked.corpus:
-        return min(1, sum(feed(name, corpus(name)) for name in TARGETS))
-    if not asked.all and asked.target not in {*TARGETS, TOGETHER}:
+    if options.corpus:
+        return min(1, sum(replay(name, corpus(name)) for name in TARGETS))
+    if not options.all and options.target not in {*TARGETS, TOGETHER}:
         parser.error(f"give a target, or --all; there are {', '.join((*TARGETS, TOGETHER))}")
-    for path in (asked.file, asked.keep):
+    for path in (options.file, options.keep):
         if path is not None and not path.is_file():
             parser.error(f"{path}: there is no such file")
-    if asked.keep is not None:
-        if asked.all:
+    if options.keep is not None:
+        if options.all:
             parser.error("say of which target's corpus it shall be")
-        name, data = asked.target, asked.keep.read_bytes()
+        name, data = options.target, options.keep.read_bytes()
         if name == TOGETHER:
-            name, data = one_of_all(data)
+            name, data = select_target(data)
         path = CORPUS / name / file_name(data)
         path.write_bytes(data)
         print(path)
         return 0
-    if asked.file is not None:
-        return feed(asked.target, [asked.file])
-    if not asked.crashes.is_dir():
-        parser.error(f"{asked.crashes}: there is no such folder")
-    if not is_here():
-        print(ABSENT, file=sys.stderr)
+    if options.file is not None:
+        return replay(options.target, [options.file])
+    if not options.crashes.is_dir():
+        parser.error(f"{options.crashes}: there is no such folder")
+    if not has_atheris():
+        print(ATHERIS_MISSING, file=sys.stderr)
         return 2
-    chosen = list(TARGETS) if asked.all else [asked.target]
-    share = max(1, asked.seconds // len(chosen))
-    return min(1, sum(guided(name, share, asked.crashes, asked.seed) for name in chosen))
+    chosen = list(TARGETS) if options.all else [options.target]
+    share = max(1, options.seconds // len(chosen))
+    return min(1, sum(fuzz_and_report(name, share, options.crashes, options.seed) for name in chosen))
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""Running a target under atheris, which changes an input wherever that reaches lines of the package that none reached before.
+"""Runs a target under atheris, a coverage-guided fuzzer.
 
-libFuzzer reads the arguments of its process and ends it, and what it guides itself by must be imported under its eyes: so it
-has a process of its own.
+The fuzzer gets a process of its own, because libFuzzer parses ``sys.argv`` and exits the process, and because
+the code under test must be instrumented as it is imported.
 """
 
 import subprocess
@@ -16,21 +16,21 @@ from tests.fuzzing.seeds import corpus, file_name
 from tests.fuzzing.targets import TARGETS
 
 ROOT = Path(__file__).parent.parent.parent
-ABSENT = "atheris is not installed: pip install '.[fuzz]' (there are wheels for Linux alone, and not for every Python)"
+ATHERIS_MISSING = "atheris is not installed: pip install '.[fuzz]' (there are wheels for Linux alone, and not for every Python)"
 INPUT_BYTES_MAX = 4096
-"""What a fuzzer tries at most: all formats fit, and what is large is mostly filler."""
+"""The longest input that the fuzzer tries. Every format fits, and longer inputs are mostly padding."""
 
 MEMORY_MIB_MAX = 1024
 INPUT_SECONDS_MAX = 10
 TOGETHER = "together"
-"""All targets in one process, of which an input's first byte chooses one."""
+"""The pseudo-target that runs all targets in one process; an input's first byte selects one."""
 
 _FUZZER = """
 import sys
 import atheris
 with atheris.instrument_imports(include=["bulletin"]):
-    from tests.fuzzing.guided import feed_of
-feed = feed_of(sys.argv.pop(1))
+    from tests.fuzzing.guided import feed_function
+feed = feed_function(sys.argv.pop(1))
 def one_input(data):
     feed(data)
 atheris.Setup(sys.argv, one_input)
@@ -38,69 +38,68 @@ atheris.Fuzz()
 """
 
 
-def is_here() -> bool:
-    """Whether atheris is installed."""
+def has_atheris() -> bool:
     return find_spec("atheris") is not None
 
 
-def feed_of(name: str):
-    """What is called with each input."""
+def feed_function(name: str):
+    """Return the function that feeds one input to the named target."""
     if name != TOGETHER:
         return TARGETS[name].feed
 
     def feed(data: bytes) -> None:
-        one, rest = one_of_all(data)
-        TARGETS[one].feed(rest)
+        target_name, rest = select_target(data)
+        TARGETS[target_name].feed(rest)
 
     return feed
 
 
-def one_of_all(data: bytes) -> tuple[str, bytes]:
-    """The target that an input for all of them :data:`TOGETHER` chooses, and what that is fed with."""
+def select_target(data: bytes) -> tuple[str, bytes]:
+    """Split an input of :data:`TOGETHER` into the selected target's name and that target's input."""
     names = list(TARGETS)
     return names[(data[:1] or b"\0")[0] % len(names)], data[1:]
 
 
 @attrs.frozen
-class Finding:
-    """What came of fuzzing.
+class FuzzResult:
+    """The result of a fuzzing run.
 
-    :param executed: inputs that were fed, as libFuzzer says.
-    :param new: how many of them reached something new.
-    :param broken: files with inputs that break the target; empty where none was found.
-    :param said: the fuzzer's own words, where it failed.
+    :param executed: the number of inputs that libFuzzer ran.
+    :param new: how many of them increased coverage.
+    :param crash_files: the files with inputs that make the target fail; empty if none was found.
+    :param failure_output: the fuzzer's output if it failed, otherwise empty.
     """
 
     executed: int
     new: int
-    broken: list[Path]
-    said: str
+    crash_files: list[Path]
+    failure_output: str
 
 
-def fuzz(name: str, seconds: int, crashes: Path, seed: int) -> Finding:
-    """Fuzz a target, or all of them :data:`TOGETHER`.
+def fuzz(name: str, seconds: int, crashes: Path, seed: int) -> FuzzResult:
+    """Fuzz one target, or all of them if ``name`` is :data:`TOGETHER`.
 
-    :param crashes: the folder for inputs that break it.
+    :param crashes: the folder in which failing inputs are saved.
     """
     with tempfile.TemporaryDirectory(prefix="bulletin-fuzz-") as temporary:
-        found, begun = Path(temporary, "found"), Path(temporary, "begun")
+        found, initial = Path(temporary, "found"), Path(temporary, "begun")
         found.mkdir()
-        begun.mkdir()
-        _copy_corpus(name, begun)
+        initial.mkdir()
+        _copy_corpus(name, initial)
         command = [
-            *(sys.executable, "-c", _FUZZER, name, str(found), str(begun)),
+            *(sys.executable, "-c", _FUZZER, name, str(found), str(initial)),
             *(f"-max_total_time={seconds}", f"-max_len={INPUT_BYTES_MAX}", f"-seed={seed}"),
             *(f"-timeout={INPUT_SECONDS_MAX}", f"-rss_limit_mb={MEMORY_MIB_MAX}"),
             *(f"-artifact_prefix={crashes.absolute()}/{name}-", "-print_final_stats=1"),
         ]
-        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+        process = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
         new = len(list(found.iterdir()))
-    said = done.stdout + done.stderr
-    counts = [line.split()[-1] for line in said.splitlines() if "number_of_executed_units" in line]
+    output = process.stdout + process.stderr
+    counts = [line.split()[-1] for line in output.splitlines() if "number_of_executed_units" in line]
     executed = int(counts[0]) if counts else 0
-    if done.returncode == 0:
-        return Finding(executed, new, [], "")
-    return Finding(executed, new, sorted(crashes.glob(f"{name}-*")), said)
+    if process.returncode == 0:
+        return FuzzResult(executed, new, [], "")
+    return FuzzResult(executed, new, sorted(crashes.glob(f"{name}-*")), output)
 
 
 def _copy_corpus(name: str, folder: Path) -> None:

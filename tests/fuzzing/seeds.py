@@ -1,4 +1,4 @@
-"""One input of each kind that a target knows: where a fuzzer begins, and what every run of the tests feeds."""
+"""Seed inputs for each target, one of each kind. The fuzzer starts from them, and every test run replays them."""
 
 import hashlib
 from collections.abc import Iterable, Iterator
@@ -30,7 +30,7 @@ from tests.core.board.test_commands import DETAILS, POST
 from tests.core.wire.test_publications import post, published
 from tests.core.wire.test_reference import FOUR, REPLIES, REQUESTS, addressed
 from tests.core.wire.test_replies import RESULTS
-from tests.fuzzing.machines import join
+from tests.fuzzing.machines import join_steps
 from tests.fuzzing.targets import publication_frames
 
 CORPUS = Path(__file__).parent / "corpus"
@@ -78,11 +78,11 @@ REFUSALS = (
 
 @cache
 def inputs() -> dict[str, list[bytes]]:
-    """The inputs of every target."""
-    return {name: list(dict.fromkeys(made)) for name, made in _made().items()}
+    """Return the seeds of each target, without duplicates."""
+    return {name: list(dict.fromkeys(seeds)) for name, seeds in _build_seeds().items()}
 
 
-def _made() -> dict[str, Iterable[bytes]]:
+def _build_seeds() -> dict[str, Iterable[bytes]]:
     bodies = [*_requests(), b"", b"{", b"\x80", b"\xef\xbb\xbf {}", b'{"service":"users","data":null}']
     answer = Answer("", "", "p", False, 5, 7, 2, b"c" * 32, 9)
     return {
@@ -128,21 +128,24 @@ def _made() -> dict[str, Iterable[bytes]]:
             b'{"inbox": 3, "channels": {"geral": 7}, "following": ["geral", "rust"]}',
             b'{"inbox": null, "channels": {}, "following": []}',
         ],
-        "piece": [piece.encode() for piece in _pieces()],
-        "marks_row": [_packed(records.encode_marks(MARKS))],
+        "piece": [chunk.encode() for chunk in _snapshot_chunks()],
+        "marks_row": [_without_checksum(records.encode_marks(MARKS))],
         "post_row": [
-            _packed(records.encode_post(1, post(seq=2, sent=sent))) for sent in (None, 17, 1.5, "2026")
+            _without_checksum(records.encode_post(1, post(seq=2, sent=sent)))
+            for sent in (None, 17, 1.5, "2026")
         ],
-        "head_row": [_packed(records.encode_head(1, post()))],
+        "head_row": [_without_checksum(records.encode_head(1, post()))],
         "operations_row": [
-            _packed(records.encode_operations(block))
+            _without_checksum(records.encode_operations(block))
             for block in pack_operations(
                 None,
                 [OperationRow(n, b"%016d" % n, operation_record(b"c" * 8, answer, None)) for n in (1, 2)],
             )
         ],
-        "sessions_row": [_packed(records.encode_sessions(SessionsRow("ana", pack_sessions([("a", 7, 9)]))))],
-        "founding_row": [_packed(records.encode_founding(DOCUMENT))],
+        "sessions_row": [
+            _without_checksum(records.encode_sessions(SessionsRow("ana", pack_sessions([("a", 7, 9)]))))
+        ],
+        "founding_row": [_without_checksum(records.encode_founding(DOCUMENT))],
         "line": [
             text.encode()
             for text in ("oi", "/sair", '/msg "ana b" olá', "//", "/entrar geral", "/historico 5", "/x")
@@ -155,10 +158,10 @@ def _made() -> dict[str, Iterable[bytes]]:
         ],
         "command_line": _command_lines(),
         "board": _histories(),
-        "dispatcher": _broker_days(),
-        "coordinator": _reference_days(),
-        "reader": _readings(),
-        "incoming": [join([piece.encode() for piece in _pieces()])],
+        "dispatcher": _broker_scenarios(),
+        "coordinator": _reference_scenarios(),
+        "reader": _reader_scenarios(),
+        "incoming": [join_steps([chunk.encode() for chunk in _snapshot_chunks()])],
     }
 
 
@@ -212,7 +215,7 @@ def _publications() -> Iterator[bytes]:
 
 
 def _journals() -> list[bytes]:
-    """Files of a log: whole, and torn."""
+    """Return log files: an intact one, one with a torn tail, and one padded with zeros."""
     files = SimulatedFiles(lambda done: done())
     journal = Journal(files)
     journal.begin(7, 2)
@@ -225,15 +228,15 @@ def _journals() -> list[bytes]:
 
 
 def _peer_messages() -> Iterator[list[object]]:
-    """One of each kind."""
+    """Yield one peer message of each kind."""
     example: dict[type, object] = {int: 7, bytes: b"body"}
     for kind, types in peers.KINDS.items():
         items: list[object] = [b"record"] if kind == "append" else [[b"id", 1, 500, b"request"]]
         yield [kind, *(items if each is list else example[each] for each in types)]
 
 
-def _pieces() -> list[Piece]:
-    """A copy of two."""
+def _snapshot_chunks() -> list[Piece]:
+    """Return a snapshot in two chunks."""
     data = b"x" * 9, b"y" * 5
     whole = b"".join(data)
     return [
@@ -258,8 +261,8 @@ def _histories() -> Iterator[bytes]:
         login(f"p{n}", f"u{n}") for n in range(5)
     ]
     for history in (ana, full):
-        yield join([commands.encode(command) for command in history])
-    yield join([commands.encode(ana[0]), b"none"])
+        yield join_steps([commands.encode(command) for command in history])
+    yield join_steps([commands.encode(ana[0]), b"none"])
 
 
 def _to_broker() -> Iterator[broker.ToBroker]:
@@ -270,41 +273,51 @@ def _to_broker() -> Iterator[broker.ToBroker]:
     yield broker.Replies((broker.Reply(second, 1, broker.LATER, b""),), 9, 1.5)
 
 
-def _broker_days() -> Iterator[bytes]:
+def _broker_scenarios() -> Iterator[bytes]:
     ready, stops, reply, later = map(broker.TO_BROKER.encode, _to_broker())
-    asked = next(_requests())
-    yield join(
+    request = next(_requests())
+    yield join_steps(
         [
             b"\2A" + ready,
-            b"\0c" + asked,
+            b"\0c" + request,
             b"\2A" + reply,
-            b"\0d" + asked,
+            b"\0d" + request,
             b"\2A" + later,
             b"\3\1",
             b"\2A" + stops,
         ]
     )
-    yield join([b"\0c" + asked, b"\2A" + ready, b"\4", b"\2A" + ready, b"\5", b"\1c" + asked, b"\6", b"\3\2"])
-    yield join([b"\0c" + asked] * 12 + [b"\3\3"])
+    yield join_steps(
+        [b"\0c" + request, b"\2A" + ready, b"\4", b"\2A" + ready, b"\5", b"\1c" + request, b"\6", b"\3\2"]
+    )
+    yield join_steps([b"\0c" + request] * 12 + [b"\3\3"])
 
 
-def _reference_days() -> Iterator[bytes]:
-    def said(body: Any) -> bytes:
+def _reference_scenarios() -> Iterator[bytes]:
+    def request_step(body: Any) -> bytes:
         return b"\0r" + reference.encode(addressed(body))
 
     names = [(f"s{number}", bytes([number]) * 16) for number in range(3)]
-    ranks = [said(reference.RankRequest(name, f"tcp://{name}:1", member, None, 3)) for name, member in names]
-    beats = [said(reference.HeartbeatRequest(name, member, None)) for name, member in names]
-    yield join([*ranks, *beats, b"\2\3", *beats, b"\2\1", *beats])
+    ranks = [
+        request_step(reference.RankRequest(name, f"tcp://{name}:1", member, None, 3))
+        for name, member in names
+    ]
+    beats = [request_step(reference.HeartbeatRequest(name, member, None)) for name, member in names]
+    yield join_steps([*ranks, *beats, b"\2\3", *beats, b"\2\1", *beats])
     document = reference.RankRequest("a", "tcp://a:1", b"1" * 16, DOCUMENT.encode(), None)
-    yield join(
-        [said(document), *ranks, said(reference.HeartbeatRequest("a", b"1" * 16, DOCUMENT.cluster)), b"\2\2"]
+    yield join_steps(
+        [
+            request_step(document),
+            *ranks,
+            request_step(reference.HeartbeatRequest("a", b"1" * 16, DOCUMENT.cluster)),
+            b"\2\2",
+        ]
     )
-    yield join([said(body) for body in REQUESTS] + [b"\1r" + b"x" * 3])
+    yield join_steps([request_step(body) for body in REQUESTS] + [b"\1r" + b"x" * 3])
 
 
-def _readings() -> Iterator[bytes]:
-    def told(seq: int, **form: bool) -> bytes:
+def _reader_scenarios() -> Iterator[bytes]:
+    def publication_step(seq: int, **form: bool) -> bytes:
         return b"\0" + publication_frames(*publications.write_post(post(seq=seq, id=f"k:{seq}"), **form))
 
     def page(*seqs: int, more: bool = False) -> bytes:
@@ -317,9 +330,29 @@ def _readings() -> Iterator[bytes]:
         for frames in publications.write_heads([Head(CHANNEL, "geral", 5), Head(INBOX, "bia", 1)], 9, 1.5)
     ]
     tick = b"\6\1"
-    yield join([page(1, 2), told(4), told(3), told(3), tick, *heads, tick, page(5)])
-    yield join(
-        [page(more=True), told(2, bell=True), tick, b"\4none", tick, page(1, 2, 2, 1), b"\6\4", page()]
+    yield join_steps(
+        [
+            page(1, 2),
+            publication_step(4),
+            publication_step(3),
+            publication_step(3),
+            tick,
+            *heads,
+            tick,
+            page(5),
+        ]
+    )
+    yield join_steps(
+        [
+            page(more=True),
+            publication_step(2, bell=True),
+            tick,
+            b"\4none",
+            tick,
+            page(1, 2, 2, 1),
+            b"\6\4",
+            page(),
+        ]
     )
 
 
@@ -332,30 +365,30 @@ def _ranks_file(record: Record) -> bytes:
     return _MAGIC + hashlib.sha256(body).digest() + body
 
 
-def _packed(sealed: bytes) -> bytes:
-    """What is behind a row's checksum, which the target puts before it."""
+def _without_checksum(sealed: bytes) -> bytes:
+    """Strip a row's checksum; the target computes a valid one itself."""
     return sealed[4:]
 
 
-def write() -> int:
-    """Write a file for each input of the seeds that the corpus lacks; how many."""
+def write_seeds() -> int:
+    """Write a corpus file for each seed that has none, and return how many were written."""
     written = 0
-    for name, made in inputs().items():
+    for name, seeds in inputs().items():
         folder = CORPUS / name
         folder.mkdir(parents=True, exist_ok=True)
-        there = {path.read_bytes() for path in folder.iterdir()}
-        for data in made:
-            if data not in there:
+        existing = {path.read_bytes() for path in folder.iterdir()}
+        for data in seeds:
+            if data not in existing:
                 (folder / file_name(data)).write_bytes(data)
                 written += 1
     return written
 
 
 def file_name(data: bytes) -> str:
-    """What a file of the corpus is called: the same input, the same name."""
+    """Return the corpus file name for an input, derived from its hash."""
     return hashlib.sha256(data).hexdigest()[:12]
 
 
 def corpus(name: str) -> list[Path]:
-    """The files of a target."""
+    """Return the corpus files of a target."""
     return sorted((CORPUS / name).iterdir())

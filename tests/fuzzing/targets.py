@@ -1,7 +1,7 @@
-"""The decoders, what each may refuse with, and what must hold of what comes out of it.
+"""The table of fuzz targets: each decoder, the exceptions it may raise, and its round-trip properties.
 
-A target is fed any bytes.  What it owes: a value, or one of the documented exceptions.  A value that is encoded again is
-decoded to an equal one; of what has one form only, such as what stands in the log, the bytes must be the same.
+For any bytes, a target must return a value or raise a documented exception. Encoding the value and decoding
+it again must give an equal value. Canonical formats, such as those in the log, must reproduce the same bytes.
 """
 
 import contextlib
@@ -60,59 +60,60 @@ from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.reference_state import FILE_NAME, RankStore
 from bulletin.transport.endpoints import EndpointError, parse_endpoint, parse_endpoints, parse_host_port
 from tests.fuzzing import machines
-from tests.fuzzing.machines import BrokenError
+from tests.fuzzing.machines import InvariantError
 
 
 @attrs.frozen
 class Target:
-    """One decoder.
+    """A decoder under test.
 
-    :param decode: from bytes to a value.
-    :param refuses: the exceptions that are documented for what is none.
-    :param encode: the way back; None where there is none.
-    :param one_form: whether each value has one encoding only.
-    :param bytes_max: what it takes at most: more is refused; None: it never refuses, or what it takes is bounded elsewhere.
+    :param decode: converts bytes to a value.
+    :param refuses: the documented exceptions for invalid input.
+    :param encode: the inverse of ``decode``, or None if there is none.
+    :param canonical: whether each value has exactly one encoding.
+    :param bytes_max: the size above which input is refused; None if the decoder never refuses, or if the size
+        is limited elsewhere.
     """
 
     name: str
     decode: Callable[[bytes], Any]
     refuses: tuple[type[Exception], ...] = ()
     encode: Callable[[Any], bytes | None] | None = None
-    one_form: bool = False
+    canonical: bool = False
     bytes_max: int | None = None
 
     def feed(self, data: bytes) -> bool:
-        """Whether the bytes were a value.
+        """Decode the bytes, check the round trip, and return whether they were accepted.
 
-        :raises Exception: any that is not documented: the decoder is broken.
+        :raises Exception: any undocumented exception, which means that the decoder has a bug.
         """
         try:
             value = self.decode(data)
         except self.refuses:
             return False
-        again = None if self.encode is None else self.encode(value)
-        if again is None:
+        encoded = None if self.encode is None else self.encode(value)
+        if encoded is None:
             return True
-        if self.one_form and again != data:
-            raise BrokenError(f"{data!r} is taken, and written as {again!r}")
-        if repr(self.decode(again)) != repr(value):  # NaN is not equal to itself, and looks it
-            raise BrokenError(f"{value!r} comes back as {self.decode(again)!r}")
+        if self.canonical and encoded != data:
+            raise InvariantError(f"{data!r} is taken, and written as {encoded!r}")
+        if repr(self.decode(encoded)) != repr(value):  # compare reprs, because NaN is not equal to itself
+            raise InvariantError(f"{value!r} comes back as {self.decode(encoded)!r}")
         return True
 
 
-# The codec, and what clients say and hear.
+# The codec and the client protocol.
 
 assert COMMANDS, "lines are read with the commands that there are"
 
 BOUNDS = {"bytes_max": REQUEST_BYTES_MAX, "nesting_max": NESTING_MAX, "items_max": ITEMS_MAX}
 
 
-def _pack_again(value: Any) -> bytes:
+def _encode_msgpack(value: Any) -> bytes:
     return codec.pack(value)
 
 
-def _json_again(value: Any) -> bytes | None:
-    """JSON has no NaN and no lone surrogates, but texts that call themselves JSON do."""
+def _encode_json(value: Any) -> bytes | None:
+    """Encode a value, or return None for NaN and lone surrogates, which are read but never written."""
     try:
         return codec.pack_json(value)
     except ValueError:
@@ -124,8 +125,8 @@ def _request(body: bytes) -> Any:
     return incoming.heading, incoming.request
 
 
-def _request_again(read: tuple[Any, Any]) -> bytes | None:
-    heading, request = read
+def _encode_request(decoded: tuple[Any, Any]) -> bytes | None:
+    heading, request = decoded
     if isinstance(request, Refusal):
         return None
     if heading.name != requests.operation_of(request).name_in(heading.dialect):
@@ -140,24 +141,24 @@ def _reply(body: bytes) -> Any:
     return received.heading, received.result
 
 
-def _reply_again(read: tuple[Any, Any]) -> bytes:
-    heading, result = read
+def _encode_reply(decoded: tuple[Any, Any]) -> bytes:
+    heading, result = decoded
     write = replies.refuse if isinstance(result, Refusal) else replies.write
     return write(heading, result, 1, 1.5)
 
 
 def _publication(data: bytes) -> Any:
-    """A byte for the topic's length, the topic, the body."""
+    """Decode a publication from one byte with the topic's length, the topic, and the body."""
     end = 1 + data[0] if data else 0
     return publications.read(data[1:end], data[end:])
 
 
 def publication_frames(topic: bytes, body: bytes) -> bytes:
-    """The input that stands for the two frames of a publication."""
+    """Encode the two frames of a publication as one fuzzer input."""
     return bytes([len(topic)]) + topic + body
 
 
-def _publication_again(publication: publications.Publication) -> bytes | None:
+def _encode_publication(publication: publications.Publication) -> bytes | None:
     match publication:
         case Published():
             return publication_frames(*publications.write_post(publication))
@@ -174,42 +175,42 @@ def _envelope(body: bytes) -> Envelope:
     return open_envelope(body)
 
 
-def _moment(data: bytes) -> float | None:
-    seconds = texts.seconds_of(_typed(data))
+def _timestamp(data: bytes) -> float | None:
+    seconds = texts.seconds_of(_as_text(data))
     if seconds is not None:
-        datetime.fromtimestamp(seconds, UTC)  # whoever shows it does that
+        datetime.fromtimestamp(seconds, UTC)  # must not raise: clients do this to display it
     return seconds
 
 
-# Between the roles.
+# Messages between roles.
 
 
-def _reference_again(message: Any) -> bytes | None:
+def _encode_reference(message: Any) -> bytes | None:
     return None if isinstance(message.body, Refusal) else reference.encode(message)
 
 
-# What stands in the log and on the disks.
+# The log and files on disk.
 
 
-def _piece(data: bytes) -> Piece:
-    piece = Piece.of(data)
-    if piece is None:
+def _snapshot_chunk(data: bytes) -> Piece:
+    chunk = Piece.of(data)
+    if chunk is None:
         raise ValueError("no piece")
-    return piece
+    return chunk
 
 
-def _sealed(table: str, key: int | str, decode: Callable[[bytes], Any]) -> Callable[[bytes], Any]:
-    """A row's decoder behind its checksum, which no fuzzer gets through by itself."""
+def _with_checksum(table: str, key: int | str, decode: Callable[[bytes], Any]) -> Callable[[bytes], Any]:
+    """Wrap a row decoder to prepend a valid checksum, which a fuzzer would never guess."""
 
-    def behind(data: bytes) -> Any:
+    def decode_row(data: bytes) -> Any:
         checksum = zlib.crc32(data, records._seed(table, key))
         return decode(checksum.to_bytes(4, "big") + data)
 
-    return behind
+    return decode_row
 
 
-def _file_of(name: str, read: Callable[[Path], Any]) -> Callable[[bytes], Any]:
-    """A reader of a file, fed with what stands in it."""
+def _file_decoder(name: str, read: Callable[[Path], Any]) -> Callable[[bytes], Any]:
+    """Return a decoder that writes its input to a file and calls ``read`` on the folder."""
 
     def decode(data: bytes) -> Any:
         with tempfile.TemporaryDirectory(prefix="bulletin-fuzz-") as folder:
@@ -219,8 +220,8 @@ def _file_of(name: str, read: Callable[[Path], Any]) -> Callable[[bytes], Any]:
     return decode
 
 
-def _written(name: str, write: Callable[[Path, Any], object]) -> Callable[[Any], bytes | None]:
-    """What is in a file after something was written to it; None: there is none."""
+def _file_encoder(name: str, write: Callable[[Path, Any], object]) -> Callable[[Any], bytes | None]:
+    """Return an encoder that calls ``write`` and returns the file's content, or None if there is no file."""
 
     def encode(value: Any) -> bytes | None:
         with tempfile.TemporaryDirectory(prefix="bulletin-fuzz-") as folder:
@@ -250,15 +251,15 @@ def _write_ranks(folder: Path, record: Record) -> None:
     store.close()
 
 
-# What a person types.
+# User input.
 
 
-def _typed(data: bytes) -> str:
+def _as_text(data: bytes) -> str:
     return data.decode("utf-8", "surrogateescape")
 
 
 def _endpoints(data: bytes) -> Any:
-    text = _typed(data)
+    text = _as_text(data)
     for listen in (False, True):
         for parse in (parse_endpoint, parse_host_port):
             try:
@@ -279,9 +280,12 @@ _COMMANDS = (
 )
 
 
-def _words(data: bytes) -> Any:
-    """A command line: a byte that says which command, then its words, with zeros between them.  Nothing is made or locked."""
-    words = [_typed(word) for word in data[1:].split(b"\0")]
+def _command_line(data: bytes) -> Any:
+    """Parse a command line without creating or locking anything.
+
+    The first byte selects the command, and the rest are its NUL-separated arguments.
+    """
+    words = [_as_text(word) for word in data[1:].split(b"\0")]
     if not data or any(word.startswith("--data-p") for word in words):
         raise usage.UsageError("no command, or one that looks for a directory of its own")
     options = _COMMANDS[data[0] % len(_COMMANDS)].Options()
@@ -299,13 +303,16 @@ def _words(data: bytes) -> Any:
                 raise usage.UsageError(str(end.code)) from None
 
 
-def _command_again(command: commands.Command) -> bytes | None:
-    """Servers read only what they have written.  So a detail of another type is taken."""
+def _encode_command(command: commands.Command) -> bytes | None:
+    """Encode a command, unless its detail is not bytes.
+
+    The decoder does not check that type, because servers only read commands that servers wrote.
+    """
     return commands.encode(command) if type(command.detail) is bytes else None
 
 
 def _journal(data: bytes) -> list[bytes]:
-    """All entries of a log's only file."""
+    """Return all entries of a log whose only file holds ``data``."""
     files = SimulatedFiles(lambda done: done())
     files.create(1, len(data))
     files.write(1, 0, data)
@@ -319,79 +326,92 @@ _DAMAGED = (records.Damaged,)
 TARGETS = {
     target.name: target
     for target in (
-        Target("msgpack", lambda data: codec.unpack(data, **BOUNDS), (Refusal,), _pack_again, bytes_max=MIB),
+        Target(
+            "msgpack", lambda data: codec.unpack(data, **BOUNDS), (Refusal,), _encode_msgpack, bytes_max=MIB
+        ),
         Target("msgpack_lenient", lambda data: codec.unpack(data, lenient=True, **BOUNDS), (Refusal,)),
         Target(
-            "json", lambda data: codec.unpack_json(data, **BOUNDS), (Refusal,), _json_again, bytes_max=MIB
+            "json", lambda data: codec.unpack_json(data, **BOUNDS), (Refusal,), _encode_json, bytes_max=MIB
         ),
         Target("json_lenient", lambda data: codec.unpack_json(data, lenient=True, **BOUNDS), (Refusal,)),
         Target("envelope", _envelope, (Refusal,), bytes_max=REQUEST_BYTES_MAX),
-        Target("moment", _moment),
-        Target("request", _request, (), _request_again),
-        Target("reply", _reply, (Refusal,), _reply_again, bytes_max=FRAME_BYTES_MAX),
+        Target("moment", _timestamp),
+        Target("request", _request, (), _encode_request),
+        Target("reply", _reply, (Refusal,), _encode_reply, bytes_max=FRAME_BYTES_MAX),
         Target(
-            "publication", _publication, (Refusal,), _publication_again, bytes_max=PUBLICATION_BYTES_MAX + 256
+            "publication",
+            _publication,
+            (Refusal,),
+            _encode_publication,
+            bytes_max=PUBLICATION_BYTES_MAX + 256,
         ),
         Target("broker", TO_BROKER.decode, (Refusal,), TO_BROKER.encode, bytes_max=FRAME_BYTES_MAX),
         Target("peers", peers.decode, (ValueError,), peers.encode, bytes_max=FRAME_BYTES_MAX),
-        Target("reference_request", reference.read_request, (), _reference_again),
+        Target("reference_request", reference.read_request, (), _encode_reference),
         Target(
             "reference_reply",
             reference.decode_reply,
             (Refusal,),
-            _reference_again,
+            _encode_reference,
             bytes_max=reference.REPLY_BYTES_MAX,
         ),
-        Target("command", commands.decode, (ValueError,), _command_again),
+        Target("command", commands.decode, (ValueError,), _encode_command),
         Target("journal", _journal, (JournalDamaged,)),
         Target(
             "founding", FoundingDocument.decode, (ValueError,), FoundingDocument.encode, True, FRAME_BYTES_MAX
         ),
         Target("ranks_record", Record.decode, (ValueError,), Record.encode, True, RECORD_BYTES_MAX),
-        Target("ranks_file", _file_of(FILE_NAME, _ranks), (StoreError,), _written(FILE_NAME, _write_ranks)),
-        Target("layout_file", _file_of(REMEMBERED, recall), (Mistake,), _written(REMEMBERED, remember)),
+        Target(
+            "ranks_file",
+            _file_decoder(FILE_NAME, _ranks),
+            (StoreError,),
+            _file_encoder(FILE_NAME, _write_ranks),
+        ),
+        Target(
+            "layout_file", _file_decoder(REMEMBERED, recall), (Mistake,), _file_encoder(REMEMBERED, remember)
+        ),
         Target(
             "outbox_file",
-            _file_of("outbox-k-old.json", lambda folder: _state(folder).take_over("n")[0]),
+            _file_decoder("outbox-k-old.json", lambda folder: _state(folder).take_over("n")[0]),
             (),
-            _written("outbox-k-s.json", lambda folder, lines: _state(folder).keep("s", lines)),
+            _file_encoder("outbox-k-s.json", lambda folder, lines: _state(folder).keep("s", lines)),
         ),
         Target(
             "seen_file",
-            _file_of("seen-k.json", lambda folder: _state(folder).seen()),
+            _file_decoder("seen-k.json", lambda folder: _state(folder).seen()),
             (),
-            _written("seen-k.json", lambda folder, value: _state(folder).remember(value)),
+            _file_encoder("seen-k.json", lambda folder, value: _state(folder).remember(value)),
         ),
-        Target("piece", _piece, (ValueError,), Piece.encode, bytes_max=FRAME_BYTES_MAX),
+        Target("piece", _snapshot_chunk, (ValueError,), Piece.encode, bytes_max=FRAME_BYTES_MAX),
         Target(
             "marks_row",
-            _sealed("state", "board", records.decode_marks),
+            _with_checksum("state", "board", records.decode_marks),
             _DAMAGED,
             lambda marks: records.encode_marks(marks)[4:],
         ),
         Target(
             "post_row",
-            _sealed(
+            _with_checksum(
                 "posts",
                 records.post_key(1, 2),
                 lambda body: records.decode_post(CHANNEL, "geral", records.post_key(1, 2), body),
             ),
             _DAMAGED,
         ),
-        Target("head_row", _sealed("heads", 1, lambda body: records.decode_head(1, body)), _DAMAGED),
+        Target("head_row", _with_checksum("heads", 1, lambda body: records.decode_head(1, body)), _DAMAGED),
         Target(
             "operations_row",
-            _sealed("operations", 1, lambda body: records.decode_operations(1, body)),
+            _with_checksum("operations", 1, lambda body: records.decode_operations(1, body)),
             _DAMAGED,
         ),
         Target(
             "sessions_row",
-            _sealed("sessions", "@k", lambda body: records.decode_sessions("@k", body)),
+            _with_checksum("sessions", "@k", lambda body: records.decode_sessions("@k", body)),
             _DAMAGED,
         ),
-        Target("founding_row", _sealed("state", "founding", records.decode_founding), _DAMAGED),
-        Target("line", lambda data: understand(_typed(data), Language()), (Complaint,)),
-        Target("command_line", _words, (usage.UsageError,)),
+        Target("founding_row", _with_checksum("state", "founding", records.decode_founding), _DAMAGED),
+        Target("line", lambda data: understand(_as_text(data), Language()), (Complaint,)),
+        Target("command_line", _command_line, (usage.UsageError,)),
         Target("endpoints", _endpoints, (EndpointError,), lambda found: ",".join(found).encode()),
         Target("board", machines.board),
         Target("dispatcher", machines.dispatcher),

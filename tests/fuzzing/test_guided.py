@@ -1,4 +1,4 @@
-"""A short look with atheris, where it is there; and that it would find something."""
+"""A short atheris run, if atheris is installed, and tests of the fuzzing command."""
 
 from pathlib import Path
 
@@ -6,35 +6,35 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from tests.fuzzing import __main__ as fuzzing, guided, targets
 from tests.fuzzing.__main__ import main
-from tests.fuzzing.guided import ABSENT, TOGETHER, fuzz, is_here
+from tests.fuzzing.guided import ATHERIS_MISSING, TOGETHER, fuzz, has_atheris
 from tests.fuzzing.targets import TARGETS, Target
 from tests.simulation.commands import carried_out
 
 SECONDS = 6
 
 
-class Guided(SynchronousTestCase):
-    def test_all_targets_for_a_moment(self):
-        if not is_here():
-            self.skipTest(ABSENT)
+class GuidedFuzzingTests(SynchronousTestCase):
+    def test_short_run_over_all_targets_finds_no_crash(self):
+        if not has_atheris():
+            self.skipTest(ATHERIS_MISSING)
         crashes = Path(self.mktemp())
         crashes.mkdir()
-        finding = fuzz(TOGETHER, SECONDS, crashes, seed=1)
-        self.assertEqual((finding.broken, finding.said), ([], ""))
-        self.assertGreater(finding.executed, 0)
+        result = fuzz(TOGETHER, SECONDS, crashes, seed=1)
+        self.assertEqual((result.crash_files, result.failure_output), ([], ""))
+        self.assertGreater(result.executed, 0)
 
 
-class Command(SynchronousTestCase):
+class FuzzingCommandTests(SynchronousTestCase):
     def command(self, *words: str) -> tuple[int, str, str]:
-        """Exit status, standard output and standard error."""
+        """Run the command, and return its exit status, standard output and standard error."""
         return carried_out(main, *words)
 
-    def test_a_file_is_fed_again(self):
+    def test_replaying_a_harmless_input_succeeds_silently(self):
         path = Path(self.mktemp())
         path.write_bytes(b"\xc1")
         self.assertEqual(self.command("peers", str(path)), (0, "", ""))
 
-    def test_a_decoder_that_is_broken_is_told_of(self):
+    def test_undocumented_exception_is_reported_with_status_1(self):
         def broken(_data: bytes) -> None:
             raise KeyError("never documented")
 
@@ -42,27 +42,27 @@ class Command(SynchronousTestCase):
         path.write_bytes(b"\xc1")
         self.patch(targets, "TARGETS", {**TARGETS, "peers": Target("peers", broken)})
         self.patch(guided, "TARGETS", targets.TARGETS)
-        status, said, _ = self.command("peers", str(path))
+        status, output, _ = self.command("peers", str(path))
         self.assertEqual(status, 1)
-        self.assertIn("never documented", said)
+        self.assertIn("never documented", output)
 
-    def test_what_breaks_one_of_all_is_kept_for_that_one(self):
+    def test_kept_input_of_a_combined_run_goes_to_the_selected_targets_corpus(self):
         folder = Path(self.mktemp())
         (folder / "peers").mkdir(parents=True)
         self.patch(fuzzing, "CORPUS", folder)
         path = Path(self.mktemp())
         path.write_bytes(bytes([list(TARGETS).index("peers")]) + b"\xc1")
-        status, said, _ = self.command(TOGETHER, "--keep", str(path))
-        self.assertEqual((status, Path(said.strip()).read_bytes()), (0, b"\xc1"))
-        self.assertEqual(Path(said.strip()).parent, folder / "peers")
+        status, output, _ = self.command(TOGETHER, "--keep", str(path))
+        self.assertEqual((status, Path(output.strip()).read_bytes()), (0, b"\xc1"))
+        self.assertEqual(Path(output.strip()).parent, folder / "peers")
 
-    def test_what_is_typed_wrong_gets_a_sentence(self):
-        for words, sentence in (
+    def test_invalid_arguments_give_a_usage_error(self):
+        for words, message in (
             (["nothing"], "give a target"),
             (["peers", "/nowhere/at/all"], "there is no such file"),
             (["--all", "--keep", __file__], "say of which target's corpus"),
             (["peers", "--seconds", "0"], "argument --seconds: '0'"),
         ):
-            status, _, said = self.command(*words)
+            status, _, output = self.command(*words)
             self.assertEqual(status, 2)
-            self.assertIn(sentence, said)
+            self.assertIn(message, output)

@@ -1,4 +1,4 @@
-"""Whatever the bytes, a decoder gives a value or its documented refusal, in bounded time and memory."""
+"""Tests that each decoder returns a value or raises a documented error, in bounded time and memory."""
 
 import gc
 import tracemalloc
@@ -7,42 +7,42 @@ from hypothesis import HealthCheck, Phase, given, settings
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import MIB
-from tests.fuzzing.feeding import inputs_like
+from tests.fuzzing.mutations import inputs_like
 from tests.fuzzing.seeds import CORPUS, corpus, file_name, inputs
 from tests.fuzzing.targets import TARGETS
 
 CORPUS_BYTES_MAX = 200_000
-MEMORY_MAX = 96 * MIB
-"""What a decoder may take for an input of 64 KiB, whatever that announces; readers of files have a buffer of 16 MiB."""
+MEMORY_BYTES_MAX = 96 * MIB
+"""The memory a decoder may use for 64 KiB of input, whatever sizes it declares. File readers buffer 16 MiB."""
 
-FILES = {name for name in TARGETS if name.endswith("_file")}
-"""Targets that write a file for each input: they get fewer."""
+FILE_TARGETS = {name for name in TARGETS if name.endswith("_file")}
+"""Targets that write a file for each input. They are slow, so they get fewer examples."""
 
 
-class Corpus(SynchronousTestCase):
-    def test_every_file_of_every_target(self):
-        """Those that were seeds, and those that once broke something."""
+class CorpusTests(SynchronousTestCase):
+    def test_no_corpus_file_makes_its_target_fail(self):
+        """The corpus holds the seeds, and the inputs that once exposed a bug."""
         for name, target in TARGETS.items():
             for path in corpus(name):
                 with self.subTest(file=str(path.relative_to(CORPUS))):
                     target.feed(path.read_bytes())
 
-    def test_every_seed_is_there(self):
-        """A new kind of message comes into the corpus with ``python -m tests.fuzzing --seeds``."""
-        made = inputs()
-        self.assertEqual(set(made), set(TARGETS))
-        for name, seeds in made.items():
-            there = {path.read_bytes() for path in corpus(name)}
+    def test_every_seed_is_in_the_corpus(self):
+        """If this fails, run ``python -m tests.fuzzing --seeds``."""
+        seeds_by_target = inputs()
+        self.assertEqual(set(seeds_by_target), set(TARGETS))
+        for name, seeds in seeds_by_target.items():
+            stored = {path.read_bytes() for path in corpus(name)}
             self.assertEqual(
-                [seed for seed in seeds if seed not in there], [], f"{name}: python -m tests.fuzzing --seeds"
+                [seed for seed in seeds if seed not in stored], [], f"{name}: python -m tests.fuzzing --seeds"
             )
 
-    def test_every_target_takes_something(self):
-        """Else what is fed to it would only ever be refused, at its door."""
+    def test_every_target_accepts_at_least_one_corpus_file(self):
+        """Otherwise fuzzing would never get past the target's first validation."""
         for name, target in TARGETS.items():
             self.assertTrue(any(target.feed(path.read_bytes()) for path in corpus(name)), name)
 
-    def test_small_and_named_by_what_is_in_it(self):
+    def test_corpus_is_small_and_its_files_are_named_by_hash(self):
         files = [path for path in CORPUS.rglob("*") if path.is_file()]
         self.assertLess(sum(path.stat().st_size for path in files), CORPUS_BYTES_MAX)
         self.assertEqual([path.name for path in files if path.name != file_name(path.read_bytes())], [])
@@ -50,8 +50,11 @@ class Corpus(SynchronousTestCase):
 
 
 def bombs(seed: bytes, size: int) -> list[bytes]:
-    """Inputs of about so many bytes that announce far more, or nest without end, alone and behind a seed's first bytes."""
-    made = [
+    """Return inputs of about ``size`` bytes that declare huge lengths or nest endlessly.
+
+    Some of them start with the first bytes of the seed.
+    """
+    payloads = [
         unit * (size // len(unit))
         for unit in (
             b"\xdc\xff\xff",
@@ -65,14 +68,14 @@ def bombs(seed: bytes, size: int) -> list[bytes]:
         )
     ]
     wide = size.to_bytes(4, "big")
-    made += [b"\xdd" + wide + b"\xdd" + wide * (size // 4), (b"\xdd" + wide) * (size // 5)]
-    made += [seed[:cut] + made[0] for cut in range(1, min(len(seed), 12))]
-    return [*made, b"\0" * size, b"9" * size, b'"' + b'\\"' * (size // 2)]
+    payloads += [b"\xdd" + wide + b"\xdd" + wide * (size // 4), (b"\xdd" + wide) * (size // 5)]
+    payloads += [seed[:cut] + payloads[0] for cut in range(1, min(len(seed), 12))]
+    return [*payloads, b"\0" * size, b"9" * size, b'"' + b'\\"' * (size // 2)]
 
 
-class Bounds(SynchronousTestCase):
-    def test_what_announces_much_is_not_believed(self):
-        """Inputs of 64 KiB, each of which announces up to gigabytes."""
+class ResourceLimitTests(SynchronousTestCase):
+    def test_huge_declared_lengths_do_not_cause_huge_allocations(self):
+        """Each input has 64 KiB, and declares up to gigabytes."""
         gc.collect()
         tracemalloc.start()
         self.addCleanup(tracemalloc.stop)
@@ -82,17 +85,17 @@ class Bounds(SynchronousTestCase):
                 before = tracemalloc.get_traced_memory()[0]
                 target.feed(bomb)
                 peak = tracemalloc.get_traced_memory()[1] - before
-                self.assertLess(peak, MEMORY_MAX, f"{name}: bomb {number}, {bomb[:12]!r}")
+                self.assertLess(peak, MEMORY_BYTES_MAX, f"{name}: bomb {number}, {bomb[:12]!r}")
 
-    def test_what_is_too_large_is_refused(self):
+    def test_oversized_input_is_refused(self):
         for name, target in TARGETS.items():
             if target.bytes_max is not None:
                 self.assertFalse(target.feed(b"\0" * (target.bytes_max + 1)), name)
 
 
-def _property(name: str):
-    """The test of one target: each has its own, so that the one that breaks is named."""
-    target, examples = TARGETS[name], 25 if name in FILES else 120
+def _make_test(name: str):
+    """Return the property test for one target, so that a failure names its target."""
+    target, examples = TARGETS[name], 25 if name in FILE_TARGETS else 120
 
     @settings(
         deadline=None,
@@ -109,9 +112,9 @@ def _property(name: str):
     return test
 
 
-class AnyBytes(SynchronousTestCase):
-    """One test for each target, made below."""
+class ArbitraryInputTests(SynchronousTestCase):
+    """Holds one generated test for each target; see the loop below."""
 
 
 for _name in TARGETS:
-    setattr(AnyBytes, f"test_{_name}", _property(_name))
+    setattr(ArbitraryInputTests, f"test_{_name}_decoder_handles_arbitrary_bytes", _make_test(_name))

@@ -1,4 +1,4 @@
-"""Any value that is encoded comes back the same: all conversations, the log, the disks, the tables that travel."""
+"""Round-trip tests for wire messages, stored records and snapshot chunks."""
 
 from types import NoneType
 
@@ -14,33 +14,33 @@ from bulletin.core.wire import peers, publications, reference
 from bulletin.core.wire.publications import Election, Heads, Published
 from tests.fuzzing import values
 
-ANY = settings(deadline=None, max_examples=60, derandomize=True, database=None)
+SETTINGS = settings(deadline=None, max_examples=60, derandomize=True, database=None)
 
 
-class Wire(SynchronousTestCase):
-    @ANY
+class WireRoundTripTests(SynchronousTestCase):
+    @SETTINGS
     @given(values.PEER_FRAMES)
-    def test_peers(self, frame):
+    def test_peer_frames_round_trip(self, frame):
         self.assertEqual(peers.decode(peers.encode(frame)), frame)
 
-    @ANY
+    @SETTINGS
     @given(values.addressed(values.REFERENCE_REQUESTS))
-    def test_reference_requests(self, message):
+    def test_reference_requests_round_trip(self, message):
         self.assert_same(reference.read_request(reference.encode(message)), message)
 
-    @ANY
+    @SETTINGS
     @given(values.addressed(values.REFERENCE_REPLIES))
-    def test_reference_replies(self, message):
+    def test_reference_replies_round_trip(self, message):
         self.assert_same(reference.decode_reply(reference.encode(message)), message)
 
     def assert_same(self, read, written):
-        """All but the operation's name, which only what was read has."""
+        """Compare all fields except the operation's name, which only a decoded message has."""
         for field in ("body", "dialect", "clock", "timestamp", "nonce", "encoding"):
             self.assertEqual(getattr(read, field), getattr(written, field), field)
 
-    @ANY
+    @SETTINGS
     @given(values.PUBLICATIONS)
-    def test_publications(self, publication):
+    def test_publications_round_trip(self, publication):
         match publication:
             case Published():
                 frames = publications.write_post(publication)
@@ -51,21 +51,21 @@ class Wire(SynchronousTestCase):
         self.assertEqual(publications.read(*frames), publication)
 
 
-class Disks(SynchronousTestCase):
-    @ANY
+class StorageRoundTripTests(SynchronousTestCase):
+    @SETTINGS
     @given(values.documents())
-    def test_founding(self, document):
+    def test_bootstrap_document_round_trips(self, document):
         self.assertEqual(FoundingDocument.decode(document.encode()), document)
         self.assertEqual(records.decode_founding(records.encode_founding(document)), document)
 
-    @ANY
+    @SETTINGS
     @given(values.rank_records())
-    def test_ranks(self, record):
+    def test_rank_record_round_trips(self, record):
         self.assertEqual(Record.decode(record.encode()), record)
 
-    @ANY
+    @SETTINGS
     @given(values.POSTS, st.integers(1, 2**22 - 1))
-    def test_posts(self, post, number):
+    def test_post_rows_round_trip_and_reject_a_wrong_key(self, post, number):
         row = records.encode_post(number, post)
         key = records.post_key(number, post.seq)
         self.assertEqual(records.decode_post(post.kind, post.stream, key, row), post)
@@ -73,7 +73,7 @@ class Disks(SynchronousTestCase):
         head = records.decode_head(number, records.encode_head(number, post))
         self.assertEqual(head, (post.seq, post.chain, post.received))
 
-    @ANY
+    @SETTINGS
     @given(values.POSTS)
     def test_each_field_of_a_post_is_stored(self, post):
         others = {str: "x", bytes: b"x", int: 7, bool: True, NoneType: 1.5}
@@ -84,12 +84,12 @@ class Disks(SynchronousTestCase):
             self.assertEqual(records.decode_post(post.kind, post.stream, key, row), changed)
             if name not in {"edited", "deleted"}:
                 row = records.amend_post(key, row, "new", 2.5)
-                amended = records.decode_post(post.kind, post.stream, key, row)
-                self.assertEqual(getattr(amended, name), getattr(changed, name))
+                edited_post = records.decode_post(post.kind, post.stream, key, row)
+                self.assertEqual(getattr(edited_post, name), getattr(changed, name))
 
-    @ANY
+    @SETTINGS
     @given(values.OPERATIONS, values.SESSIONS, values.MARKS, values.NUMBERS)
-    def test_rows(self, block, sessions, marks, number):
+    def test_operation_session_and_state_rows_round_trip(self, block, sessions, marks, number):
         self.assertEqual(records.decode_operations(block.number, records.encode_operations(block)), block)
         key = records.sessions_key(sessions.user)
         self.assertEqual(records.decode_sessions(key, records.encode_sessions(sessions)), sessions)
@@ -97,8 +97,8 @@ class Disks(SynchronousTestCase):
         self.assertEqual(records.decode_last(records.encode_last(number, 7)), (number, 7))
 
 
-class Copies(SynchronousTestCase):
-    @ANY
+class SnapshotRoundTripTests(SynchronousTestCase):
+    @SETTINGS
     @given(values.PIECES)
-    def test_pieces(self, piece):
-        self.assertEqual(Piece.of(piece.encode()), piece)
+    def test_snapshot_chunks_round_trip(self, chunk):
+        self.assertEqual(Piece.of(chunk.encode()), chunk)

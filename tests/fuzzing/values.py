@@ -1,4 +1,4 @@
-"""Any value that an encoder may be given, whatever its fields: for the way there and back."""
+"""Hypothesis strategies for every value that an encoder accepts, used by the round-trip tests."""
 
 from hypothesis import strategies as st
 
@@ -37,18 +37,17 @@ TEXTS = st.text(
 FLAGS = st.booleans()
 
 
-def tuples(values: st.SearchStrategy, most: int = 4) -> st.SearchStrategy:
-    """Tuples of such values."""
-    return st.lists(values, max_size=most).map(tuple)
+def tuples(values: st.SearchStrategy, max_size: int = 4) -> st.SearchStrategy:
+    return st.lists(values, max_size=max_size).map(tuple)
 
 
-# Between the servers.
+# Messages between servers.
 
 _FIELDS = {int: NUMBERS, bytes: BODIES}
 
 
 def _messages(kind: str, types: tuple[type, ...]) -> st.SearchStrategy[list[object]]:
-    """Messages of a kind."""
+    """Return a strategy for peer messages of one kind."""
     items = BODIES if kind == "append" else st.tuples(BODIES, NUMBERS, NUMBERS, BODIES).map(list)
     fields = [st.lists(items, max_size=3) if each is list else _FIELDS[each] for each in types]
     return st.tuples(st.just(kind), *fields).map(list)
@@ -67,7 +66,7 @@ PEER_FRAMES = st.builds(
     st.lists(PEER_MESSAGES, max_size=6),
 )
 
-# With the reference.
+# Messages to and from the reference.
 
 _ENDPOINTS = st.just("") | st.from_regex(r"tcp://[a-z]{1,20}:[1-9][0-9]{0,3}", fullmatch=True)
 _MEMBERS = st.none() | IDS
@@ -77,7 +76,7 @@ REFERENCE_REPLIES = st.one_of(*map(messages, reference.REPLIES.values()))
 
 
 def addressed(bodies: st.SearchStrategy) -> st.SearchStrategy:
-    """Such bodies in every envelope and encoding."""
+    """Return a strategy that wraps the bodies in every dialect and encoding."""
     return st.builds(
         reference.Addressed,
         bodies,
@@ -89,7 +88,7 @@ def addressed(bodies: st.SearchStrategy) -> st.SearchStrategy:
     )
 
 
-# To the readers.
+# Publications.
 
 _SENT = st.none() | st.integers(0, 10**11) | st.floats(0, 1e11) | st.just("2026-01-01T00:00:00Z")
 _CLOSE = st.floats(-1e17, 1e17)
@@ -118,12 +117,12 @@ PUBLICATIONS = st.one_of(
     st.builds(Election, NAMES, CLOCKS, _CLOSE),
 )
 
-# What stands in the log and on the disks.
+# The log and stored records.
 
 
 @st.composite
 def documents(draw: st.DrawFn) -> FoundingDocument:
-    """A founding document: no two members share an id, a name or a rank."""
+    """Draw a bootstrap document whose members have unique ids, names and ranks."""
     count = draw(st.integers(1, 5))
     ids = draw(st.lists(IDS, min_size=count, max_size=count, unique=True))
     names = draw(st.lists(NAMES, min_size=count, max_size=count, unique=True))
@@ -137,7 +136,7 @@ def documents(draw: st.DrawFn) -> FoundingDocument:
 
 @st.composite
 def rank_records(draw: st.DrawFn) -> Record:
-    """What the reference keeps."""
+    """Draw a record of the reference's persistent state."""
     names = draw(st.lists(NAMES, max_size=5, unique=True))
     ranks = draw(st.lists(_RANKS, min_size=len(names), max_size=len(names), unique=True))
     document = draw(st.none() | documents())
@@ -172,11 +171,12 @@ SESSIONS = st.builds(
     SessionsRow, NAMES | st.just(""), st.lists(st.tuples(NAMES, CLOCKS, SEQS), min_size=1).map(pack_sessions)
 )
 MARKS = st.builds(Marks, NUMBERS, CLOCKS, NUMBERS, HASHES)
-# Another server's tables.
+
+# Snapshot transfer.
 
 PIECES = st.builds(
-    lambda copy, index, hash_, offset, data, more: Piece(
-        copy, index, offset + len(data) + more, hash_, offset, data
+    lambda snapshot_id, index, hash_, offset, data, more: Piece(
+        snapshot_id, index, offset + len(data) + more, hash_, offset, data
     ),
     IDS,
     st.integers(1, 2**47),

@@ -16,7 +16,7 @@ const TOKENS = [
 
 const partsOf = (text) => blocks(text).flatMap((block) => parts(block, 'ana', PEOPLE));
 
-/** The parts as tags, such as `<bold a>`. */
+/** Renders a text with its styles as tags, such as `<bold a>`. */
 function tagged(text) {
   const tag = (inside, [style, value]) => `<${style}${value === true ? '' : `=${value}`} ${inside}>`;
   return partsOf(text).map(({ text: inside, ...styles }) => Object.entries(styles).sort().reduce(tag, inside)).join('');
@@ -27,21 +27,21 @@ function* randomTexts(count, tokens = TOKENS) {
   for (let made = 0; made < count; made += 1) yield Array.from({ length: 1 + random.below(16) }, () => random.pick(tokens)).join('');
 }
 
-/** All that the reader gets of a text, in order. The address of a labelled link follows its label. */
+/** Returns all the text that a reader sees, in order. The address of a labelled link follows its label. */
 function rendered(text) {
   const asTyped = (href) => (text.includes(`](${href})`) ? href : href.replace('https://', '')); // www. gets a scheme
   const ofPart = ({ text: inside, href, host }) => inside + (host && href !== inside && href !== `https://${inside}` ? asTyped(href) : '');
   return blocks(text).map((block) => (block.mark ?? block.language ?? '') + parts(block, 'ana', PEOPLE).map(ofPart).join('')).join('\n');
 }
 
-/** The characters of `whole` that `part` lacks, or null if `part` has any that `whole` doesn't have in this order. */
+/** Returns the characters of `whole` that `part` lacks, or null if `part` is not a subsequence of `whole`. */
 function dropped(whole, part) {
   const kept = [...part];
   const missing = [...whole].filter((character) => character !== kept[0] || !kept.shift());
   return kept.length ? null : missing.join('');
 }
 
-test('formatting never throws, and drops nothing but its own marks', () => {
+test('formatting never throws, and drops only markup characters', () => {
   const comparable = (text) => text.replace(/\s/g, '');
   for (const text of randomTexts(10000)) {
     const lost = dropped(comparable(text), comparable(rendered(text)));
@@ -52,12 +52,12 @@ test('formatting never throws, and drops nothing but its own marks', () => {
   }
 });
 
-test('a line without marks keeps every character, blanks included', () => {
+test('a line without markup keeps every character, including whitespace', () => {
   const tokens = TOKENS.filter((token) => !/[*_~`>\]\-\n\t\u2028]|\d/.test(token));
   for (const text of randomTexts(2000, tokens)) assert.equal(partsOf(text).map((part) => part.text).join(''), text, `seed ${SEED}`);
 });
 
-test('every link is to the web, and shows its address or its host', () => {
+test('every link uses HTTP or HTTPS, and shows its address or its host', () => {
   for (const text of randomTexts(5000)) {
     const links = partsOf(text).filter((part) => part.href);
     links.forEach(({ text: label, href }, index) => {
@@ -68,7 +68,7 @@ test('every link is to the web, and shows its address or its host', () => {
   }
 });
 
-test('words that every JavaScript object has as properties are ordinary words', () => {
+test('names of Object.prototype properties are formatted as ordinary words', () => {
   for (const word of INHERITED) assert.equal(tagged(`the ${word} of my_class is *new*`), `the ${word} of my_class is <bold new>`);
 });
 

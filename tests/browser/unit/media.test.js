@@ -19,7 +19,7 @@ const webpChunk = (type, data) => type + littleEndian(data.length) + data + '\0'
 const webp = (...chunks) => `RIFF${littleEndian(4 + chunks.join('').length)}WEBP${chunks.join('')}`;
 const exif = (orientation) => `MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0${String.fromCharCode(orientation)}\0\0GPS`;
 
-test('formats that can hold a position are recognized by their content', async () => {
+test('formats that can hold a GPS position are recognized by their content', async () => {
   const cases = [
     ['\xff\xd8\xff\xe1', 'jpeg'],
     [box('ftyp', 'heic\0\0\0\0mif1'), 'heif'],
@@ -44,18 +44,18 @@ test('a PNG loses Exif and XMP, and keeps all else', async () => {
   assert.equal(await read(await withoutMetadata(blob(png(diagram, ...metadata)), 'png')), png(diagram));
 });
 
-test('a WebP loses Exif and XMP, and its header says so', async () => {
+test('a WebP loses Exif and XMP, and its header flags are updated', async () => {
   const pixels = webpChunk('VP8 ', 'odd');
   const tagged = webp(webpChunk('VP8X', '\x1csize'), pixels, webpChunk('EXIF', exif(1)), webpChunk('XMP ', 'GPS'));
   assert.equal(await read(await withoutMetadata(blob(tagged), 'webp')), webp(webpChunk('VP8X', '\x10size'), pixels));
 });
 
-test('a picture that its Exif data rotates is not stripped, since it would lie on its side', async () => {
+test('a picture with an Exif rotation is not stripped, since it would be shown sideways', async () => {
   assert.equal(await withoutMetadata(blob(png(pngChunk('eXIf', exif(6)))), 'png'), null);
   assert.equal(await withoutMetadata(blob(webp(webpChunk('EXIF', `Exif\0\0${exif(8)}`))), 'webp'), null);
 });
 
-test('a damaged picture never throws, and a truncated one never keeps its position', async () => {
+test('a damaged picture never throws, and a truncated one never keeps its GPS position', async () => {
   const random = new Random();
   for (const [format, whole] of [['png', png(pngChunk('eXIf', exif(1)))], ['webp', webp(webpChunk('VP8X', '\x08'), webpChunk('EXIF', exif(1)))]]) {
     for (let length = 0; length < whole.length; length += 1) {
@@ -66,7 +66,7 @@ test('a damaged picture never throws, and a truncated one never keeps its positi
   }
 });
 
-test('a position is found in the metadata of a video, and only there', async () => {
+test('a GPS position is found in the metadata of a video, and only there', async () => {
   const video = (frames, metadata) => blob(box('ftyp', 'isom\0\0\0\0'), box('mdat', frames), box('moov', box('udta', metadata)));
   for (const entry of [box('\xa9xyz', '+48.8+002.2/'), box('loci', 'Paris'), 'com.apple.quicktime.location.ISO6709']) {
     assert.equal(await videoHasLocation(video('frames', entry)), true, entry);
@@ -85,7 +85,7 @@ test('photos shrink, and long screenshots keep their width as far as a canvas al
   assert.equal(width(1080, 30000), 777);
 });
 
-test('only the line that stands for a file is hidden', () => {
+test('only the fallback line of an attachment is hidden from the caption', () => {
   const arquivos = [{ id: 'ab12', nome: 'my plan.txt' }];
   const line = 'my plan.txt http://board/api/file/ab12/my%20plan.txt';
   const cases = [

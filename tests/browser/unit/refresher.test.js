@@ -28,7 +28,7 @@ test('a failed run is reported, and the next one runs', async () => {
   assert.equal(await request(), 'done');
 });
 
-test('posts that were read again replace their range, fill its gaps, and drop what has expired', () => {
+test('reloaded posts replace their range and fill its gaps, and expired posts are dropped', () => {
   const page = (message, ...numbers) => numbers.map((seq) => ({ type: 'channel', seq, message }));
   const posts = new Posts();
   posts.newest({ messages: page('old', 2, 3, 4, 6, 7), more: true });
@@ -58,7 +58,7 @@ test('switching tabs reads everything at most every half minute, unless the page
   assert.deepEqual(runs, [true, false, true, true]);
 });
 
-test('each unread channel is read once, and later only twenty at a time, in turn', async (t) => {
+test('each unread channel is read once, then refreshed in rotating batches of twenty', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const asked = [];
   t.mock.method(globalThis, 'fetch', async (address) => {

@@ -1,5 +1,5 @@
 // @ts-check
-// The label of a link written as [label](address). A label must never pass for another address.
+// Checks the label of a link written as [label](address). A label must never look like a different address.
 
 /** Characters that reorder text, so that a label would read differently from how it is checked. */
 const BIDI_CONTROLS = /[\u202a-\u202e\u2066-\u2069]/;
@@ -24,7 +24,7 @@ export function labelStart(before) {
 }
 
 /**
- * Whether a label may stand for an address: it is visible, and names no host but the address's own.
+ * Whether a label is safe to show for a link: it is visible, and names no host other than the link's.
  * @param {string} label As the reader sees it, without emphasis marks.
  * @param {URL} target
  */

@@ -1,8 +1,8 @@
 // @ts-check
-// Separates what somebody wrote from the lines that clients add for readers who know no attachments.
+// Separates the author's text from the fallback lines that are added for clients without attachment support.
 
 /**
- * The text of a post without those lines. They come last, and each file has at most one, so a line of the author's own that names the file stays.
+ * Returns a post's text without its fallback lines. They come last, at most one per file, so an author's own line that names the file is kept.
  * @param {Pick<Post, 'message' | 'arquivos'>} post
  */
 export function captionOf({ message, arquivos: files = [] }) {

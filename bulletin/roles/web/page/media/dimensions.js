@@ -1,11 +1,11 @@
 // @ts-check
-// How large pictures are sent and shown.
+// Size limits for uploading and displaying pictures.
 
 /** @typedef {{width: number, height: number}} Size */
 
 const SIDE = 2048; // pixels
 const ELONGATED = 2; // beyond this ratio a picture is a phone's screenshot, a scrolled page or a panorama
-const SCROLLED = 3; // beyond this ratio it can't be read when all of it is on the screen
+const SCROLLED = 3; // beyond this ratio a picture is unreadable when scaled to fit the screen
 
 // The largest canvas that all browsers can draw: Safari limits the area, Firefox the side.
 const CANVAS_AREA_MAX = 4096 * 4096;

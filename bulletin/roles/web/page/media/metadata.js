@@ -7,7 +7,7 @@
  * @typedef {{type: string, start: number, end: number, data: Uint8Array}} Chunk
  */
 
-/** @type {[Format, RegExp][]} The first match counts. They are tested against one character for each byte. */
+/** @type {[Format, RegExp][]} The first match wins. Patterns are matched against the file's first bytes, read as Latin-1. */
 const SIGNATURES = [
   ['jpeg', /^\xff\xd8\xff/],
   ['png', /^\x89PNG/],
@@ -27,9 +27,9 @@ const WEBP_METADATA_FLAGS = 0b1100;
 const bytesOf = async (blob) => new Uint8Array(await blob.arrayBuffer());
 /** @param {Uint8Array} bytes */
 const viewOf = (bytes) => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-/** @param {Uint8Array} bytes A short run. */
+/** @param {Uint8Array} bytes Must be short: each byte becomes an argument. */
 const characters = (bytes) => String.fromCharCode(...bytes);
-/** @param {Blob} blob @param {RegExp} pattern Of ASCII characters. */
+/** @param {Blob} blob @param {RegExp} pattern Matched against the content, read as Latin-1. */
 const contains = async (blob, pattern) => pattern.test(new TextDecoder('latin1').decode(await bytesOf(blob)));
 
 /**
@@ -59,7 +59,7 @@ async function box(file, type) {
 }
 
 /**
- * Whether an MP4 or QuickTime video says where it was recorded, in one of the ways in which phones and action cameras do.
+ * Whether an MP4 or QuickTime video has location metadata in one of the formats that phones and action cameras write.
  * @param {Blob} file
  */
 export const videoHasLocation = async (file) => contains(await box(file, 'moov'), /\xa9xyz|\0.loci|quicktime\.location|gpmd/s);
@@ -74,7 +74,7 @@ export const avifHasMetadata = async (file) => contains(await box(file, 'meta'),
  * A PNG or WebP image without its Exif, XMP and IPTC data. The pixels stay as they are.
  * @param {Blob} file
  * @param {'png' | 'webp'} format
- * @returns {Promise<Blob | null>} Null if that takes more than dropping chunks: the file is damaged, or Exif data rotates it.
+ * @returns {Promise<Blob | null>} Null if dropping chunks is not enough: the file is damaged, or its Exif data rotates it.
  */
 export async function withoutMetadata(file, format) {
   const bytes = await bytesOf(file);
@@ -93,7 +93,7 @@ export async function withoutMetadata(file, format) {
 /**
  * @param {Uint8Array} bytes
  * @param {'png' | 'webp'} format
- * @returns {Chunk[] | null} Null if the file ends in the middle of one.
+ * @returns {Chunk[] | null} Null if the file ends in the middle of a chunk.
  */
 function chunksOf(bytes, format) {
   const png = format === 'png';
@@ -112,7 +112,7 @@ function chunksOf(bytes, format) {
 }
 
 /**
- * Other text chunks stay: diagram editors keep the drawing's source in them.
+ * Whether a chunk holds Exif, XMP or IPTC data. Other text chunks are kept, because diagram editors store their source in them.
  * @param {Chunk} chunk
  */
 function isMetadata({ type, data }) {

@@ -1,5 +1,5 @@
 // @ts-check
-// Prepares a file for its upload: photos get smaller and upright, and pictures lose their camera metadata.
+// Prepares a file for upload: photos are scaled down and rotated upright, and camera metadata is removed.
 
 import { uploadScale } from './dimensions.js';
 import { avifHasMetadata, formatOf, videoHasLocation, withoutMetadata } from './metadata.js';
@@ -9,11 +9,11 @@ import { avifHasMetadata, formatOf, videoHasLocation, withoutMetadata } from './
  * @property {Blob} content
  * @property {{nome: string, tipo?: string, largura?: number, altura?: number}} about The file's entry in the post.
  * @property {HTMLCanvasElement} [preview]
- * @property {boolean} [isPhoto] Whether the choice to send originals makes a difference.
+ * @property {boolean} [isPhoto] Whether the option to send originals affects this file.
  * @property {'photo' | 'video'} [uncleaned] The content may reveal where it was taken: ask before uploading it.
  */
 
-const PREVIEW_SIDE = 96; // pixels, for screens with two of them in each CSS pixel
+const PREVIEW_SIDE = 96; // device pixels, for a device pixel ratio of 2
 const JPEG_QUALITY = 0.85;
 
 /**
@@ -49,7 +49,7 @@ export async function prepare(file, original) {
 /**
  * @param {Blob} file
  * @param {import('./metadata.js').Format} format
- * @returns {Promise<Blob | null>} The picture without metadata and with the same pixels; null if it has to be encoded anew.
+ * @returns {Promise<Blob | null>} The picture without metadata and with the same pixels; null if it has to be re-encoded.
  */
 async function strip(file, format) {
   if (format === 'png' || format === 'webp') return withoutMetadata(file, format);
@@ -100,7 +100,7 @@ function draw(bitmap, scale) {
 }
 
 /**
- * A name that the board takes: at most 1 KiB, without slashes or control characters.
+ * Returns a file name that the board accepts: at most 1 KiB, without slashes or control characters.
  * @param {string} name
  */
 const acceptedName = (name) => [...name.replace(/[/\p{Cc}]/gu, '_')].slice(-250).join('');

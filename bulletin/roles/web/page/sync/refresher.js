@@ -1,13 +1,13 @@
 // @ts-check
-// Decides when the page reads again what it shows.
+// Decides when the page reloads the data that it shows.
 //
-// Events are only hints. The board doesn't repeat those of a lost connection, and a publication can get lost without anybody noticing.
+// Events are only hints: the board doesn't replay those missed while disconnected, and a publication can be lost unnoticed.
 
 const INTERVAL = 30000; // ms
 const COMPLETE_EVERY = 10; // intervals; in between, only posts in view are read, which keeps an idle page cheap for the board
 
 /**
- * Runs a job one at a time. Requests that come while it runs lead to one more run, since its answers may be older than their cause.
+ * Serializes a job. Calls during a run are merged into one more run, because the current run may return stale data.
  * @param {() => Promise<unknown>} job
  * @returns {() => Promise<unknown>} Settles after a run that began after the call.
  */
@@ -20,7 +20,7 @@ export function coalesced(job) {
     return job();
   };
   return () => {
-    if (!queued) last = last.then(run, run); // a failure has reached those who asked for that run
+    if (!queued) last = last.then(run, run); // the previous run's failure was already reported to its callers
     queued = true;
     return last;
   };
@@ -28,7 +28,7 @@ export function coalesced(job) {
 
 export class Refresher {
   #complete = false;
-  #lastComplete = 0; // when, in ms
+  #lastComplete = 0; // time of the last complete refresh, in ms
 
   /**
    * @param {object} jobs
@@ -49,7 +49,7 @@ export class Refresher {
   }
 
   /**
-   * A hidden page waits until it is shown.
+   * Refreshes the posts. A hidden page defers this until it becomes visible.
    * @param {boolean} complete
    */
   async posts(complete) {

@@ -1,4 +1,4 @@
-"""Makes a server's database with any number of posts, through the real board and store."""
+"""Builds a server's database with any number of posts, using the real state machine and store."""
 
 import os
 import queue
@@ -19,16 +19,16 @@ from bulletin.storage.store import Store
 USERS = 100
 CHANNELS = 20
 SESSION_OPERATIONS = 500
-"""A client starts a new session after so many requests."""
+"""A client starts a new session after this many requests."""
 
 TEXT = "x" * 100
-UNDER_WAY = 64
-RETAINED = 4096
-"""Entries that the log keeps."""
+PENDING_WRITES_MAX = 64
+RETAINED_ENTRIES = 4096
+"""The number of entries that remain in the log after a trim."""
 
 
 class Loop:
-    """A minimal reactor: it runs only the calls that threads hand over."""
+    """A minimal reactor that only runs calls scheduled from other threads."""
 
     def __init__(self):
         self.calls = queue.SimpleQueue()
@@ -46,10 +46,10 @@ def fail(error):
     raise error
 
 
-class Filled:
-    """One server's store, board and log, without the other servers.
+class DatabaseFiller:
+    """Fills one server's store, state machine and log directly, without the other servers.
 
-    :param directory: the server's directory; if it is empty, a new cluster is founded.
+    :param directory: the server's directory; if it is empty, a new cluster is bootstrapped.
     :param names: all servers of the cluster, this one first.
     """
 
@@ -70,14 +70,14 @@ class Filled:
         self.document = opened.document
         self.board = Board(opened.board)
         self.journal = opened.journal
-        self._made = count(opened.board.marks.ordinal)
+        self._post_numbers = count(opened.board.marks.ordinal)
         self._random = Random(opened.board.marks.ordinal)
-        self._under_way = 0
+        self._pending_writes = 0
 
-    def wait(self, ask):
-        """Call ``ask`` with a callback, and wait for the callback's value."""
+    def wait(self, start):
+        """Call ``start`` with a callback, and return the value that the callback receives."""
         done = []
-        ask(done.append)
+        start(done.append)
         self.loop.run(lambda: done)
         return done[0]
 
@@ -88,16 +88,16 @@ class Filled:
             self.write([self._command(Kind.CREATE_CHANNEL, "user0", f"channel{n}") for n in range(CHANNELS)])
         while self.posts < posts:
             self.write([self.post() for _ in range(min(entry_posts, posts - self.posts))])
-        self.loop.run(lambda: not self._under_way)
+        self.loop.run(lambda: not self._pending_writes)
 
     @property
     def posts(self):
-        """How many posts the database has."""
+        """The number of posts in the database."""
         return self.board.marks().ordinal - USERS - CHANNELS
 
     def post(self):
-        """A post by a random user: every tenth one is a private message."""
-        number, random = next(self._made), self._random
+        """Return a command for a post by a random user. Every tenth one is a private message."""
+        number, random = next(self._post_numbers), self._random
         user = f"user{random.randrange(USERS)}"
         kind, target = Kind.PUBLISH, f"channel{random.randrange(CHANNELS)}"
         if number % 10 == 0:
@@ -105,7 +105,7 @@ class Filled:
         return self._command(kind, user, target, self.text(number), number)
 
     def text(self, number):
-        """Of a post."""
+        """Return the text of the post with this number."""
         return f"{number}:{TEXT}"
 
     def _command(self, kind, user, target, message="", number=0):
@@ -127,7 +127,7 @@ class Filled:
         )
 
     def write(self, commands):
-        """Store and apply one log entry, and trim the log now and then; does not wait for the disk."""
+        """Store and apply one log entry without waiting for the disk, and trim the log periodically."""
         journal, payloads = self.journal, [encode(command) for command in commands]
         index, term = journal.last + 1, journal.term
         journal.append(pack(index, term, bytes([EntryKind.OPERATIONS]) + encode_batch(payloads)))
@@ -137,23 +137,22 @@ class Filled:
         ]
         self.board.applied_entry(index)
         applied = self.board.applied(outcomes)
-        self._under_way += 1
+        self._pending_writes += 1
         journal.when_synced(lambda: self.store.write(applied, term, self._stored))
         journal.sync()
-        if index % RETAINED == 0:
-            self.store.sync(lambda last: journal.trim(last - RETAINED))
-        self.loop.run(lambda: self._under_way < UNDER_WAY)
+        if index % RETAINED_ENTRIES == 0:
+            self.store.sync(lambda last: journal.trim(last - RETAINED_ENTRIES))
+        self.loop.run(lambda: self._pending_writes < PENDING_WRITES_MAX)
 
     def _stored(self):
-        self._under_way -= 1
+        self._pending_writes -= 1
         self.journal.sync()
 
     def close(self):
-        """Close the store."""
         self.wait(lambda done: self.store.close(lambda: done(True)))
 
 
-def copy_for(source, directory, member):
+def copy_server_directory(source, directory, member):
     """Copy a directory for another server; only the member id differs."""
     directory.mkdir(parents=True)
     for path in (source / DATABASE, *source.glob(f"{LOG}*")):
