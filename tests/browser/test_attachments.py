@@ -12,9 +12,8 @@ from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
 
+from tests.browser.base import MANUAL_TIMER, BrowserCase
 from tests.browser.people import AXE
-from tests.browser.test_chat import BrowserCase
-from tests.browser.test_staying_current import MANUAL_TIMER
 
 PICTURE = """
     const canvas = document.createElement('canvas');
@@ -110,7 +109,7 @@ class AttachmentTests(BrowserCase):
             return response.read()
 
     def assert_accessible(self):
-        if AXE.exists():  # test_cluster.py reports a skip if axe-core is missing
+        if AXE.exists():  # test_cluster_page.py reports a skip if axe-core is missing
             self.assertEqual(self.ana.accessibility_violations(), {})
 
     def check_photo_with_unremovable_metadata_needs_consent(self):

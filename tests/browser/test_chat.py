@@ -1,32 +1,14 @@
+"""Tests of chatting in the page: a walkthrough of its main features, and chatting during failures."""
+
 import re
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 from selenium.webdriver.common.keys import Keys
-from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board, values_of
+from bulletin.torture.cluster import values_of
 from bulletin.torture.forked import run
-from tests.browser.people import AXE, MISSING, Page, Person
-
-
-class BrowserCase(SynchronousTestCase):
-    skip = MISSING
-    timeout = 300
-
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
-        self.addCleanup(folder.cleanup)
-        self.board = Board(Path(folder.name))
-        self.addCleanup(self.board.destroy)
-        self.page = Page(self.board)
-        self.board.start()
-
-    def person(self, name, **options):
-        person = Person(self.page, name, **options)
-        self.addCleanup(person.quit)
-        return person
+from tests.browser.base import BrowserCase
+from tests.browser.people import AXE
 
 
 class FaultTests(BrowserCase):
@@ -84,7 +66,7 @@ class WalkthroughTests(BrowserCase):
 
     def assert_accessible(self, person, screen):
         """Assert that axe-core finds no violation, in a wide light window and in a narrow dark one."""
-        if AXE.exists():  # test_cluster.py reports a skip if axe-core is missing
+        if AXE.exists():  # test_cluster_page.py reports a skip if axe-core is missing
             for size, dark in (((1200, 800), False), ((360, 740), True)):
                 person.set_viewport(*size, dark)
                 self.assertEqual(person.accessibility_violations(), {}, (screen, size, dark))

@@ -5,7 +5,7 @@ import unicodedata
 from selenium.webdriver.common.keys import Keys
 
 from bulletin.torture.forked import run
-from tests.browser.test_chat import BrowserCase
+from tests.browser.base import BrowserCase
 
 OVERLOADED = """
     const ask = fetch;

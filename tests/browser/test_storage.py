@@ -11,8 +11,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.cluster import Board
 from bulletin.torture.waiting import until
+from tests.browser.base import BrowserCase
 from tests.browser.people import MISSING, Page, Person
-from tests.browser.test_chat import BrowserCase
 
 NGINX = shutil.which("nginx")
 

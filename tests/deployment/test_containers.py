@@ -11,7 +11,7 @@ from urllib.request import urlopen
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
-from tests.deployment.engine import ROOT, documented_commands, require_docker, run, with_retries
+from tests.deployment.docker_engine import ROOT, documented_commands, require_docker, run, with_retries
 
 ADDRESS = "127.0.0.55"
 """The address for published ports, since another board may be using those of 127.0.0.1."""

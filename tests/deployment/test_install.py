@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.deployment.engine import ROOT
+from tests.deployment.docker_engine import ROOT
 
 INSTALL = ROOT / "deploy/systemd/install"
 

@@ -3,7 +3,7 @@
 - ``targets.py`` lists the decoders, the exceptions each may raise, and the properties of its output.
 - ``seeds.py`` builds one input of each kind for each target, in both dialects and encodings where they apply.
   ``corpus/TARGET/`` holds these seeds, and the inputs worth keeping that a fuzzer found.
-- ``values.py`` has Hypothesis strategies for round-trip tests.
+- ``strategies.py`` has Hypothesis strategies for round-trip tests.
 - ``python -m tests.fuzzing TARGET --seconds N`` (or ``--all``) runs coverage-guided fuzzing with atheris. A
   failing input is saved to a file, which ``python -m tests.fuzzing TARGET FILE`` replays without atheris.
 

@@ -30,7 +30,7 @@ from tests.core.board.test_commands import DETAILS, POST
 from tests.core.wire.test_publications import post, published
 from tests.core.wire.test_reference import FOUR, REPLIES, REQUESTS, addressed
 from tests.core.wire.test_replies import RESULTS
-from tests.fuzzing.machines import join_steps
+from tests.fuzzing.stateful_targets import join_steps
 from tests.fuzzing.targets import publication_frames
 
 CORPUS = Path(__file__).parent / "corpus"

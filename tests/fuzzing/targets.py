@@ -59,8 +59,8 @@ from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.reference_state import FILE_NAME, RankStore
 from bulletin.transport.endpoints import EndpointError, parse_endpoint, parse_endpoints, parse_host_port
-from tests.fuzzing import machines
-from tests.fuzzing.machines import InvariantError
+from tests.fuzzing import stateful_targets
+from tests.fuzzing.stateful_targets import InvariantError
 
 
 @attrs.frozen
@@ -413,10 +413,10 @@ TARGETS = {
         Target("line", lambda data: understand(_as_text(data), Language()), (Complaint,)),
         Target("command_line", _command_line, (usage.UsageError,)),
         Target("endpoints", _endpoints, (EndpointError,), lambda found: ",".join(found).encode()),
-        Target("board", machines.board),
-        Target("dispatcher", machines.dispatcher),
-        Target("coordinator", machines.coordinator),
-        Target("reader", machines.reader),
-        Target("incoming", machines.incoming),
+        Target("board", stateful_targets.board),
+        Target("dispatcher", stateful_targets.dispatcher),
+        Target("coordinator", stateful_targets.coordinator),
+        Target("reader", stateful_targets.reader),
+        Target("incoming", stateful_targets.incoming),
     )
 }

@@ -2,8 +2,8 @@
 
 from unittest import SkipTest
 
+from tests.browser.base import BrowserCase
 from tests.browser.people import AXE
-from tests.browser.test_chat import BrowserCase
 
 
 class ClusterTests(BrowserCase):

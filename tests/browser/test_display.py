@@ -5,7 +5,7 @@ import re
 
 from selenium.webdriver.common.keys import Keys
 
-from tests.browser.test_chat import BrowserCase
+from tests.browser.base import BrowserCase
 
 
 class DisplayTests(BrowserCase):

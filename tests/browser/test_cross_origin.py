@@ -8,8 +8,8 @@ from threading import Event, Thread
 
 from selenium.webdriver.common.keys import Keys
 
+from tests.browser.base import BrowserCase
 from tests.browser.people import WAIT_TIMEOUT_SECONDS
-from tests.browser.test_chat import BrowserCase
 
 MANUAL = Path(__file__).parents[2] / "docs/http.md"
 

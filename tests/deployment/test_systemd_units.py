@@ -7,7 +7,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.waiting import until
-from tests.deployment.engine import ROOT, documented_commands, require_docker, run, with_retries
+from tests.deployment.docker_engine import ROOT, documented_commands, require_docker, run, with_retries
 
 DOCKERFILE = Path(__file__).with_name("systemd.Dockerfile")
 SYSTEMD_CONTAINER_OPTIONS = [

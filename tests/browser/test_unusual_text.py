@@ -2,8 +2,8 @@
 
 from urllib.request import Request, urlopen
 
+from tests.browser.base import BrowserCase
 from tests.browser.people import WAIT_TIMEOUT_SECONDS
-from tests.browser.test_chat import BrowserCase
 
 BREAK_ELEMENT = """
     const [broken] = arguments;

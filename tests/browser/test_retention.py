@@ -4,8 +4,8 @@ import sys
 
 from bulletin.torture import cluster
 from bulletin.torture.waiting import until
+from tests.browser.base import BrowserCase
 from tests.browser.people import WAIT_TIMEOUT_SECONDS
-from tests.browser.test_chat import BrowserCase
 
 SHORT_DAYS = """
 from bulletin.core.server import retention

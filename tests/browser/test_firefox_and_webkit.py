@@ -9,8 +9,8 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.webkitgtk.options import Options as WebKitOptions
 from selenium.webdriver.webkitgtk.service import Service as WebKitService
 
+from tests.browser.base import BrowserCase
 from tests.browser.people import Person
-from tests.browser.test_chat import BrowserCase
 
 PROGRAMS = ("firefox-esr", "geckodriver", "WebKitWebDriver", "Xvfb")
 MISSING = ", ".join(name for name in PROGRAMS if not shutil.which(name))

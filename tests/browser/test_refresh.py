@@ -4,17 +4,9 @@ from contextlib import contextmanager
 
 from selenium.webdriver.common.keys import Keys
 
+from tests.browser.base import MANUAL_TIMER, BrowserCase
 from tests.browser.people import Person
 from tests.browser.relay import Relay
-from tests.browser.test_chat import BrowserCase
-
-MANUAL_TIMER = """
-    const every = setInterval;
-    const jobs = [];
-    window.setInterval = (job, interval) => (interval === 30000 ? jobs.push(job) : every(job, interval));
-    window.halfAMinutePasses = () => jobs.forEach((job) => job());
-"""
-"""Runs the periodic refresh only on demand, so that it cannot mask a missing refresh on reconnection."""
 
 
 class RefreshTests(BrowserCase):

@@ -12,24 +12,24 @@ from bulletin.core.store import records
 from bulletin.core.store.snapshots import Piece
 from bulletin.core.wire import peers, publications, reference
 from bulletin.core.wire.publications import Election, Heads, Published
-from tests.fuzzing import values
+from tests.fuzzing import strategies
 
 SETTINGS = settings(deadline=None, max_examples=60, derandomize=True, database=None)
 
 
 class WireRoundTripTests(SynchronousTestCase):
     @SETTINGS
-    @given(values.PEER_FRAMES)
+    @given(strategies.PEER_FRAMES)
     def test_peer_frames_round_trip(self, frame):
         self.assertEqual(peers.decode(peers.encode(frame)), frame)
 
     @SETTINGS
-    @given(values.addressed(values.REFERENCE_REQUESTS))
+    @given(strategies.addressed(strategies.REFERENCE_REQUESTS))
     def test_reference_requests_round_trip(self, message):
         self.assert_same(reference.read_request(reference.encode(message)), message)
 
     @SETTINGS
-    @given(values.addressed(values.REFERENCE_REPLIES))
+    @given(strategies.addressed(strategies.REFERENCE_REPLIES))
     def test_reference_replies_round_trip(self, message):
         self.assert_same(reference.decode_reply(reference.encode(message)), message)
 
@@ -39,7 +39,7 @@ class WireRoundTripTests(SynchronousTestCase):
             self.assertEqual(getattr(read, field), getattr(written, field), field)
 
     @SETTINGS
-    @given(values.PUBLICATIONS)
+    @given(strategies.PUBLICATIONS)
     def test_publications_round_trip(self, publication):
         match publication:
             case Published():
@@ -53,18 +53,18 @@ class WireRoundTripTests(SynchronousTestCase):
 
 class StorageRoundTripTests(SynchronousTestCase):
     @SETTINGS
-    @given(values.documents())
+    @given(strategies.documents())
     def test_bootstrap_document_round_trips(self, document):
         self.assertEqual(FoundingDocument.decode(document.encode()), document)
         self.assertEqual(records.decode_founding(records.encode_founding(document)), document)
 
     @SETTINGS
-    @given(values.rank_records())
+    @given(strategies.rank_records())
     def test_rank_record_round_trips(self, record):
         self.assertEqual(Record.decode(record.encode()), record)
 
     @SETTINGS
-    @given(values.POSTS, st.integers(1, 2**22 - 1))
+    @given(strategies.POSTS, st.integers(1, 2**22 - 1))
     def test_post_rows_round_trip_and_reject_a_wrong_key(self, post, number):
         row = records.encode_post(number, post)
         key = records.post_key(number, post.seq)
@@ -74,7 +74,7 @@ class StorageRoundTripTests(SynchronousTestCase):
         self.assertEqual(head, (post.seq, post.chain, post.received))
 
     @SETTINGS
-    @given(values.POSTS)
+    @given(strategies.POSTS)
     def test_each_field_of_a_post_is_stored(self, post):
         others = {str: "x", bytes: b"x", int: 7, bool: True, NoneType: 1.5}
         key = records.post_key(1, post.seq)
@@ -88,7 +88,7 @@ class StorageRoundTripTests(SynchronousTestCase):
                 self.assertEqual(getattr(edited_post, name), getattr(changed, name))
 
     @SETTINGS
-    @given(values.OPERATIONS, values.SESSIONS, values.MARKS, values.NUMBERS)
+    @given(strategies.OPERATIONS, strategies.SESSIONS, strategies.MARKS, strategies.NUMBERS)
     def test_operation_session_and_state_rows_round_trip(self, block, sessions, marks, number):
         self.assertEqual(records.decode_operations(block.number, records.encode_operations(block)), block)
         key = records.sessions_key(sessions.user)
@@ -99,6 +99,6 @@ class StorageRoundTripTests(SynchronousTestCase):
 
 class SnapshotRoundTripTests(SynchronousTestCase):
     @SETTINGS
-    @given(values.PIECES)
+    @given(strategies.PIECES)
     def test_snapshot_chunks_round_trip(self, chunk):
         self.assertEqual(Piece.of(chunk.encode()), chunk)

@@ -1,0 +1,37 @@
+"""The base class of the browser tests, and a script that several of them inject."""
+
+import tempfile
+from pathlib import Path
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from bulletin.torture.cluster import Board
+from tests.browser.people import MISSING, Page, Person
+
+MANUAL_TIMER = """
+    const every = setInterval;
+    const jobs = [];
+    window.setInterval = (job, interval) => (interval === 30000 ? jobs.push(job) : every(job, interval));
+    window.halfAMinutePasses = () => jobs.forEach((job) => job());
+"""
+"""Runs the periodic refresh only on demand, so that it cannot mask a missing refresh on reconnection."""
+
+
+class BrowserCase(SynchronousTestCase):
+    """Starts a board with a web role for each test."""
+
+    skip = MISSING
+    timeout = 300
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
+        self.addCleanup(folder.cleanup)
+        self.board = Board(Path(folder.name))
+        self.addCleanup(self.board.destroy)
+        self.page = Page(self.board)
+        self.board.start()
+
+    def person(self, name, **options):
+        person = Person(self.page, name, **options)
+        self.addCleanup(person.quit)
+        return person
