@@ -1,0 +1,203 @@
+"""Tests of pictures, files, replies, reactions and channel changes in the page."""
+
+import base64
+import struct
+import tempfile
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+from selenium.webdriver.common.keys import Keys
+
+from tests.browser.base import BrowserCase
+from tests.browser.people import AXE
+
+PHOTO = """
+    const canvas = document.createElement('canvas');
+    [canvas.width, canvas.height] = [3000, 2000];
+    canvas.getContext('2d').fillRect(0, 0, 1000, 2000);
+    return canvas.toDataURL('image/jpeg').split(',')[1];
+"""
+
+PASTE = """
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', arguments[0]);
+    clipboardData.items.add(new File(['x'], 'image.png', { type: 'image/png' }));
+    const event = new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true });
+    document.getElementById('text').dispatchEvent(event);
+    return event.defaultPrevented;
+"""
+
+
+def with_exif_rotation(photo):
+    """Return the JPEG with the Exif orientation of a camera held upright."""
+    entry = struct.pack("<HHIHH", 0x0112, 3, 1, 6, 0)
+    data = b"Exif\0\0" + b"II*\0" + struct.pack("<IH", 8, 1) + entry + bytes(4)
+    return photo[:2] + b"\xff\xe1" + struct.pack(">H", len(data) + 2) + data + photo[2:]
+
+
+class ConversationTests(BrowserCase):
+    def test_files_replies_reactions_and_channel_changes_are_displayed(self):
+        """The steps share one board and one browser, because starting them takes longer than any step."""
+        self.bia_token = self.page.write("login", user="bia", password="segredos")["token"]
+        for name in ("geral", "outro", "turma"):
+            self.page.write("channel", user="bia", channel=name, token=self.bia_token)
+        ana = self.person("ana")
+        ana.log_in("/#geral")
+        ana.find("#text")
+        for step in (
+            self.check_pasting_spreadsheet_cells,
+            self.check_photo_and_file_uploads,
+            self.check_upload_survives_an_outage,
+            self.check_replies,
+            self.check_reactions,
+            self.check_editing_and_deleting_a_picture,
+            self.check_channel_lifecycle,
+        ):
+            step(ana)
+        self.assertEqual([each for each in ana.console_errors() if "/api/" not in each], [])
+
+    def assert_accessible(self, person):
+        if AXE.exists():  # test_cluster_page.py reports a skip if axe-core is missing
+            self.assertEqual(person.accessibility_violations(), {})
+
+    def newest_post(self):
+        return self.page.write("history", channel="geral", limit=1)["messages"][0]
+
+    def choose_files(self, person, **files):
+        """Select files in the page's file input; the keywords map file names to contents."""
+        folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
+        self.addCleanup(folder.cleanup)
+        paths = [Path(folder.name) / name for name in files]
+        for path, content in zip(paths, files.values(), strict=True):
+            path.write_bytes(content)
+        person.run("return document.getElementById('files')").send_keys("\n".join(map(str, paths)))
+
+    def check_pasting_spreadsheet_cells(self, ana):
+        """Copied cells come with a picture, but only the text is pasted. A picture alone is attached."""
+        self.assertFalse(ana.run(PASTE, "10\t20"))
+        self.assertEqual(ana.find_all("#attached li"), [])
+        self.assertTrue(ana.run(PASTE, ""))
+        ana.find("#attached li button").click()
+        ana.wait_until_gone("#attached")
+
+    def check_photo_and_file_uploads(self, ana):
+        """A photo arrives upright, scaled down and without Exif data. Only pictures are shown inline."""
+        photo = with_exif_rotation(base64.b64decode(ana.run(PHOTO)))
+        svg = b"<svg xmlns='http://www.w3.org/2000/svg'/>"
+        long = f"{'x' * 196}.txt"
+        self.choose_files(
+            ana, **{"quadro.jpg": photo, "lição #1 100%.svg": svg, "vazio.txt": b"", long: b"x"}
+        )
+        self.assert_accessible(ana)
+        ana.send_posts("O quadro")
+        image = ana.find(".post:not(.waiting) .picture img")
+        ana.wait_until(
+            lambda: ana.run("return arguments[0].naturalHeight", image) == 2048, "the photo, upright"
+        )
+        self.assertEqual(ana.post_texts(), ["O quadro"])
+        self.assertEqual(
+            [each.text.split("\n")[0] for each in ana.find_all(".file")],
+            ["lição #1 100%.svg", "vazio.txt", long],
+        )
+        ana.set_viewport(390, 800)
+        wide = "const { scrollWidth, clientWidth } = document.getElementById('scroller'); return scrollWidth > clientWidth"
+        self.assertFalse(ana.run(wide))  # no horizontal scrolling on a phone, even with a long file name
+        ana.set_viewport(1200, 800)
+        self.assert_accessible(ana)
+        with urllib.request.urlopen(image.get_property("src")) as response:
+            self.assertNotIn(b"Exif", response.read())
+        with urllib.request.urlopen(ana.find(".file").get_property("href")) as response:
+            self.assertEqual(response.read(), svg)
+        image.click()
+        ana.find("dialog.large img")
+        self.assert_accessible(ana)
+        ana.driver.switch_to.active_element.send_keys(Keys.ESCAPE)
+        ana.wait_until_gone("dialog.large")
+
+    def check_upload_survives_an_outage(self, ana):
+        """A post sent during an upload is queued, and an outage does not lose the file."""
+        content = bytes(range(256)) * 4000
+        self.board.broker.kill()
+        self.choose_files(ana, **{"aula.bin": content})
+        ana.send_posts("A aula")
+        ana.wait_until(
+            lambda: ana.find_all("#attached-state:not(:empty)"), "told that the post waits for the file"
+        )
+        self.board.broker.start()
+        ana.wait_for_posts(["A aula"])
+        (file,) = self.newest_post()["arquivos"]
+        with urllib.request.urlopen(f"{self.page.address}/api/file/{file['id']}/aula.bin") as response:
+            self.assertEqual(response.read(), content)
+
+    def check_replies(self, ana):
+        """A reply quotes the current text of the original post, and links to it."""
+        seq = self.page.write(
+            "publish", user="bia", channel="geral", message="Quem vem?", token=self.bia_token
+        )["seq"]
+        ana.wait_for_posts(["Quem vem?"])
+        ana.press_action(ana.find(f"[data-key='post {seq}']"), "reply")
+        self.assert_accessible(ana)
+        ana.send_posts("Eu!")
+        ana.wait_for_posts(["@bia Eu!"])
+        self.assertEqual(self.newest_post()["responde"], seq)
+        self.assertIn("Quem vem?", ana.find(".quote").text)
+        ana.find(".quote").click()
+        self.assertEqual(ana.find(".found .text").text, "Quem vem?")
+        self.page.write("delete", user="bia", channel="geral", seq=seq, token=self.bia_token)
+        ana.wait_until(lambda: "Quem vem?" not in ana.find("#list").text, "nothing of the deleted post")
+
+    def check_reactions(self, ana):
+        """A click adds or removes a reaction. Reactions do not count as unread."""
+        ana.press_action(ana.find_all(".post")[-1], "react")
+        self.assert_accessible(ana)
+        ana.find(".emojis button").click()
+        seq = self.newest_post()["seq"]
+        ana.find("#channels [href='#outro']").click()
+        self.page.write("react", user="bia", channel="geral", seq=seq, emoji="🎉", token=self.bia_token)
+        ana.find("#channels [href='#geral']").click()
+        ana.wait_until(lambda: len(ana.find_all(".reactions button")) == 2, "two reactions")
+        ana.find(".reactions button").click()
+        ana.wait_until(lambda: len(ana.find_all(".reactions button")) == 1, "one reaction")
+        self.assertEqual(self.newest_post()["reacoes"], {"🎉": ["bia"]})
+
+    def check_editing_and_deleting_a_picture(self, ana):
+        """The sending browser can edit and delete a post without a password. Deletion removes the file."""
+        post = ana.find(".post:has(.picture)")
+        address = ana.find(".picture img").get_property("src")
+        ana.press_action(post, "edit")
+        ana.send_posts(" de hoje")
+        ana.wait_for_posts(["O quadro de hoje"])
+        self.assertEqual(len(ana.find_all(".picture")), 1)
+        ana.press_action(post, "delete")
+        ana.find("#question footer button:last-child").click()
+        ana.wait_until(lambda: not ana.find_all(".picture"), "no picture")
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            urllib.request.urlopen(address)
+        self.assertEqual(refused.exception.code, 404)
+
+    def check_channel_lifecycle(self, ana):
+        """The owner can retitle, archive and delete a channel. Its original URL works until it is deleted."""
+
+        def set_(setting, value):
+            self.page.write(
+                "set", user="bia", channel="turma", setting=setting, value=value, token=self.bia_token
+            )
+
+        turma = "#channels [href='#turma']"
+        set_("titulo", "Turma de 2027")
+        ana.wait_until(lambda: ana.find(turma).text.endswith("Turma de 2027"), "the title")
+        ana.run("location.hash = '#turma'")
+        ana.wait_until(lambda: ana.find("#title").text == "#Turma de 2027", "the title")
+        seq = self.page.write("publish", user="bia", channel="turma", message="Fim", token=self.bia_token)[
+            "seq"
+        ]
+        self.page.write("react", user="bia", channel="turma", seq=seq, emoji="🎉", token=self.bia_token)
+        for archived in (True, None, True):
+            set_("arquivado", archived)
+            ana.find(f".post:last-child .reactions button:{'disabled' if archived else 'enabled'}")
+        ana.wait_until_gone("#text")
+        self.page.write("publish", user="bia", channel="outro", message="Aqui", token=self.bia_token)
+        set_("removido", True)
+        ana.wait_until(lambda: not ana.find_all(turma), "the channel is gone")
+        self.assertEqual(ana.find("#channels [href='#outro'] .count").text, "1")
