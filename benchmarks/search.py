@@ -25,7 +25,7 @@ from itertools import accumulate
 from pathlib import Path
 
 from benchmarks.database_filler import DatabaseFiller
-from bulletin.core.board.history import SearchQuery
+from bulletin.core.board.search import SearchQuery
 from bulletin.storage.server_directory import DATABASE, SEARCH
 from bulletin.storage.store import Tuning
 

@@ -19,7 +19,7 @@ from pathlib import Path
 from benchmarks import growth
 from benchmarks.database_filler import Loop, fail
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.storage.store import Store
 from tests.support.fake_server_core import Scribe, document
 

@@ -11,7 +11,7 @@ from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.main import START, parted, program_of
-from bulletin.roles.supervisor.service import Options as SupervisorOptions
+from bulletin.roles.supervisor.options import Options as SupervisorOptions
 
 ROOT = Path(__file__).parent.parent
 DOCS = ROOT / "docs"

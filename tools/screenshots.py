@@ -7,7 +7,7 @@ import tempfile
 from base64 import b64encode
 from pathlib import Path
 
-from bulletin.core.board.state import pieces_in
+from bulletin.core.board.attachments import pieces_in
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.cluster import Board
 from tests.browser.people import Page, Person

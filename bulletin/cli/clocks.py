@@ -13,11 +13,12 @@ from bulletin.cli.output import Show, moment
 from bulletin.cli.parser import DONE, NO_ANSWER
 from bulletin.client.cluster_status import ReferenceConnection
 from bulletin.core.clocks import Standing, State
+from bulletin.core.errors import N_
 from bulletin.core.wire.fields import sent
 from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
-from bulletin.language import N_, Language
+from bulletin.language import Language
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import Mistake
 from bulletin.transport.endpoints import REFERENCE_PORTS_ON, beside
 
 REFRESH_SECONDS: Final = 1.0

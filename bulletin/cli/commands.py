@@ -22,20 +22,14 @@ from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import tidy
 from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
+from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.core.wire.replies import Posted, PublishedPage
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.escape import harmless
 from bulletin.runtime.key_options import KEYS
-from bulletin.runtime.options import (
-    DIRECTORY,
-    FLAG,
-    Kind,
-    Mistake,
-    Option,
-    endpoint,
-    integer,
-)
+from bulletin.runtime.option_types import DIRECTORY, FLAG, Kind, Option, endpoint, integer
 from bulletin.runtime.text_input import closed, is_terminal
 from bulletin.transport.endpoints import shown
 

@@ -18,10 +18,9 @@ from bulletin.cli.parser import DONE, NO_ANSWER, REFUSED, Program
 from bulletin.client.api import Board
 from bulletin.client.connection import Link, NoAnswer, Refused, reach_of, unreachable_message
 from bulletin.core import invocation
-from bulletin.core.errors import Code
+from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
 from bulletin.core.wire.replies import Posted
-from bulletin.language import N_
 from bulletin.runtime.escape import harmless
 
 PROGRESS_BYTES_MIN: Final = 4 * MIB
@@ -183,6 +182,3 @@ def command_with_id(options: Program, id_: str) -> str:
     user_option = [] if options["user"] in argv else ["--user", options["user"]]
     id_option = [] if options["id"] else ["--id", id_]
     return shlex.join([*before, *user_option, *id_option, *command_options, arguments[0], text])
-
-
-from bulletin.cli.foreground_job import Foreground, Job, standard_console  # noqa: E402, F401 - MOVED

@@ -14,9 +14,11 @@ from twisted.logger import Logger
 from bulletin.cli.output import Console, Show, failed
 from bulletin.cli.parser import DONE, EXIT_USAGE, INTERRUPTED, REFUSED
 from bulletin.core import invocation
-from bulletin.language import N_, Complaint, Language
+from bulletin.core.errors import N_
+from bulletin.language import Complaint, Language
 from bulletin.runtime import shutdown
-from bulletin.runtime.service import Role, StartError, take_reactor
+from bulletin.runtime.clock import take_reactor
+from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.text_input import can_ask, locale_encoding
 
 T = TypeVar("T")

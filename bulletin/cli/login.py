@@ -9,9 +9,9 @@ from bulletin.cli.output import CommandContext, moment, refusal_words
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import TOKEN
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.replies import LoggedIn
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.runtime import text_input
 from bulletin.runtime.escape import harmless
 from bulletin.runtime.options import variable

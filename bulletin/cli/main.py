@@ -23,10 +23,10 @@ from bulletin.cli.parser import Argument, Command, Program
 from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
 from bulletin.core import invocation
-from bulletin.core.errors import Code
-from bulletin.language import N_
+from bulletin.core.errors import N_, Code
 from bulletin.roles.supervisor.layout import WEB_PORT_ON
-from bulletin.runtime.options import Option, in_columns, wrapped
+from bulletin.runtime.help_text import in_columns, wrapped
+from bulletin.runtime.option_types import Option
 
 START: Final = "start"
 

@@ -24,10 +24,12 @@ from bulletin.core.board.settings import (
     TITLE,
     TOPIC,
 )
+from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.language import N_, Language
+from bulletin.language import Language
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import Mistake, integer
+from bulletin.runtime.option_types import integer
 from bulletin.transport.endpoints import shown
 
 _USER: Final = (N_("USER"),)

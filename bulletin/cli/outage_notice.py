@@ -12,9 +12,9 @@ from typing import Final
 from bulletin.client.connection import Link, unreachable_message
 from bulletin.core.client.caller import Finished, Unreachable
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.requests import ReadLevel, ShowSettings
-from bulletin.language import N_, Language
+from bulletin.language import Language
 
 
 class Trouble(Enum):

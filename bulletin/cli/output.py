@@ -14,10 +14,10 @@ from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
 from bulletin.core import invocation
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.publications import Published, flat
 from bulletin.core.wire.replies import Posted
-from bulletin.language import N_, Language
+from bulletin.language import Language
 from bulletin.runtime.escape import harmless
 
 _LINE_ENDS: Final = re.compile("\r\n|\r|\n|\x85|\u2028|\u2029")

@@ -13,17 +13,12 @@ import attrs
 from bulletin.client.options import TEXT, decode_argument, requested_language
 from bulletin.client.suggestions import near
 from bulletin.core import invocation
-from bulletin.language import N_, Language
-from bulletin.runtime.options import (
-    FLAG,
-    Kind,
-    Mistake,
-    Option,
-    RoleOptions,
-    in_columns,
-    table_of_options,
-    wrapped,
-)
+from bulletin.core.errors import N_
+from bulletin.language import Language
+from bulletin.runtime.errors import Mistake
+from bulletin.runtime.help_text import in_columns, table_of_options, wrapped
+from bulletin.runtime.option_types import FLAG, Kind, Option
+from bulletin.runtime.options import RoleOptions
 from bulletin.runtime.text_input import text_of
 from bulletin.transport.endpoints import EndpointError, shown
 
@@ -324,6 +319,3 @@ def stay_in_foreground(twistd: Any) -> None:
     twistd["pidfile"] = ""
     if not (twistd["logfile"] or twistd["logger"] or twistd["syslog"]):
         twistd["logger"] = "twisted.logger.LogPublisher"  # a publisher without observers discards the log
-
-
-from bulletin.client.options import LANG, TEXT  # noqa: E402, F401 - MOVED

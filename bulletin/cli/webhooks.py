@@ -7,10 +7,10 @@ from bulletin.cli.output import moment
 from bulletin.client.connection import Refused
 from bulletin.core import invocation
 from bulletin.core.board.settings import PAGE
-from bulletin.core.errors import Code
-from bulletin.language import N_, Complaint
+from bulletin.core.errors import N_, Code
+from bulletin.language import Complaint
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import Mistake
 
 if TYPE_CHECKING:
     from bulletin.cli.foreground import Client

@@ -18,7 +18,7 @@ their fields.
 from bulletin.client.api import Board, NewWebhook
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.runner import run
-from bulletin.core.board.outcome import File, StreamKind
+from bulletin.core.board.model import File, StreamKind
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream

@@ -28,7 +28,7 @@ from bulletin.client.downloads import save
 from bulletin.client.suggestions import COMPARED_NAMES_MAX, near
 from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE, PASSWORD
 from bulletin.core.board.validation import look
 from bulletin.core.client.reader import Delivered, Event, Failed

@@ -7,8 +7,8 @@ from typing import IO, Any, Final
 from urllib.parse import quote
 
 from bulletin.client.connection import Link
-from bulletin.core.board.outcome import File
-from bulletin.core.board.state import pieces_in
+from bulletin.core.board.attachments import pieces_in
+from bulletin.core.board.model import File
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.requests import CancelUpload, Upload
 

@@ -15,8 +15,10 @@ from secrets import token_hex
 from typing import Any, Final
 
 from bulletin.core import invocation
-from bulletin.language import N_, Complaint
-from bulletin.runtime.options import Option, variable
+from bulletin.core.errors import N_
+from bulletin.language import Complaint
+from bulletin.runtime.option_types import Option
+from bulletin.runtime.options import variable
 from bulletin.storage.filesystem import replace_durably
 
 SAVED_OPTIONS: Final = ("broker", "board-key", "user")

@@ -13,7 +13,7 @@ from twisted.internet.task import LoopingCall, deferLater
 from bulletin.core.client.caller import TICK_SECONDS, Caller, Finished, Unreachable
 from bulletin.core.client.reader import Event, Reader
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import ENGLISH, Code, Refusal
+from bulletin.core.errors import ENGLISH, N_, Code, Refusal
 from bulletin.core.wire import publications
 from bulletin.core.wire.publications import (
     CHANGES_TOPIC,
@@ -23,7 +23,6 @@ from bulletin.core.wire.publications import (
 )
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import Query, Write, explained
-from bulletin.language import N_
 from bulletin.transport.bounds import Full
 from bulletin.transport.curve import encrypted
 

@@ -7,21 +7,13 @@ from typing import Any, ClassVar, Final
 
 from bulletin.client.config import Config
 from bulletin.core.client.naming import tidy
-from bulletin.core.errors import ENGLISH, PORTUGUESE
-from bulletin.language import N_, Language
+from bulletin.core.errors import ENGLISH, N_, PORTUGUESE
+from bulletin.language import Language
 from bulletin.runtime import text_input
+from bulletin.runtime.errors import Mistake
 from bulletin.runtime.key_options import BOARD_KEY
-from bulletin.runtime.options import (
-    FLAG,
-    Kind,
-    Mistake,
-    Option,
-    RoleOptions,
-    choice,
-    endpoints,
-    real,
-    variable,
-)
+from bulletin.runtime.option_types import FLAG, Kind, Option, choice, endpoints, real
+from bulletin.runtime.options import RoleOptions, variable
 from bulletin.transport.endpoints import proxies_beside
 
 LANGUAGES: Final = (ENGLISH, PORTUGUESE)

@@ -3,7 +3,7 @@
 import asyncio
 import sys
 
-from bulletin.language import N_
+from bulletin.core.errors import N_
 
 
 def install_asyncio_reactor() -> str | None:

@@ -13,7 +13,8 @@ from bulletin.client.config import Config
 from bulletin.client.connection import Link, NoAnswer, Refused, reach_of, unreachable_message
 from bulletin.client.options import LibraryOptions
 from bulletin.client.reactor import install_asyncio_reactor
-from bulletin.runtime.service import Role, take_reactor
+from bulletin.runtime.clock import take_reactor
+from bulletin.runtime.service import Role
 
 T = TypeVar("T")
 

@@ -10,6 +10,7 @@ from typing import Any, Final, TypeAlias
 
 import attrs
 
+from bulletin.core.board.attachments import pieces_in
 from bulletin.core.board.commands import (
     Amendment,
     Change,
@@ -26,8 +27,7 @@ from bulletin.core.board.commands import (
     token_id,
 )
 from bulletin.core.board.history import Page, PageQuery
-from bulletin.core.board.outcome import Post, StreamKind
-from bulletin.core.board.state import pieces_in
+from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.errors import Code
 from bulletin.core.limits import OPEN_FILES_BYTES, OWN_FILES_BYTES
 from bulletin.core.wire.publications import Published

@@ -8,7 +8,7 @@ from twisted.logger import Logger
 
 from bulletin.core.clocks import LamportClock, State
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.runtime import shutdown

@@ -5,7 +5,8 @@ import textwrap
 from collections.abc import Sequence
 from typing import Final
 
-from bulletin.language import N_, Language
+from bulletin.core.errors import N_
+from bulletin.language import Language
 from bulletin.runtime.option_types import Option
 
 WIDTH_MIN: Final = 50

@@ -12,7 +12,7 @@ from zmq.auth import load_certificate
 from zmq.utils import z85
 
 from bulletin.core import invocation
-from bulletin.language import N_
+from bulletin.core.errors import N_
 from bulletin.runtime.errors import Mistake
 from bulletin.runtime.option_types import FILE, FLAG, Kind, Option
 from bulletin.runtime.options import RoleOptions

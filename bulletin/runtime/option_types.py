@@ -9,8 +9,9 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.core.errors import N_
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.language import N_, Language
+from bulletin.language import Language
 from bulletin.runtime.errors import Mistake
 from bulletin.transport.binding import interface_of
 from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, shown

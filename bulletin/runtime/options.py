@@ -20,8 +20,8 @@ from pathlib import Path
 from typing import Any, ClassVar, Final, NoReturn
 
 from bulletin.core import invocation
-from bulletin.core.errors import ENGLISH
-from bulletin.language import N_, Complaint, Language
+from bulletin.core.errors import ENGLISH, N_
+from bulletin.language import Complaint, Language
 from bulletin.runtime.errors import Mistake, WrongUsage, whole
 from bulletin.runtime.help_text import table_of_options
 from bulletin.runtime.option_types import HOST_PORT, Option, endpoints
@@ -237,9 +237,3 @@ def print_and_exit(text: str) -> NoReturn:
     except BrokenPipeError:  # ``--help | head`` is not an error
         sys.stdout = None
     sys.exit(0)
-
-
-from bulletin.runtime.errors import Mistake, WrongUsage, whole  # noqa: E402, F401, F811, I001, RUF100 - MOVED
-from bulletin.runtime.help_text import in_columns, table_of_options, wrapped  # noqa: E402, F401, F811, I001, RUF100 - MOVED
-from bulletin.runtime.option_types import DIRECTORY, FLAG, NAME, HostPort, Kind, Option  # noqa: E402, F401, F811, I001, RUF100 - MOVED
-from bulletin.runtime.option_types import choice, endpoint, endpoints, integer, real  # noqa: E402, F401, F811, I001, RUF100 - MOVED

@@ -213,6 +213,3 @@ class Role(Service):
         self._timers.clear()
         self._watched.clear()
         self.transport.shutdown()
-
-
-from bulletin.runtime.clock import take_reactor  # noqa: E402, F401 - MOVED

@@ -13,9 +13,9 @@ import sys
 from collections.abc import Iterator
 from typing import Final, TextIO
 
+from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
 from bulletin.core.wire.texts import with_line_feeds
-from bulletin.language import N_
 from bulletin.runtime.errors import Mistake
 
 STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16

@@ -20,8 +20,9 @@ from bulletin.core.clocks import FAR_OFF, CorrectedClock, Instant, LamportClock,
 from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
-from bulletin.core.server.outlets import Notices
-from bulletin.core.server.reference import Formation, Timekeeping
+from bulletin.core.server.bootstrap import Formation
+from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.notices import Notices
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import Addressed, Adjustment, Probe, ProbeAnswer, ReferenceRequest

@@ -16,7 +16,7 @@ import attrs
 
 from bulletin.core.board import state_machine
 from bulletin.core.board.dedup import Remembered
-from bulletin.core.board.state import Settings
+from bulletin.core.board.settings_store import Settings
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.holds import Holds
 from bulletin.core.raft import journal as journals
@@ -26,7 +26,7 @@ from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.state import RaftState
 from bulletin.core.server.reads import Reads
-from bulletin.core.server.requests import Read, Request
+from bulletin.core.server.steps import Read, Request
 from bulletin.simulation.campaign import process_pool, run_seed
 from bulletin.simulation.command_line import Parser, carry_out, sigint_blocked, whole
 from bulletin.simulation.tiers import TIERS, Tier

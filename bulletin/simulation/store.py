@@ -9,21 +9,15 @@ from typing import Final
 import apsw
 import attrs
 
-from bulletin.core.board.history import (
-    Page,
-    PageQuery,
-    SearchQuery,
-    conversation_sides,
-    finds,
-    may_read,
-    page_of,
-    phrases_of,
-)
-from bulletin.core.board.outcome import Applied, StreamKind, StreamRow
+from bulletin.core.board.history import Page, PageQuery, conversation_sides, page_of
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.rows import Applied, StreamRow
+from bulletin.core.board.search import SearchQuery, finds, may_read, phrases_of
 from bulletin.core.limits import OPERATIONS_REMEMBERED
 from bulletin.core.log.membership import FoundingDocument
 from bulletin.core.raft.journal import Journal
-from bulletin.core.store.interface import Opened, StoreError
+from bulletin.core.store.errors import StoreError
+from bulletin.core.store.interface import Opened
 from bulletin.core.store.snapshots import ID_BYTES, PIECE_BYTES, Incoming, Piece
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage import tables

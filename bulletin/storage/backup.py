@@ -9,9 +9,10 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
+from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.records import Damaged
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.storage import database
 from bulletin.storage.directory import (
     lock_file,
@@ -22,8 +23,6 @@ from bulletin.storage.log_replay import Contents
 from bulletin.storage.offline_copy import Progress, copy_and_verify
 from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline_reader import open_offline_data
-from bulletin.storage.rescue import Disk, InUse, best_of, look, rescue  # noqa: F401 - MOVED
-from bulletin.storage.restore import refuse_data, restore  # noqa: F401 - MOVED
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES
 
 PARTIAL_SUFFIX: Final = ".part"

@@ -27,7 +27,7 @@ from typing import Final
 import apsw
 import attrs
 
-from bulletin.core.store.interface import StoreBusy, StoreError
+from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage.database import DAMAGE, open_reader
 from bulletin.storage.directory import (
     LOCK_NAME,

@@ -15,7 +15,7 @@ import apsw
 
 from bulletin.core.limits import MIB
 from bulletin.core.raft.journal import JournalDamaged
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import (
     Damaged,
     seal,

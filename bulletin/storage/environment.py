@@ -13,7 +13,7 @@ from typing import Protocol
 import attrs
 
 from bulletin.core.raft.journal import LogFiles
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.storage.filesystem import SYSTEM_FILES, Files
 from bulletin.storage.log_files import SystemLogFiles
 from bulletin.storage.server_directory import ServerDirectory

@@ -16,7 +16,7 @@ from bulletin.core.board.history import (
     seq_range,
     trim_page,
 )
-from bulletin.core.board.outcome import Post, StreamKind
+from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.store.records import SEQ_BITS, Damaged, decode_post, decode_posts, post_key
 from bulletin.storage.tables import read_removed, read_stream, transaction

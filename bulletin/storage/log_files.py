@@ -9,7 +9,7 @@ from time import monotonic
 from typing import Final
 
 from bulletin.core.limits import MIB
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.storage.directory import sync
 from bulletin.storage.server_directory import ServerDirectory
 

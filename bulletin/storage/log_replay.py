@@ -5,7 +5,8 @@ from collections.abc import Sequence
 import apsw
 import attrs
 
-from bulletin.core.board.outcome import Outcome, StreamKind
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.outcome import Outcome
 from bulletin.core.board.state_machine import Board
 from bulletin.core.limits import OPERATIONS_REMEMBERED
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of

@@ -23,7 +23,7 @@ import apsw
 import attrs
 import msgpack
 
-from bulletin.core.board.outcome import SettingRow
+from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import FILE, GONE
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM

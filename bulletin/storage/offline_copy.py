@@ -7,8 +7,8 @@ from typing import Final
 
 import apsw
 
+from bulletin.core.errors import N_
 from bulletin.core.limits import OPERATIONS_REMEMBERED
-from bulletin.language import N_
 from bulletin.storage import database
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.log_replay import Contents, replay, summarise_posts

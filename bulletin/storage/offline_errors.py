@@ -8,9 +8,10 @@ from typing import Final
 import apsw
 
 from bulletin.core.board.state_machine import CannotApply
+from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.store.errors import StoreError
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.storage import database
 from bulletin.storage.server_directory import is_disk_full
 

@@ -18,16 +18,16 @@ from typing import Final
 import apsw
 import attrs
 
+from bulletin.core.errors import N_
 from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import FoundingDocument
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.storage import database
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.legacy_log import LegacyLog
 from bulletin.storage.log_reader import decode_entry, entry_of, read_log
-from bulletin.storage.log_replay import Contents  # noqa: F401 - MOVED
 from bulletin.storage.migrations import last_entry, load_legacy_log
 from bulletin.storage.offline_errors import (
     DAMAGED_SERVER_MESSAGE,

@@ -6,9 +6,10 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.errors import N_
 from bulletin.core.log.membership import FoundingDocument, Roster
 from bulletin.core.store.errors import StoreBusy
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.storage.directory import (
     DirectoryLock,
     sync_parent,

@@ -14,9 +14,10 @@ from urllib.parse import quote
 import apsw
 import attrs
 
+from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES, FoundingDocument, Seat
 from bulletin.core.store.records import Damaged, encode_founding, encode_marks
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.storage import database
 from bulletin.storage.directory import (
     LOCK_NAME,

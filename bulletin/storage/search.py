@@ -23,19 +23,19 @@ from typing import Any, Final
 
 import apsw
 
-from bulletin.core.board.history import (
-    Page,
+from bulletin.core.board.history import Page, page_of
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.rows import AmendmentRow, Applied, GoneRow, PostRow
+from bulletin.core.board.search import (
     Phrase,
     SearchQuery,
     expression,
     finds,
     may_read,
-    page_of,
     phrases_of,
     places_of,
     words_of,
 )
-from bulletin.core.board.outcome import AmendmentRow, Applied, GoneRow, Post, PostRow, StreamKind
 from bulletin.core.limits import CLOCK_MAX, MIB
 from bulletin.core.store.records import SEQ_BITS, post_key
 from bulletin.storage.database import close_on_failure

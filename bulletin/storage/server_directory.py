@@ -23,7 +23,7 @@ import apsw
 
 from bulletin.core import invocation
 from bulletin.core.limits import MIB
-from bulletin.core.store.interface import StoreError, StoreFull
+from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.storage.directory import LOCK_NAME, sync_parent
 from bulletin.storage.filesystem import Files, replace_durably
 

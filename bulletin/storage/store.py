@@ -22,12 +22,14 @@ import apsw
 import attrs
 
 from bulletin.core import invocation
-from bulletin.core.board.history import Page, PageQuery, SearchQuery, conversation_sides
-from bulletin.core.board.outcome import Applied, PostRow, StreamRow
+from bulletin.core.board.history import Page, PageQuery, conversation_sides
+from bulletin.core.board.rows import Applied, PostRow, StreamRow
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import BALLAST_BYTES, OPERATIONS_REMEMBERED
 from bulletin.core.log.membership import ID_BYTES, FoundingDocument, Roster
 from bulletin.core.raft.journal import Journal
-from bulletin.core.store.interface import Opened, StoreBusy, StoreDamaged, StoreError, StoreFull
+from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
+from bulletin.core.store.interface import Opened
 from bulletin.core.store.records import Damaged
 from bulletin.core.store.snapshots import Piece
 from bulletin.storage import database

@@ -34,27 +34,24 @@ from typing import Any, Final
 import apsw
 import attrs
 
+from bulletin.core.board.attachments import Stored
 from bulletin.core.board.dedup import block_of, blocks_forgotten, check_blocks, pack_operations
-from bulletin.core.board.history import searchable_text
-from bulletin.core.board.outcome import (
+from bulletin.core.board.hash_chain import chain_after, chain_start
+from bulletin.core.board.model import Post, StreamKind, StreamState
+from bulletin.core.board.rows import (
     AmendmentRow,
     Applied,
     GoneRow,
     Marks,
     OperationRow,
-    Post,
     PostRow,
     RestoredBoard,
     SessionsRow,
     SettingRow,
-    StreamKind,
     StreamRow,
-    StreamState,
-    chain_after,
-    chain_start,
 )
+from bulletin.core.board.search import searchable_text
 from bulletin.core.board.settings import FILE
-from bulletin.core.board.state import Stored
 from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, FoundingDocument
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.records import (

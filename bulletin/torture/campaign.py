@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import final_checks, registrar
 from bulletin.torture.abilities import Capabilities, compile_library, mount, unmount

@@ -9,11 +9,12 @@ import attrs
 
 from bulletin.core.board.commands import decode as decode_command
 from bulletin.core.board.dedup import Remembered
-from bulletin.core.board.outcome import SettingRow, StreamState
+from bulletin.core.board.model import StreamState
+from bulletin.core.board.rows import SettingRow
 from bulletin.core.limits import OPERATIONS_REMEMBERED
 from bulletin.core.log.interface import EntryKind, decode_batch, index_of, position_of
 from bulletin.core.raft.journal import Journal
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import (
     SEQ_MAX,
     Damaged,
@@ -22,7 +23,7 @@ from bulletin.core.store.records import (
     setting_key,
 )
 from bulletin.storage.database import DAMAGE
-from bulletin.storage.offline_reader import entry_of, read_log
+from bulletin.storage.log_reader import entry_of, read_log
 from bulletin.storage.tables import check, goes_on, read_board, read_document, read_last, read_marks
 
 Place = tuple[str, int]

@@ -12,8 +12,8 @@ from typing import Final
 import apsw
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
-from bulletin.core.board.state import stream_of
+from bulletin.core.board.attachments import stream_of
+from bulletin.core.board.model import StreamKind
 from bulletin.core.store.records import Damaged
 from bulletin.linearizability.anomaly import Anomaly
 from bulletin.linearizability.names import Registration, check_names

@@ -7,7 +7,7 @@ from typing import Final
 import attrs
 import zmq
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import registrar

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from math import inf
 from typing import Any, Final
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost, StreamRead
 from bulletin.torture.calls import Caller, Reply

@@ -9,7 +9,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.names import Listing, Observation, Registration
 from bulletin.linearizability.streams import PostCall, StreamRead
 

@@ -5,7 +5,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.names import Listing, Observation, Registration
 from bulletin.torture.calls import Caller, Reply
 from bulletin.torture.recording import Recording

@@ -10,8 +10,9 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
+from bulletin.core.errors import N_
 from bulletin.core.limits import ENDPOINT_BYTES_MAX
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 
 ENDPOINTS_MAX: Final = 64
 """A list may contain at most this many endpoints."""

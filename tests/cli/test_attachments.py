@@ -6,7 +6,7 @@ from pathlib import Path
 import attrs
 
 from bulletin.client.attachments import CANCEL_TIMEOUT_SECONDS
-from bulletin.core.board.outcome import File
+from bulletin.core.board.model import File
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     PAGE,

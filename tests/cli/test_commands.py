@@ -6,7 +6,7 @@ import json
 
 from bulletin.cli.output import Console
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.validation import look
 from bulletin.core.client.reader import QUIET
 from bulletin.core.client.streams import Stream

@@ -9,7 +9,7 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.output import CONTINUED, Console, Show, refusal_words
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Posted, Receipt

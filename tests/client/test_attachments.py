@@ -4,7 +4,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.client.attachments import text_with_attachments
-from bulletin.core.board.outcome import File
+from bulletin.core.board.model import File
 
 ADDRESS = "http://10.0.0.1:5559"
 

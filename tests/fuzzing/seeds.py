@@ -12,7 +12,9 @@ from bulletin.core import codec
 from bulletin.core.board import commands
 from bulletin.core.board.dedup import operation_record, pack_operations, pack_sessions
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import Answer, Marks, OperationRow, SessionsRow, StreamKind
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.outcome import Answer
+from bulletin.core.board.rows import Marks, OperationRow, SessionsRow
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.raft.journal import Journal, pack

@@ -11,7 +11,7 @@ from typing import Any
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import Board, CannotApply
 from bulletin.core.broker import Bounds, Dispatcher
 from bulletin.core.client.caller import Finished, Unreachable

@@ -4,7 +4,8 @@ from hypothesis import strategies as st
 
 from bulletin.core.board.commands import Proof
 from bulletin.core.board.dedup import pack_operations, pack_sessions
-from bulletin.core.board.outcome import Marks, OperationRow, Post, SessionsRow, StreamKind
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.rows import Marks, OperationRow, SessionsRow
 from bulletin.core.clocks import SECONDS_MAX
 from bulletin.core.limits import CLOCK_MAX, RANK_MAX
 from bulletin.core.log.membership import FoundingDocument, Seat

@@ -19,12 +19,11 @@ import attrs
 from twisted.python import usage
 
 from bulletin.cli import service as client_command
-from bulletin.cli.chat.line_parser import understand
+from bulletin.cli.chat.line_parser import COMMANDS, understand
 from bulletin.cli.chat.local_state import State
-from bulletin.cli.chat.slash_commands import COMMANDS
 from bulletin.core import codec
 from bulletin.core.board import commands
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import (
     FRAME_BYTES_MAX,
@@ -38,9 +37,9 @@ from bulletin.core.log.membership import FoundingDocument
 from bulletin.core.raft.journal import Journal, JournalDamaged
 from bulletin.core.reference.registration import RECORD_BYTES_MAX, Record
 from bulletin.core.store import records
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.core.store.snapshots import Piece
-from bulletin.core.wire import peers, publications, reference, replies, requests, texts
+from bulletin.core.wire import peers, publications, reference, replies, requests, timestamps
 from bulletin.core.wire.broker import TO_BROKER
 from bulletin.core.wire.envelope import Envelope, open_envelope
 from bulletin.core.wire.publications import Election, Heads, Published
@@ -54,7 +53,7 @@ from bulletin.roles import (
 )
 from bulletin.roles.supervisor import service as board_command
 from bulletin.roles.supervisor.layout import REMEMBERED, recall, remember
-from bulletin.runtime.options import Mistake
+from bulletin.runtime.errors import Mistake
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.reference_state import FILE_NAME, RankStore
@@ -176,7 +175,7 @@ def _envelope(body: bytes) -> Envelope:
 
 
 def _timestamp(data: bytes) -> float | None:
-    seconds = texts.seconds_of(_as_text(data))
+    seconds = timestamps.seconds_of(_as_text(data))
     if seconds is not None:
         datetime.fromtimestamp(seconds, UTC)  # must not raise: clients do this to display it
     return seconds

@@ -14,7 +14,7 @@ from bulletin.core.board.history import (
     seq_range,
     trim_page,
 )
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.state import pieces_in
+from bulletin.core.board.attachments import pieces_in
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.calls import Caller
 from tests.processes.changes import TIMEOUT_SECONDS, Operator

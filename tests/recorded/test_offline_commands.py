@@ -6,9 +6,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.storage.backup import back_up, best_of, look, rescue, restore
+from bulletin.storage.backup import back_up
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.offline_reader import newest_server, servers_in
+from bulletin.storage.rescue import best_of, look, rescue
+from bulletin.storage.restore import restore
 from tests.recorded.sample_data import LATEST, LATEST_POSTS
 
 RECORDED = Path(__file__).parent

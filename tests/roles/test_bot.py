@@ -9,7 +9,7 @@ from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 from zope.interface import implementer
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import ENGLISH, Code, Refusal
 from bulletin.core.wire.publications import write_post

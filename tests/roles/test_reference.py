@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
 from bulletin.core.log.membership import FoundingDocument
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
     Addressed,

@@ -7,7 +7,7 @@ from random import Random
 
 import attrs
 
-from bulletin.core.board.history import SearchQuery
+from bulletin.core.board.search import SearchQuery
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import SystemFiles

@@ -6,7 +6,7 @@ from pathlib import Path
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.language import Complaint
 from bulletin.storage import database, offline_reader
 from bulletin.storage.backup import back_up

@@ -5,9 +5,9 @@ import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import Board
-from bulletin.core.store.interface import StoreBusy
+from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.snapshots import Piece
 from tests.storage.stores import MemoryHarness, SqliteHarness
 from tests.support.fake_server_core import Scribe, document

@@ -8,8 +8,8 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
-from bulletin.core.store.interface import StoreDamaged, StoreError
+from bulletin.core.board.model import StreamKind
+from bulletin.core.store.errors import StoreDamaged, StoreError
 from bulletin.storage.tables import VERSION
 from tests.storage.stores import SqliteHarness
 

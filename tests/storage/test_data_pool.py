@@ -6,7 +6,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.storage import data_pool as pool_module
 from bulletin.storage.data_pool import take_place
 from bulletin.storage.database import create, open_writer

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.interface import StoreBusy, StoreError
+from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage import directory
 from bulletin.storage.directory import DirectoryLock, make_directory
 from tests.storage.system_calls import record_syncs

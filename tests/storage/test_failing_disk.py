@@ -10,8 +10,8 @@ from random import Random
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
-from bulletin.core.store.interface import StoreError, StoreFull
+from bulletin.core.board.model import StreamKind
+from bulletin.core.store.errors import StoreError, StoreFull
 from tests.storage.stores import SimulatedHarness
 from tests.support.simulated_disk.power_loss import everything, nothing, some
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.interface import StoreError, StoreFull
+from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.storage import store
 from bulletin.storage.server_directory import DATABASE
 from tests.storage.stores import SqliteHarness

@@ -13,7 +13,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.store.errors import StoreError
 from bulletin.storage import migrations

@@ -7,9 +7,9 @@ from random import Random
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import Board
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.storage.log_reader import entry_of
 from bulletin.storage.log_replay import apply
 from tests.storage.stores import SimulatedHarness

@@ -4,7 +4,7 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import PAGE_BYTES_MAX
 from tests.storage.stores import SqliteHarness
 from tests.support.unsynced_files import UnsyncedFile, UnsyncedFiles

@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.membership import FoundingDocument, Seat
 from bulletin.core.reference.registration import Record
-from bulletin.core.store.interface import StoreBusy, StoreError
+from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage.reference_state import FILE_NAME, RankStore
 
 CLUSTER = bytes(range(16))

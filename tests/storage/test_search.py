@@ -6,7 +6,7 @@ from random import Random
 import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import Post
+from bulletin.core.board.model import Post
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.storage import search
 from bulletin.storage.server_directory import SEARCH

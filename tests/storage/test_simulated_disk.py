@@ -8,7 +8,7 @@ from random import Random
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.store.interface import StoreBusy
+from bulletin.core.store.errors import StoreBusy
 from bulletin.storage.filesystem import replace_durably
 from tests.support.simulated_disk.disk import SimulatedDisk
 from tests.support.simulated_disk.power_loss import SECTOR_BYTES, everything, nothing, some

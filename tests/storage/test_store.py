@@ -9,7 +9,7 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import MIB
-from bulletin.core.store.interface import StoreBusy, StoreError
+from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage import store
 from bulletin.storage.database import check_structure, open_writer
 from tests.storage.stores import SqliteHarness

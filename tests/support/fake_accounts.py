@@ -2,7 +2,7 @@
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import MUTED, PASSWORD, PRIVATE, READ, ROLE, TOKEN, TOPIC
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal

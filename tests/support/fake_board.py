@@ -5,7 +5,7 @@ import os
 from pathlib import Path
 
 from bulletin.cli.output import Console
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.validation import look
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal

@@ -5,7 +5,7 @@ from random import Random
 import attrs
 
 from bulletin.core.board.commands import Amendment, Change, Command, Extras, Kind, Piece, Proof, Scope, encode
-from bulletin.core.board.outcome import Applied
+from bulletin.core.board.rows import Applied
 from bulletin.core.board.settings import GONE
 from bulletin.core.board.state_machine import Board
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of

@@ -22,7 +22,7 @@ from bulletin.core.server.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.replica import Replica
 from bulletin.core.server.server import Server as Core
 from bulletin.core.server.settings import ServerSettings
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 

@@ -4,7 +4,7 @@ from math import inf
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.anomaly import Kind
 from bulletin.linearizability.names import Listing, Observation, Registration
 from bulletin.linearizability.streams import PostCall, StoredPost

@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.names import Listing
 from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import CHANNELS, NAMES_MAX, USERS, Registrar

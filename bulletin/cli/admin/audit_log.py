@@ -10,7 +10,8 @@ from bulletin.cli.admin.users import DEVICE_NAME
 from bulletin.cli.moderation import FOR_EVER
 from bulletin.cli.output import moment
 from bulletin.core.board import settings
-from bulletin.language import N_, Language
+from bulletin.core.errors import N_
+from bulletin.language import Language
 from bulletin.runtime.escape import harmless
 
 _MUTED_EVERYWHERE: Final = "silenciado-no-mural"

@@ -11,11 +11,15 @@ from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.output import moment
 from bulletin.cli.parser import YES, Argument
 from bulletin.core import invocation
-from bulletin.language import N_, Complaint
-from bulletin.runtime.options import NAME, Option
-from bulletin.storage import backup as storage_backup
-from bulletin.storage.backup import Disk, InUse, best_of, look, refuse_data, rescue as rescue_disk
-from bulletin.storage.offline_reader import Contents, newest_server, nothing_in, servers_in
+from bulletin.core.errors import N_
+from bulletin.language import Complaint
+from bulletin.runtime.option_types import NAME, Option
+from bulletin.storage.backup import back_up
+from bulletin.storage.log_replay import Contents
+from bulletin.storage.offline_errors import nothing_in
+from bulletin.storage.offline_reader import newest_server, servers_in
+from bulletin.storage.rescue import Disk, InUse, best_of, look, rescue as rescue_disk
+from bulletin.storage.restore import refuse_data, restore as restore_backup
 from bulletin.storage.server_directory import DAMAGED
 
 FIRST_SERVER_NAME: Final = "server1"
@@ -40,7 +44,7 @@ _SERVER_NAME: Final = Option(
 async def backup(admin: Admin, file: str) -> None:
     path = parse_path(file)
     server = newest_server(admin.options["data"])
-    contents = await admin.run_in_thread(partial(storage_backup.back_up, server, path))
+    contents = await admin.run_in_thread(partial(back_up, server, path))
     admin.show.say(
         N_("{file} is complete: {contents}."), file=path, contents=_describe_contents(admin, contents)
     )
@@ -60,7 +64,7 @@ async def backup(admin: Admin, file: str) -> None:
 async def restore(admin: Admin, file: str, name: str | None) -> None:
     show, data, path = admin.show, admin.options["data"], parse_path(file)
     directory, server_name = _first_server(data, name)
-    contents = await admin.run_in_thread(partial(storage_backup.restore, path, directory, server_name))
+    contents = await admin.run_in_thread(partial(restore_backup, path, directory, server_name))
     show.say(N_("The new board has {contents}."), contents=_describe_contents(admin, contents))
     if name is None:
         show.say(N_("Start it:"))

@@ -10,8 +10,9 @@ from bulletin.cli.admin.control_client import ServerState, states_here
 from bulletin.cli.admin.program import Admin
 from bulletin.client.cluster_status import Cluster, leader_of
 from bulletin.core.clocks import LamportClock
+from bulletin.core.errors import N_
 from bulletin.core.wire.reference import SILENCE, ClocksReply, MemberRow
-from bulletin.language import N_, Complaint, Language
+from bulletin.language import Complaint, Language
 from bulletin.runtime import key_options
 
 WRONG_KEYS: Final = N_(

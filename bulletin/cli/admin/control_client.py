@@ -12,13 +12,13 @@ from twisted.internet.error import ConnectError, ConnectionClosed
 from bulletin.cli.admin.program import Admin, NoAnswer
 from bulletin.cli.output import refusal_words
 from bulletin.client.suggestions import near
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
 from bulletin.core.server.membership import Outcome
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSettings, Write, write
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import SOCKET
 

@@ -18,11 +18,11 @@ from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import DONE, REFUSED
 from bulletin.client.connection import NO_BOARD
 from bulletin.core.clocks import Standing, State
+from bulletin.core.errors import N_
 from bulletin.core.limits import FILES_ROOM, MIB
 from bulletin.core.wire.reference import NO_BROKER
-from bulletin.language import N_
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import HostPort, Kind, Option
+from bulletin.runtime.option_types import HostPort, Kind, Option
 from bulletin.transport.endpoints import parse_host_port
 
 LAG_ENTRIES_MAX: Final = 10_000

@@ -15,7 +15,7 @@ from bulletin.cli.admin.program import Admin
 from bulletin.core.limits import MIB
 from bulletin.monitoring import http_client
 from bulletin.roles.supervisor.layout import HOST, PAGES
-from bulletin.runtime.options import HostPort
+from bulletin.runtime.option_types import HostPort
 
 _VERSION: Final = re.compile(r'^bulletin_build_info\{version="([^"]*)"\}', re.MULTILINE)
 

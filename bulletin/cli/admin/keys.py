@@ -3,7 +3,8 @@
 from bulletin.cli.admin.backup import parse_path
 from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import Argument
-from bulletin.language import N_, Complaint
+from bulletin.core.errors import N_
+from bulletin.language import Complaint
 from bulletin.roles.supervisor.layout import KEYS
 from bulletin.runtime import key_options as board_keys
 

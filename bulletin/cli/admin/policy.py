@@ -7,9 +7,10 @@ from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.admin.users import new_secret
 from bulletin.cli.parser import Argument
 from bulletin.core.board import settings
+from bulletin.core.errors import N_
 from bulletin.core.wire.requests import Set
-from bulletin.language import N_
-from bulletin.runtime.options import Mistake, choice
+from bulletin.runtime.errors import Mistake
+from bulletin.runtime.option_types import choice
 
 POLICY_NAMES: Final = {settings.OPEN: "open", settings.ACCOUNTS: "accounts", settings.INVITED: "invite"}
 """The command-line name of each policy, by its name on the wire."""

@@ -17,11 +17,12 @@ from bulletin.cli.output import Show
 from bulletin.cli.parser import JSON, NO_ANSWER, REFUSED, Command, Program
 from bulletin.client.options import LANG
 from bulletin.core import invocation
+from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreError
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import DIRECTORY, Option, real
-from bulletin.storage.backup import Progress
+from bulletin.runtime.option_types import DIRECTORY, Option, real
+from bulletin.storage.offline_copy import Progress
 
 PROGRESS_INTERVAL_SECONDS: Final = 0.1
 """The minimum time between two updates of the progress display."""

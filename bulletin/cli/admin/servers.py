@@ -19,8 +19,9 @@ from bulletin.cli.admin.cluster_view import (
 from bulletin.cli.admin.control_client import set_vote
 from bulletin.cli.admin.program import Admin, NoAnswer, command
 from bulletin.cli.parser import Argument
+from bulletin.core.errors import N_
 from bulletin.core.server.membership import Outcome
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.transport.endpoints import TCP
 
 

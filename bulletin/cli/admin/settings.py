@@ -8,10 +8,11 @@ from bulletin.cli.admin.control_client import ask, fetch_settings
 from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import Argument
 from bulletin.core.board.settings import FILE_MAX, OPEN_SPACE, OWN_SPACE, PAGE
+from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.wire.requests import Set
-from bulletin.language import N_
-from bulletin.runtime.options import Kind, Mistake, Option
+from bulletin.runtime.errors import Mistake
+from bulletin.runtime.option_types import Kind, Option
 from bulletin.transport.endpoints import shown
 
 

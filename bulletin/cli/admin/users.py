@@ -12,11 +12,13 @@ from bulletin.cli.output import moment
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.board import settings
 from bulletin.core.board.commands import Value
+from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
 from bulletin.core.wire.replies import LoggedIn, UserNames, Webhook, WebhookList
 from bulletin.core.wire.requests import Enter, ListUsers, ListWebhooks, Login, ReadLevel, RevokeWebhook, Set
-from bulletin.language import N_, Complaint
-from bulletin.runtime.options import Mistake, choice
+from bulletin.language import Complaint
+from bulletin.runtime.errors import Mistake
+from bulletin.runtime.option_types import choice
 from bulletin.transport.endpoints import shown
 
 DEVICE_NAME: Final = "bulletin-admin"

@@ -5,10 +5,11 @@ from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.output import moment
 from bulletin.cli.parser import Argument
 from bulletin.client.options import TEXT
+from bulletin.core.errors import N_
 from bulletin.core.wire.replies import WebhookList
 from bulletin.core.wire.requests import ListWebhooks, ReadLevel, RevokeWebhook
-from bulletin.language import N_
-from bulletin.runtime.options import Mistake, Option, choice
+from bulletin.runtime.errors import Mistake
+from bulletin.runtime.option_types import Option, choice
 
 
 @command(

@@ -13,10 +13,10 @@ from bulletin.cli.parser import Argument, Command, Run
 from bulletin.client.options import TEXT as ANY_TEXT
 from bulletin.client.suggestions import Directory, near
 from bulletin.core.board.validation import UNSEEN
-from bulletin.core.errors import PORTUGUESE
-from bulletin.language import N_, Complaint, Language
+from bulletin.core.errors import N_, PORTUGUESE
+from bulletin.language import Complaint, Language
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import Kind
+from bulletin.runtime.option_types import Kind
 
 OPTIONAL_CHANNEL: Final = attrs.evolve(CHANNEL, optional=True)
 OPTIONAL_USER: Final = attrs.evolve(USER, optional=True)

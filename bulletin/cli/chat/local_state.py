@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Refusal
 from bulletin.core.wire import requests
 from bulletin.core.wire.requests import CreateChannel, Publish, Send

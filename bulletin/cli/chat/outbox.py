@@ -16,13 +16,13 @@ from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.chat.subscriptions import Subscriptions
 from bulletin.cli.moderation import say_until
 from bulletin.client.connection import NoAnswer, Refused, without_effect
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.validation import look
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import Code
+from bulletin.core.errors import N_, Code
 from bulletin.core.wire.replies import ChannelCreated, Posted, Reply
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 
 
 class Outbox:

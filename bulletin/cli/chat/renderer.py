@@ -14,15 +14,15 @@ from bulletin.cli.chat.local_state import QueuedRequest
 from bulletin.cli.output import CONTINUED, Show, moment, paragraphs, refusal_words
 from bulletin.client.connection import Refused
 from bulletin.client.suggestions import Directory
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.clocks import Instant
-from bulletin.core.errors import Code
+from bulletin.core.errors import N_, Code
 from bulletin.core.limits import USERS_MAX
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import CreateChannel, Publish
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
+from bulletin.runtime.errors import Mistake, whole
 from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import Mistake, whole
 
 LINES_MAX: Final = 20
 CHARACTERS_MAX: Final = 1500

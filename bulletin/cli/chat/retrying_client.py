@@ -15,8 +15,8 @@ from bulletin.client.connection import Link, NoAnswer, Refused, without_effect
 from bulletin.client.suggestions import Names
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import tidy
-from bulletin.core.errors import Code
-from bulletin.language import N_, Complaint
+from bulletin.core.errors import N_, Code
+from bulletin.language import Complaint
 
 T = TypeVar("T")
 

@@ -19,8 +19,7 @@ from bulletin.cli.parser import DONE, INTERRUPTED, NO_ANSWER, REFUSED
 from bulletin.client.connection import Refused
 from bulletin.core.board import validation
 from bulletin.core.client.naming import tidy
-from bulletin.core.errors import Code, Refusal
-from bulletin.language import N_
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.runtime.text_input import is_terminal, lines, locale_encoding
 
 if TYPE_CHECKING:

@@ -30,9 +30,10 @@ from bulletin.cli.login import Entering
 from bulletin.cli.outage_notice import Connection
 from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.client.connection import NoAnswer, Refused
+from bulletin.core.errors import N_
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.texts import with_line_feeds
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 from bulletin.runtime.escape import harmless
 
 SAVE_STATE_INTERVAL_SECONDS: Final = 5.0

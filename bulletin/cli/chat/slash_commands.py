@@ -38,15 +38,15 @@ from bulletin.client.attachments import split_file_lines
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.client.suggestions import Names
 from bulletin.core.board.commands import Value
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
 from bulletin.core.client.naming import tidy
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.requests import Publish, Send
 from bulletin.core.wire.texts import in_one_line
-from bulletin.language import N_, Complaint
+from bulletin.language import Complaint
 
 DEFAULT_PAGE_POSTS: Final = 20
 """The number of posts shown if the command gives no count."""

@@ -9,13 +9,12 @@ from bulletin.cli.chat.local_state import Landmark, ReadState, State
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.output import ANOTHER_BOARD
 from bulletin.client.connection import NoAnswer, Refused, without_effect
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import READ
 from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
-from bulletin.core.errors import Code, Refusal
+from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.publications import Published
-from bulletin.language import N_
 
 INITIAL_POSTS: Final = 10
 """The number of recent posts shown when a channel is opened for the first time."""

@@ -34,7 +34,8 @@ from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 
 from bulletin.cli.chat.renderer import Row, Style
-from bulletin.language import N_, Language
+from bulletin.core.errors import N_
+from bulletin.language import Language
 
 if TYPE_CHECKING:
     from bulletin.cli.chat.session import Session

@@ -24,15 +24,6 @@ from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.value import value
 
-from bulletin.core.board.search import Phrase  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.search import expression  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.search import finds  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.search import may_read  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.search import phrases_of  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.search import places_of  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.search import searchable_text  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.search import words_of  # isort: skip # noqa: F401 - MOVED
-
 T = TypeVar("T")
 
 

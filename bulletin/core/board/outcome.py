@@ -6,23 +6,6 @@ from bulletin.core.board.model import File, Post, Reactions, StreamKind  # noqa:
 from bulletin.core.board.rows import Row
 from bulletin.core.value import value
 
-from bulletin.core.board.hash_chain import HASH_BYTES  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.hash_chain import chain_after  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.hash_chain import chain_start  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.hash_chain import text_hash  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.model import StreamState  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import AmendmentRow  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import Applied  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import GoneRow  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import Marks  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import OperationBlock  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import OperationRow  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import PostRow  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import RestoredBoard  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import SessionsRow  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import SettingRow  # isort: skip # noqa: F401 - MOVED
-from bulletin.core.board.rows import StreamRow  # isort: skip # noqa: F401 - MOVED
-
 
 @value
 class Answer:

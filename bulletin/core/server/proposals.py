@@ -3,7 +3,8 @@
 from collections.abc import Hashable, Sequence
 from typing import Any, Final
 
-from bulletin.core.board.outcome import Amended, Outcome, StreamKind
+from bulletin.core.board.model import StreamKind
+from bulletin.core.board.outcome import Amended, Outcome
 from bulletin.core.board.permissions import is_secret
 from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import Instant

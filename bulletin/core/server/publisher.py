@@ -9,7 +9,8 @@ posts, and continues to publish their heads.
 
 from typing import Final
 
-from bulletin.core.board.outcome import Amended, Post, StreamKind
+from bulletin.core.board.model import Post, StreamKind
+from bulletin.core.board.outcome import Amended
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.wire.publications import (
     Changes,

@@ -4,10 +4,12 @@ from typing import Final
 
 import attrs
 
+from bulletin.core.board.attachments import stream_of
 from bulletin.core.board.commands import Proof
-from bulletin.core.board.history import PageQuery, SearchQuery, conversation_sides
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.history import PageQuery, conversation_sides
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import administers, may_manage_webhooks, may_read
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.settings import (
     ACT_FIELDS,
     ACTS,
@@ -31,7 +33,6 @@ from bulletin.core.board.settings import (
     TOPIC,
     WEBHOOK,
 )
-from bulletin.core.board.state import stream_of
 from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX

@@ -20,7 +20,8 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.history import Page, PageQuery, SearchQuery, post_bytes, take
+from bulletin.core.board.history import Page, PageQuery, post_bytes, take
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal

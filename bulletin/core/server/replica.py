@@ -8,8 +8,9 @@ from functools import partial
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from bulletin.core.board.history import SearchQuery
-from bulletin.core.board.outcome import Applied, Outcome
+from bulletin.core.board.outcome import Outcome
+from bulletin.core.board.rows import Applied
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import (

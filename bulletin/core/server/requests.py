@@ -33,7 +33,7 @@ from bulletin.core.board.commands import (
     token_id,
 )
 from bulletin.core.board.history import Page, PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.permissions import may_read, refusal
 from bulletin.core.board.settings import INVITE, RULES, TITLE, Place
 from bulletin.core.board.state_machine import Board

@@ -7,7 +7,7 @@ from typing import Final
 
 from bulletin.core.board.commands import Change, Kind, Proof
 from bulletin.core.board.history import Page, PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import FILE, GONE, KEEP_DAYS, KEEP_POSTS
 from bulletin.core.board.state_machine import Board
 from bulletin.core.clocks import CorrectedClock, Instant

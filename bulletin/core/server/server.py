@@ -45,7 +45,8 @@ from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.server.status import OLD_COPY, ServerStatus
 from bulletin.core.server.steps import Request
-from bulletin.core.store.interface import Opened, Store, StoreError
+from bulletin.core.store.errors import StoreError
+from bulletin.core.store.interface import Opened, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import BrokerHeartbeat
 from bulletin.core.wire.requests import (

@@ -2,7 +2,7 @@
 
 import attrs
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import RULES
 from bulletin.core.board.state_machine import Board
 from bulletin.core.board.validation import is_blank, look

@@ -9,8 +9,9 @@ from typing import Final, Protocol
 
 import attrs
 
-from bulletin.core.board.history import Page, PageQuery, SearchQuery
-from bulletin.core.board.outcome import Applied, RestoredBoard
+from bulletin.core.board.history import Page, PageQuery
+from bulletin.core.board.rows import Applied, RestoredBoard
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.log.membership import FoundingDocument
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull

@@ -20,19 +20,9 @@ import msgpack
 
 from bulletin.core.board.commands import Proof
 from bulletin.core.board.dedup import operations_in
-from bulletin.core.board.outcome import (
-    HASH_BYTES as TEXT_HASH_BYTES,
-    Marks,
-    OperationBlock,
-    Post,
-    SessionsRow,
-    SettingRow,
-    StreamKind,
-    StreamRow,
-    StreamState,
-    chain_start,
-    text_hash,
-)
+from bulletin.core.board.hash_chain import HASH_BYTES as TEXT_HASH_BYTES, chain_start, text_hash
+from bulletin.core.board.model import Post, StreamKind, StreamState
+from bulletin.core.board.rows import Marks, OperationBlock, SessionsRow, SettingRow, StreamRow
 from bulletin.core.log.membership import FoundingDocument
 
 SEQ_BITS: Final = 40

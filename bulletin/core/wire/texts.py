@@ -9,8 +9,6 @@ import attrs
 from bulletin.core.board.validation import CONTROL, CONTROL_IN_TEXT
 from bulletin.core.errors import Character, Reason, Refusal
 
-from bulletin.core.wire.timestamps import seconds_of  # isort: skip # noqa: F401 - MOVED
-
 MULTILINE_FIELDS: Final = ("message", "content", "texto", "text")
 """The fields whose text may have several lines."""
 

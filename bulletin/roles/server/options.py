@@ -11,7 +11,7 @@ import attrs
 from twisted.internet.error import VerifyError
 
 from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, MEMBERS_MAX, MIB, RETAIN_SECONDS
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.runtime.errors import Mistake, write_execute_error_message
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import (

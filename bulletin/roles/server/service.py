@@ -18,11 +18,12 @@ from bulletin.core.etcd.backend import Etcd
 from bulletin.core.limits import MIB
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server import server as core
+from bulletin.core.server.identity import identity_refusal
 from bulletin.core.server.membership import Answer, Outcome, Question, VoteSet
-from bulletin.core.server.reference import identity_refusal
 from bulletin.core.server.server import BROKEN
 from bulletin.core.server.settings import ServerSettings
-from bulletin.core.store.interface import Opened, Store, StoreError, StoreFull
+from bulletin.core.store.errors import StoreError, StoreFull
+from bulletin.core.store.interface import Opened, Store
 from bulletin.core.wire.replies import refuse
 from bulletin.core.wire.requests import read
 from bulletin.monitoring.health import Health

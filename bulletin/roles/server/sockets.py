@@ -18,7 +18,7 @@ from bulletin.transport.bounds import BETWEEN_ROLES, SERVER_TO_BROKERS, Full
 from bulletin.transport.endpoints import EndpointError, parse_endpoint
 
 if TYPE_CHECKING:
-    from bulletin.core.server.outlets import Reach
+    from bulletin.core.server.interfaces import Reach
     from bulletin.core.server.server import Server
     from bulletin.runtime.service import Role
     from bulletin.transport.sockets import Dealer, Publisher, Router

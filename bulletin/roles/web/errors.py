@@ -8,10 +8,10 @@ from twisted.web.server import Request
 
 from bulletin.client.connection import NoAnswer, Refused, without_effect
 from bulletin.core.codec import pack_json
-from bulletin.core.errors import ENGLISH, PORTUGUESE, Code, Reason, Refusal
+from bulletin.core.errors import ENGLISH, N_, PORTUGUESE, Code, Reason, Refusal
 from bulletin.core.wire import replies
 from bulletin.core.wire.envelope import UNREADABLE, Dialect, Encoding, Heading
-from bulletin.language import N_, Language
+from bulletin.language import Language
 
 _STATUS_BY_CODE: Final = {
     Code.NO_SUCH_CHANNEL: 404,

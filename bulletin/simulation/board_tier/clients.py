@@ -9,9 +9,10 @@ from typing import Any, Final, Protocol
 
 import attrs
 
+from bulletin.core.board.attachments import pieces_in
 from bulletin.core.board.commands import Proof, token_id
 from bulletin.core.board.history import PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ACCOUNTS,
     ADMINISTRATOR,
@@ -33,7 +34,6 @@ from bulletin.core.board.settings import (
     TOKEN,
     TOPIC,
 )
-from bulletin.core.board.state import pieces_in
 from bulletin.core.client.caller import TICK_SECONDS, Caller, Finished, Outcome
 from bulletin.core.client.reader import Delivered, Event, Reader, WasReset
 from bulletin.core.client.streams import Stream

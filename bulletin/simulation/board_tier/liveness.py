@@ -4,7 +4,7 @@ from collections.abc import Collection
 from functools import partial
 from typing import Final
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import POLICY, PRIVATE
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.errors import Code, Refusal

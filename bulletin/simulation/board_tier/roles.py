@@ -5,7 +5,8 @@ from functools import partial
 from random import Random
 from typing import Any, Final, Protocol
 
-from bulletin.core.board.history import Page, PageQuery, SearchQuery
+from bulletin.core.board.history import Page, PageQuery
+from bulletin.core.board.search import SearchQuery
 from bulletin.core.broker import Dispatcher, Envelope
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
@@ -16,9 +17,11 @@ from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import Record
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.requests import Request
-from bulletin.core.server.server import Server as Core, ServerSettings
-from bulletin.core.store.interface import Opened, StoreError
+from bulletin.core.server.server import Server as Core
+from bulletin.core.server.settings import ServerSettings
+from bulletin.core.server.steps import Request
+from bulletin.core.store.errors import StoreError
+from bulletin.core.store.interface import Opened
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
 from bulletin.core.wire.replies import Result

@@ -13,11 +13,11 @@ from bulletin.cli.admin.health_check import HealthReport
 from bulletin.client.connection import NO_BOARD
 from bulletin.core.clocks import Standing, State
 from bulletin.core.limits import MIB
-from bulletin.core.server.reference import NAME_TAKEN
+from bulletin.core.server.bootstrap import NAME_TAKEN
 from bulletin.core.server.status import DISK_BEHIND
 from bulletin.core.wire.reference import NO_BROKER, ClockRow, ClocksReply, Condition, MemberRow, MembersReply
 from bulletin.language import Complaint, Language
-from bulletin.runtime.options import HostPort
+from bulletin.runtime.option_types import HostPort
 
 SERVERS = tuple(
     ServerRow(

@@ -13,7 +13,7 @@ from bulletin.cli.moderation import FOR_EVER
 from bulletin.cli.output import Console, Show, moment
 from bulletin.core.board.settings import ACT_FIELDS as FIELDS, MUTED, OWNER, ROLE
 from bulletin.language import Complaint, Language
-from bulletin.runtime.options import WrongUsage
+from bulletin.runtime.errors import WrongUsage
 from tests.runtime.test_process import NO_SOCKETS
 from tests.support.memory_cluster import WALL, Cluster
 

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat.local_state import OutboxEntry, ReadState, State
 from bulletin.client.config import TokenFile, account_key, state_folder
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import MESSAGE_BYTES_MAX
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
 

@@ -15,7 +15,7 @@ from bulletin.cli.chat.renderer import (
     one_line,
 )
 from bulletin.cli.output import Show
-from bulletin.core.board.outcome import File, StreamKind
+from bulletin.core.board.model import File, StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import Published
 from bulletin.language import Language

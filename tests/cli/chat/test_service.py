@@ -3,7 +3,7 @@
 import errno
 
 from bulletin.cli.output import CONTINUED
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from tests.support.fake_terminal import BROKER, SessionTestCase

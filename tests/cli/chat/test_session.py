@@ -6,7 +6,7 @@ from bulletin.cli.chat.line_parser import COMMANDS, slash_name
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
 from bulletin.cli.output import CONTINUED
 from bulletin.client import api
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests

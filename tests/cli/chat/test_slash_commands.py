@@ -8,7 +8,7 @@ import attrs
 from bulletin.cli.chat.presence import PRESENCE_TIMEOUT_SECONDS
 from bulletin.cli.moderation import FOR_EVER
 from bulletin.cli.output import moment
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import MUTED, PRIVATE, READ, ROLE, TOKEN, TOPIC
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal

@@ -6,8 +6,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import CorrectedClock, Instant, Standing
 from bulletin.core.reference.rounds import Participant, Rounds
-from bulletin.core.server.outlets import Notices
-from bulletin.core.server.reference import Timekeeping
+from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import Probe
 
 WALL = 1.7e9

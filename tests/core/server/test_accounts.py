@@ -5,9 +5,9 @@ from copy import copy
 
 from bulletin.core.board.changes import TOKENS_MAX
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.outcome import SettingRow
+from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import TOKEN
-from bulletin.core.board.state import Settings
+from bulletin.core.board.settings_store import Settings
 from bulletin.core.board.state_machine import Board
 from bulletin.core.server.passwords import derive_at_once, token_of
 from tests.core.server.case import AccountsTestCase

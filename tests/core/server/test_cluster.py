@@ -6,7 +6,7 @@ from typing import Any
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import FRAME_BYTES_MAX, MIB
 from bulletin.core.server import replica
 from bulletin.core.wire.broker import (

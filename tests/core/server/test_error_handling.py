@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.server import BROKEN
-from bulletin.core.store.interface import StoreError
+from bulletin.core.store.errors import StoreError
 from bulletin.core.wire.broker import TO_BROKER, Replies
 from tests.support.memory_cluster import Cluster
 

@@ -3,7 +3,7 @@
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import RestoredBoard
+from bulletin.core.board.rows import RestoredBoard
 from bulletin.core.log.membership import FoundingDocument, Roster, Seat
 from bulletin.core.server.identity import identity_refusal
 from bulletin.core.store.interface import Opened

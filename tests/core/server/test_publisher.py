@@ -1,7 +1,7 @@
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.outcome import Post, StreamKind
+from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.limits import HEADS_PER_FRAME_MAX
 from bulletin.core.server.publisher import BEACON_INTERVAL_SECONDS, HEADS_MAX, RECENT_HEAD_SECONDS, Publisher

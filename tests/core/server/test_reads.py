@@ -1,7 +1,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import Page, PageQuery
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import Board
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server import reads as module

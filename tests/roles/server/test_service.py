@@ -9,8 +9,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server.server import BROKEN
-from bulletin.core.store.interface import StoreError, StoreFull
+from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.wire import peers as peer_wire, publications, reference as reference_wire
 from bulletin.core.wire.broker import (
     BEAT,
@@ -34,7 +35,7 @@ from bulletin.core.wire.reference import (
 )
 from bulletin.monitoring.health import Health
 from bulletin.roles.server import Options, service
-from bulletin.roles.server.service import DISK_CHECK_INTERVAL_SECONDS, TICK_SECONDS, ServerRole
+from bulletin.roles.server.service import DISK_CHECK_INTERVAL_SECONDS, ServerRole
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore

@@ -1,6 +1,6 @@
 """Tests for tokens, cookies and private streams in the web role."""
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests

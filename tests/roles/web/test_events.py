@@ -1,6 +1,6 @@
 """Tests for the server-sent events that browsers receive."""
 
-from bulletin.core.board.outcome import StreamKind
+from bulletin.core.board.model import StreamKind
 from bulletin.core.client.reader import QUIET
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal

@@ -5,7 +5,7 @@ import os
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from bulletin.core.store.interface import StoreBusy, StoreError
+from bulletin.core.store.errors import StoreBusy, StoreError
 from tests.support.simulated_disk.file import File
 from tests.support.simulated_disk.power_loss import Renamed, Truncated, Wrote
 from tests.support.simulated_disk.vfs import DiskVFS
