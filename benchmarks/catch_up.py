@@ -18,9 +18,9 @@ import zmq
 from benchmarks.database_filler import DatabaseFiller, copy_server_directory
 from benchmarks.memory import memory_of
 from bulletin.core.limits import MIB
-from bulletin.storage.store import Tuning
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board, values_of
+from bulletin.storage.store import StoreTuning
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster, parse_metrics
 
 SERVERS = ("server1", "server2", "server3")
 POST_BYTES = 60_000
@@ -33,15 +33,15 @@ class LongPosts(DatabaseFiller):
 
 
 def fill(folder, mib):
-    filler = LongPosts(folder / SERVERS[0], SERVERS, Tuning(search=False))
+    filler = LongPosts(folder / SERVERS[0], SERVERS, StoreTuning(search=False))
     filler.fill(mib * MIB // POST_BYTES, entry_posts=2)
     filler.wait(filler.store.sync)
     filler.journal.trim(filler.journal.last)
     filler.journal.sync()
-    filler.loop.run(lambda: not filler.journal.syncs)
+    filler.loop.run(lambda: not filler.journal.is_syncing)
     filler.close()
     for seat in filler.document.members[1:]:
-        copy_server_directory(folder / SERVERS[0], folder / seat.name, seat.member)
+        copy_server_directory(folder / SERVERS[0], folder / seat.name, seat.id)
 
 
 def size_of(directory):
@@ -78,7 +78,7 @@ def catch_up(board, caller, away):
         post_and_delete(caller)
         time.sleep(0.1)
     seconds = time.monotonic() - started
-    snapshots = values_of(follower.get("/metrics")[1])[
+    snapshots = parse_metrics(follower.get("/metrics")[1])[
         'bulletin_log_events_total{event="snapshots_installed"}'
     ]
     print(
@@ -99,10 +99,10 @@ def main():
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bulletin-catch-up-") as name:
         fill(Path(name), options.mib)
-        board, context = Board(Path(name)), zmq.Context()
+        board, context = ProcessCluster(Path(name)), zmq.Context()
         try:
             board.start()
-            caller = Caller(context, board.broker_endpoint, 2.0)
+            caller = RawClient(context, board.broker_endpoint, 2.0)
             catch_up(board, caller, options.away)
             board.stop()
             for server in board.servers:

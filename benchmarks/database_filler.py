@@ -6,15 +6,15 @@ import shutil
 from itertools import count
 from random import Random
 
-from bulletin.core.board.commands import Command, Kind, Proof, Scope, encode
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.commands import AuthMethod, Command, CommandKind, IdScope, encode
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
-from bulletin.core.log.membership import FoundingDocument, Seat
-from bulletin.core.raft.journal import pack
+from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.core.raft.journal import pack_record
 from bulletin.storage import database
-from bulletin.storage.log_files import NAME as LOG
-from bulletin.storage.server_directory import DATABASE
-from bulletin.storage.store import Store
+from bulletin.storage.log_files import LOG_FILE_PREFIX as LOG
+from bulletin.storage.server_directory import DATABASE_FILE
+from bulletin.storage.store import SqliteStore
 
 USERS = 100
 CHANNELS = 20
@@ -55,23 +55,23 @@ class DatabaseFiller:
 
     def __init__(self, directory, names=("server1",), tuning=None):
         self.loop = Loop()
-        self.store = Store(
+        self.store = SqliteStore(
             directory, names[0], call_from_thread=self.loop.call_from_thread, failed=fail, tuning=tuning
         )
         opened = self.store.open()
         if opened.document is None:
             ids = [opened.member, *(os.urandom(16) for _ in names[1:])]
             members = tuple(
-                Seat(member, name, "tcp://127.0.0.1:9", number)
+                Member(member, name, "tcp://127.0.0.1:9", number)
                 for number, (member, name) in enumerate(zip(ids, names, strict=True), 1)
             )
-            document = FoundingDocument(os.urandom(16), members)
-            opened = self.wait(lambda done: self.store.found(document, done))
+            document = BootstrapDocument(os.urandom(16), members)
+            opened = self.wait(lambda done: self.store.bootstrap(document, done))
         self.document = opened.document
-        self.board = Board(opened.board)
+        self.board = StateMachine(opened.board)
         self.journal = opened.journal
-        self._post_numbers = count(opened.board.marks.ordinal)
-        self._random = Random(opened.board.marks.ordinal)
+        self._post_numbers = count(opened.board.applied_state.ordinal)
+        self._random = Random(opened.board.applied_state.ordinal)
         self._pending_writes = 0
 
     def wait(self, start):
@@ -83,9 +83,11 @@ class DatabaseFiller:
 
     def fill(self, posts, entry_posts=64):
         """Write posts until the database has ``posts`` of them, ``entry_posts`` in each log entry."""
-        if not self.board.marks().ordinal:
-            self.write([self._command(Kind.LOGIN, f"user{n}", "") for n in range(USERS)])
-            self.write([self._command(Kind.CREATE_CHANNEL, "user0", f"channel{n}") for n in range(CHANNELS)])
+        if not self.board.applied_state().ordinal:
+            self.write([self._command(CommandKind.LOGIN, f"user{n}", "") for n in range(USERS)])
+            self.write(
+                [self._command(CommandKind.CREATE_CHANNEL, "user0", f"channel{n}") for n in range(CHANNELS)]
+            )
         while self.posts < posts:
             self.write([self.post() for _ in range(min(entry_posts, posts - self.posts))])
         self.loop.run(lambda: not self._pending_writes)
@@ -93,15 +95,15 @@ class DatabaseFiller:
     @property
     def posts(self):
         """The number of posts in the database."""
-        return self.board.marks().ordinal - USERS - CHANNELS
+        return self.board.applied_state().ordinal - USERS - CHANNELS
 
     def post(self):
         """Return a command for a post by a random user. Every tenth one is a private message."""
         number, random = next(self._post_numbers), self._random
         user = f"user{random.randrange(USERS)}"
-        kind, target = Kind.PUBLISH, f"channel{random.randrange(CHANNELS)}"
+        kind, target = CommandKind.PUBLISH, f"channel{random.randrange(CHANNELS)}"
         if number % 10 == 0:
-            kind, target = Kind.SEND, f"user{random.randrange(USERS)}"
+            kind, target = CommandKind.SEND, f"user{random.randrange(USERS)}"
         return self._command(kind, user, target, self.text(number), number)
 
     def text(self, number):
@@ -112,15 +114,15 @@ class DatabaseFiller:
         session = number // (USERS * SESSION_OPERATIONS)
         return Command(
             kind,
-            Scope.USER,
+            IdScope.USER,
             f"{session:032x}:{number}" if number else f"{kind}-{user}-{target}",
             user,
-            Proof.OPEN,
+            AuthMethod.UNAUTHENTICATED,
             target,
             message,
             1_700_000_000.25 + number,
             None,
-            self.board.marks().clock + 1,
+            self.board.applied_state().clock + 1,
             1_700_000_000.5 + number,
             0.001,
             self._random.randbytes(16),
@@ -130,13 +132,13 @@ class DatabaseFiller:
         """Store and apply one log entry without waiting for the disk, and trim the log periodically."""
         journal, payloads = self.journal, [encode(command) for command in commands]
         index, term = journal.last + 1, journal.term
-        journal.append(pack(index, term, bytes([EntryKind.OPERATIONS]) + encode_batch(payloads)))
+        journal.append(pack_record(index, term, bytes([EntryKind.OPERATIONS]) + encode_batch(payloads)))
         outcomes = [
             self.board.apply(position_of(index, offset), term, payload)
             for offset, payload in enumerate(payloads, 1)
         ]
-        self.board.applied_entry(index)
-        applied = self.board.applied(outcomes)
+        self.board.finish_entry(index)
+        applied = self.board.write_batch(outcomes)
         self._pending_writes += 1
         journal.when_synced(lambda: self.store.write(applied, term, self._stored))
         journal.sync()
@@ -155,9 +157,9 @@ class DatabaseFiller:
 def copy_server_directory(source, directory, member):
     """Copy a directory for another server; only the member id differs."""
     directory.mkdir(parents=True)
-    for path in (source / DATABASE, *source.glob(f"{LOG}*")):
+    for path in (source / DATABASE_FILE, *source.glob(f"{LOG}*")):
         shutil.copy(path, directory / path.name)
-    connection = database.open_writer(directory / DATABASE)
-    connection.execute("UPDATE state SET body = ? WHERE key = 'member'", (database.seal_member(member),))
+    connection = database.open_writer(directory / DATABASE_FILE)
+    connection.execute("UPDATE state SET body = ? WHERE key = 'member'", (database.encode_member(member),))
     connection.wal_checkpoint()
     connection.close()

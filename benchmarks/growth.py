@@ -5,7 +5,7 @@ import time
 
 from benchmarks.database_filler import DatabaseFiller
 from benchmarks.publish import cpu_seconds
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 
 RUNS = 5
 SLICES = 60
@@ -89,7 +89,7 @@ def measure_posting(root, sizes):
 def measure_startup(root, sizes):
     """Measure the time from starting a server process until it is ready."""
     measurements = Measurements(sizes)
-    boards = {size: Board(root / f"{size}", servers=1) for size in sizes}
+    boards = {size: ProcessCluster(root / f"{size}", servers=1) for size in sizes}
     try:
         for board in boards.values():
             for role in board.roles[:-1]:

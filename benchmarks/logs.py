@@ -18,13 +18,13 @@ import msgpack
 import zmq
 
 from benchmarks.publish import drive, measure
-from bulletin.torture.cluster import Board
-from bulletin.torture.etcd import WITHOUT, EtcdMembers, installed
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.etcd import ETCD_MISSING, EtcdCluster, is_etcd_installed
 
 IN_FLIGHT = (1, 8, 64, 256)
 
 
-def create_channel(board: Board) -> None:
+def create_channel(board: ProcessCluster) -> None:
     """Create the channel that the benchmark posts to."""
     with zmq.Context() as context, context.socket(zmq.REQ) as socket:
         socket.connect(board.broker_endpoint)
@@ -41,14 +41,14 @@ def main() -> int:
     parser.add_argument("--servers", type=int, default=3)
     parser.add_argument("--directory", default=".", help="where both have their data")
     options = parser.parse_args()
-    if not installed():
-        print(WITHOUT, file=sys.stderr)
+    if not is_etcd_installed():
+        print(ETCD_MISSING, file=sys.stderr)
         return 2
     with tempfile.TemporaryDirectory(prefix="bulletin-logs-", dir=options.directory) as name:
         folder = Path(name).absolute()
         boards = {
-            "servers": Board(folder / "servers", options.servers),
-            "etcd": Board(folder / "etcd", options.servers, log=EtcdMembers(folder / "etcd")),
+            "servers": ProcessCluster(folder / "servers", options.servers),
+            "etcd": ProcessCluster(folder / "etcd", options.servers, log=EtcdCluster(folder / "etcd")),
         }
         results = defaultdict(list)
         try:

@@ -19,7 +19,7 @@ import zmq
 
 from benchmarks.database_filler import CHANNELS, DatabaseFiller, copy_server_directory
 from benchmarks.publish import drive
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 
 LIMIT_MIB = 600
 SERVERS = ("server1", "server2", "server3")
@@ -32,7 +32,7 @@ def build(root, posts):
     filler.fill(posts)
     filler.close()
     for member in filler.document.members[1:]:
-        copy_server_directory(root / SERVERS[0], root / member.name, member.member)
+        copy_server_directory(root / SERVERS[0], root / member.name, member.id)
 
 
 def memory_of(pid):
@@ -121,7 +121,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix="bulletin-memory-", dir=options.directory) as folder:
         root = Path(folder)
         build(root, options.posts)
-        board = Board(root)
+        board = ProcessCluster(root)
         try:
             started = time.monotonic()
             board.start()

@@ -18,9 +18,9 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board, RoleProcess
-from bulletin.torture.etcd import EtcdMembers
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster, RoleProcess
+from bulletin.torture.etcd import EtcdCluster
 
 CLIENTS = 4
 REQUEST_TIMEOUT_SECONDS = 60.0
@@ -37,7 +37,7 @@ class Client(threading.Thread):
     def __init__(self, context: zmq.Context, endpoint: str, number: int) -> None:
         super().__init__(daemon=True)
         self.name = f"c{number}"
-        self.caller = Caller(context, endpoint, RESEND_SECONDS)
+        self.caller = RawClient(context, endpoint, RESEND_SECONDS)
         self.stop = threading.Event()
         self.posts: list[tuple[float, float]] = []
         """The times at which each post was sent and acknowledged."""
@@ -52,7 +52,7 @@ class Client(threading.Thread):
             self.posts.append((sent, time.monotonic()))
 
 
-def select_victim(board: Board, target: str) -> RoleProcess:
+def select_victim(board: ProcessCluster, target: str) -> RoleProcess:
     """Return the process for ``target``: the broker, the leader or a follower."""
     if target == "broker":
         return board.broker
@@ -61,7 +61,9 @@ def select_victim(board: Board, target: str) -> RoleProcess:
     return leader if target == "leader" else next(each for each in board.servers if each is not leader)
 
 
-def measure_outage(board: Board, clients: list[Client], fault: str, target: str) -> tuple[float, float]:
+def measure_outage(
+    board: ProcessCluster, clients: list[Client], fault: str, target: str
+) -> tuple[float, float]:
     """Cause one outage, and return the longest gap between acknowledgements and the longest latency."""
     victim = select_victim(board, target)
     started = time.monotonic()
@@ -89,12 +91,12 @@ def main() -> None:
     parser.add_argument("--log", choices=("servers", "etcd"), default="servers")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bulletin-outages-") as folder:
-        log = EtcdMembers(Path(folder), None) if options.log == "etcd" else None
-        board = Board(Path(folder), log=log)
+        log = EtcdCluster(Path(folder), None) if options.log == "etcd" else None
+        board = ProcessCluster(Path(folder), log=log)
         context = zmq.Context()
         try:
             board.start()
-            Caller(context, board.broker_endpoint, 1.0).call(
+            RawClient(context, board.broker_endpoint, 1.0).call(
                 "cadastrar canal", {"canal": "geral"}, REQUEST_TIMEOUT_SECONDS
             )
             clients = [Client(context, board.broker_endpoint, number) for number in range(CLIENTS)]

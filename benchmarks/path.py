@@ -8,7 +8,7 @@ This estimates how much code a maintainer has to read. Some of it also runs on a
 import argparse
 import sys
 
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 
 def functions_in(action):
@@ -35,7 +35,7 @@ def main():
     )
     parser.add_argument("--list", action="store_true", help="print the functions, too")
     options = parser.parse_args()
-    cluster = Cluster(1)
+    cluster = MemoryCluster(1)
     cluster.form()
     cluster.ask("login", user="ana")
     cluster.ask("channel", canal="geral")

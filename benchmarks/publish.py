@@ -19,9 +19,9 @@ from pathlib import Path
 import msgpack
 import zmq
 
-from bulletin.runtime.key_options import create
-from bulletin.torture.cluster import Board, free_base_port
-from bulletin.transport.curve import Keys, encrypted
+from bulletin.runtime.key_options import create_key_file
+from bulletin.torture.cluster import ProcessCluster, free_base_port
+from bulletin.transport.curve import CurveKeys, encrypted_endpoint
 
 IN_FLIGHT = (1, 8, 64, 256)
 TEXT = "x" * 100
@@ -38,14 +38,16 @@ def run_ceiling_server(endpoint: str) -> None:
         socket.send_multipart([route, empty, msgpack.packb(reply)])
 
 
-def connect(socket: zmq.Socket, endpoint: str, keys: Keys | None) -> None:
+def connect(socket: zmq.Socket, endpoint: str, keys: CurveKeys | None) -> None:
     """Connect to a client port, or to its encrypted counterpart if keys are given."""
-    for option, value in () if keys is None else Keys(keys.public).to_connect():
+    for option, value in () if keys is None else CurveKeys(keys.public).to_connect():
         socket.set(option, value)
-    socket.connect(endpoint if keys is None else encrypted(endpoint))
+    socket.connect(endpoint if keys is None else encrypted_endpoint(endpoint))
 
 
-def drive(endpoint: str, in_flight: int, seconds: float, keys: Keys | None = None) -> tuple[int, list[float]]:
+def drive(
+    endpoint: str, in_flight: int, seconds: float, keys: CurveKeys | None = None
+) -> tuple[int, list[float]]:
     """Post for ``seconds``, and return the number of acknowledged posts and their sorted latencies."""
     context = zmq.Context()
     socket = context.socket(zmq.DEALER)
@@ -95,7 +97,7 @@ def cpu_seconds(pid: int) -> float:
 
 
 def measure(
-    endpoint: str, in_flight: int, seconds: float, pids: dict[str, int], keys: Keys | None = None
+    endpoint: str, in_flight: int, seconds: float, pids: dict[str, int], keys: CurveKeys | None = None
 ) -> dict:
     """Return the throughput, latency and CPU time for one number of requests in flight."""
     before = {name: cpu_seconds(pid) for name, pid in pids.items()}
@@ -128,8 +130,8 @@ def main() -> int:
     )
     ceiling.start()
     with tempfile.TemporaryDirectory(prefix="bulletin-publish-", dir=options.directory) as folder:
-        board = Board(Path(folder).resolve())
-        keys = create(Path(folder, "keys").resolve()) if options.encrypted else None
+        board = ProcessCluster(Path(folder).resolve())
+        keys = create_key_file(Path(folder, "keys").resolve()) if options.encrypted else None
         for role in board.roles if keys else ():
             role.environment["BULLETIN_KEYS"] = str(keys.file)
         try:

@@ -26,8 +26,8 @@ from pathlib import Path
 
 from benchmarks.database_filler import DatabaseFiller
 from bulletin.core.board.search import SearchQuery
-from bulletin.storage.server_directory import DATABASE, SEARCH
-from bulletin.storage.store import Tuning
+from bulletin.storage.server_directory import DATABASE_FILE, SEARCH_INDEX_FILE
+from bulletin.storage.store import StoreTuning
 
 VOCABULARY = 60_000
 SEARCHES = 30
@@ -90,7 +90,7 @@ def build(directory):
         time.sleep(0.1)
     clock, cpu = time.perf_counter() - clock, time.process_time() - cpu
     filler.close()
-    sizes = [(directory / name).stat().st_size / 1e6 for name in (DATABASE, SEARCH)]
+    sizes = [(directory / name).stat().st_size / 1e6 for name in (DATABASE_FILE, SEARCH_INDEX_FILE)]
     print(f"build the index                    {clock:10.0f} s, {cpu:.0f} s of them processor time")
     print(
         f"size of the index                  {sizes[1]:10.0f} MB, beside a database of {sizes[0]:.0f} MB",
@@ -134,7 +134,7 @@ def measure_posting(directory):
     rates = {True: [], False: []}
     for _ in range(ROUNDS):
         for search, samples in rates.items():
-            filler = TextFiller(directory, tuning=Tuning(search=search))
+            filler = TextFiller(directory, tuning=StoreTuning(search=search))
             posts, clock, cpu = filler.posts, time.perf_counter(), time.process_time()
             while time.perf_counter() < clock + ROUND_SECONDS:
                 filler.fill(filler.posts + 64, entry_posts=8)
@@ -157,7 +157,7 @@ def main():
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(dir=options.directory) as root:
         directory = Path(root) / "server1"
-        filler = TextFiller(directory, tuning=Tuning(search=False))
+        filler = TextFiller(directory, tuning=StoreTuning(search=False))
         filler.fill(options.posts)
         filler.close()
         build(directory)

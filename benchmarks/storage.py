@@ -20,8 +20,8 @@ from benchmarks import growth
 from benchmarks.database_filler import Loop, fail
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.storage.store import Store
-from tests.support.fake_server_core import Scribe, document
+from bulletin.storage.store import SqliteStore
+from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 
 SECONDS = 1.0
 TEXT = "x" * 100
@@ -37,11 +37,11 @@ def wait(loop, count, start):
 
 def open_store(directory, loop):
     """Open a store, and return it with its log and a fake server core that produces entries."""
-    store = Store(directory, "benchmark", call_from_thread=loop.call_from_thread, failed=fail)
+    store = SqliteStore(directory, "benchmark", call_from_thread=loop.call_from_thread, failed=fail)
     opened = store.open()
     if opened.document is None:
-        (opened,) = wait(loop, 1, lambda done: store.found(document(opened.member), done))
-    return store, opened.journal, Scribe(opened)
+        (opened,) = wait(loop, 1, lambda done: store.bootstrap(bootstrap_document(opened.member), done))
+    return store, opened.journal, FakeServerCore(opened)
 
 
 def close_store(store, loop):
@@ -165,7 +165,7 @@ def run(root):
     clock = time.perf_counter()
     store, journal, core = open_store(root / "data", loop)
     print(
-        f"open with {core.last_index} entries, {core.board.marks().ordinal} operations: {time.perf_counter() - clock:.2f} s"
+        f"open with {core.last_index} entries, {core.board.applied_state().ordinal} operations: {time.perf_counter() - clock:.2f} s"
     )
     close_store(store, loop)
 

@@ -20,11 +20,11 @@ import attrs
 
 from bulletin.core.errors import ENGLISH, N_, PORTUGUESE
 
-__all__ = ["DOMAIN", "LOCALE", "N_", "Complaint", "Language"]
+__all__ = ["DOMAIN", "LOCALE_DIRECTORY", "N_", "Language", "UserError"]
 
 DOMAIN: Final = "bulletin"
 
-LOCALE: Final = Path(__file__).parent / "locale"
+LOCALE_DIRECTORY: Final = Path(__file__).parent / "locale"
 
 _CATALOGUES: Final = {PORTUGUESE: "pt_BR"}
 
@@ -35,7 +35,7 @@ _LOCALE_VARIABLES: Final = ("LC_ALL", "LC_MESSAGES", "LANG")
 def _catalogue(code: str) -> gettext.NullTranslations:
     if code not in _CATALOGUES:
         return gettext.NullTranslations()
-    return gettext.translation(DOMAIN, LOCALE, [_CATALOGUES[code]])
+    return gettext.translation(DOMAIN, LOCALE_DIRECTORY, [_CATALOGUES[code]])
 
 
 @attrs.frozen
@@ -45,14 +45,14 @@ class Language:
     code: str = attrs.field(default=ENGLISH, validator=attrs.validators.in_((ENGLISH, PORTUGUESE)))
 
     @classmethod
-    def of(cls, environment: Mapping[str, str]) -> "Language":
+    def from_environment(cls, environment: Mapping[str, str]) -> "Language":
         """Return the language of the first locale variable that is set: ``LC_ALL``, ``LC_MESSAGES``, ``LANG``."""
         for variable in _LOCALE_VARIABLES:
             if environment.get(variable):
                 return cls(PORTUGUESE if environment[variable].lower().startswith("pt") else ENGLISH)
         return cls(ENGLISH)
 
-    def say(self, template: str, **values: object) -> str:
+    def translate(self, template: str, **values: object) -> str:
         """Translate a template marked with `N_` and fill in its values. Without values, braces are left alone."""
         return _format(_catalogue(self.code).gettext(template), values)
 
@@ -60,20 +60,20 @@ class Language:
         """Translate a message with singular and plural forms. Both must be literals, so that Babel finds them."""
         return _format(_catalogue(self.code).ngettext(one, many, number), {"number": number, **values})
 
-    def tell(self, error: "Complaint") -> str:
+    def translate_error(self, error: "UserError") -> str:
         """Return the translated message of an error."""
-        return self.say(error.sentence, **error.values)
+        return self.translate(error.template, **error.values)
 
 
-class Complaint(ValueError):
+class UserError(ValueError):
     """An error in a user's input, with a translatable message.
 
-    ``str()`` returns the message in English; `Language.tell` translates it.
+    ``str()`` returns the message in English; `Language.translate_error` translates it.
     """
 
     def __init__(self, template: str, **values: object) -> None:
         super().__init__(_format(template, values))
-        self.sentence = template
+        self.template = template
         self.values = values
 
 

@@ -10,7 +10,7 @@ from twisted.plugin import getPlugins
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.main import START, parted, program_of
+from bulletin.cli.main import START, parser_for, split_at_command
 from bulletin.roles.supervisor.options import Options as SupervisorOptions
 
 ROOT = Path(__file__).parent.parent
@@ -146,8 +146,8 @@ class DocumentTests(SynchronousTestCase):
                 found = TWISTD_COMMAND.search(line)
                 short = BULLETIN_COMMAND.match(line)
                 if short is not None:
-                    _, typed, _ = parted(shlex.split(short[1]))
-                    own = option_names((SupervisorOptions if typed == START else program_of(typed))())
+                    _, typed, _ = split_at_command(shlex.split(short[1]))
+                    own = option_names((SupervisorOptions if typed == START else parser_for(typed))())
                     options = OPTION.findall(line)
                 elif found is not None:
                     own = known[found.group()] | twistd

@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.language import Complaint, Language
+from bulletin.language import Language, UserError
 
 GREETING = "Welcome back, {user}."
 
@@ -16,7 +16,7 @@ class LanguageSelectionTests(SynchronousTestCase):
             ({"LANG": "C", "LC_MESSAGES": "pt_PT"}, "pt"),
             ({"LANG": "", "LC_ALL": ""}, "en"),
         ):
-            self.assertEqual(Language.of(environment).code, expected)
+            self.assertEqual(Language.from_environment(environment).code, expected)
 
     def test_unsupported_language_is_rejected(self):
         self.assertRaises(ValueError, Language, "fr")
@@ -24,15 +24,15 @@ class LanguageSelectionTests(SynchronousTestCase):
 
 class TranslationTests(SynchronousTestCase):
     def test_message_is_translated_into_each_language(self):
-        self.assertEqual(Language("en").say(GREETING, user="ana"), "Welcome back, ana.")
-        self.assertEqual(Language("pt").say(GREETING, user="ana"), "Que bom ver você de novo, ana!")
+        self.assertEqual(Language("en").translate(GREETING, user="ana"), "Welcome back, ana.")
+        self.assertEqual(Language("pt").translate(GREETING, user="ana"), "Que bom ver você de novo, ana!")
 
     def test_message_without_a_translation_stays_english(self):
-        self.assertEqual(Language("pt").say("no {thing} at all", thing="cat"), "no cat at all")
+        self.assertEqual(Language("pt").translate("no {thing} at all", thing="cat"), "no cat at all")
 
     def test_braces_in_values_and_in_plain_messages_are_not_placeholders(self):
-        self.assertEqual(Language("en").say(GREETING, user="{x}"), "Welcome back, {x}.")
-        self.assertEqual(Language("en").say("a {b}"), "a {b}")
+        self.assertEqual(Language("en").translate(GREETING, user="{x}"), "Welcome back, {x}.")
+        self.assertEqual(Language("en").translate("a {b}"), "a {b}")
 
     def test_count_selects_singular_or_plural(self):
         for code in ("en", "pt"):
@@ -44,7 +44,7 @@ class TranslationTests(SynchronousTestCase):
             self.assertEqual(messages, ["1 cat of bo", "2 cats of bo"])
 
     def test_user_error_is_english_by_default_and_can_be_translated(self):
-        error = Complaint(GREETING, user="ana")
+        error = UserError(GREETING, user="ana")
         self.assertEqual(str(error), "Welcome back, ana.")
-        self.assertEqual(Language("pt").tell(error), "Que bom ver você de novo, ana!")
-        self.assertEqual(str(Complaint("a {b}")), "a {b}")
+        self.assertEqual(Language("pt").translate_error(error), "Que bom ver você de novo, ana!")
+        self.assertEqual(str(UserError("a {b}")), "a {b}")

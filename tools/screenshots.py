@@ -7,10 +7,10 @@ import tempfile
 from base64 import b64encode
 from pathlib import Path
 
-from bulletin.core.board.attachments import pieces_in
+from bulletin.core.board.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.torture.cluster import Board
-from tests.browser.people import Page, Person
+from bulletin.torture.cluster import ProcessCluster
+from tests.browser.people import Person, WebRole
 
 ENGLISH = (
     "general",
@@ -50,7 +50,7 @@ PICTURES = Path(__file__).parents[1] / "docs/pictures"
 def upload(page, user, path):
     """Upload a PNG file, and return the attachment entry for a post."""
     content, file = path.read_bytes(), os.urandom(16).hex()
-    for number in range(pieces_in(len(content))):
+    for number in range(piece_count(len(content))):
         piece = b64encode(content[number * PIECE_BYTES :][:PIECE_BYTES]).decode()
         page.write("upload", user=user, file=file, size=len(content), part=number + 1, data=piece)
     width, height = struct.unpack(">II", content[16:24])
@@ -88,8 +88,8 @@ def kill_leader(page, board, person, channel, posts):
 def take_screenshots(directory, suffix, language, channel, topic, other_channels, posts):
     """Start a board, and take the screenshots of one language as the user caio."""
     with tempfile.TemporaryDirectory() as folder:
-        board = Board(Path(folder))
-        page = Page(board)
+        board = ProcessCluster(Path(folder))
+        page = WebRole(board)
         try:
             board.start()
             post_conversation(page, PICTURES / f"cluster{suffix}.png", channel, topic, other_channels, posts)

@@ -12,15 +12,15 @@ from babel.messages.extract import extract_from_dir
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po, write_po
 
-from bulletin.language import DOMAIN, LOCALE
+from bulletin.language import DOMAIN, LOCALE_DIRECTORY
 
-PACKAGE = LOCALE.parent
+PACKAGE = LOCALE_DIRECTORY.parent
 KEYWORDS = {"N_": None, "count": (1, 2)}
 
 
 def catalogue_paths():
     """Return the path of each language's .po file."""
-    return sorted(LOCALE.glob(f"*/LC_MESSAGES/{DOMAIN}.po"))
+    return sorted(LOCALE_DIRECTORY.glob(f"*/LC_MESSAGES/{DOMAIN}.po"))
 
 
 def extract_messages():

@@ -8,31 +8,31 @@ from typing import Any, Final
 import wcwidth
 from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutError
 
-from bulletin.cli.foreground import Client
-from bulletin.cli.output import Show, moment
-from bulletin.cli.parser import DONE, NO_ANSWER
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.output import Printer, format_time
+from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK
 from bulletin.client.cluster_status import ReferenceConnection
-from bulletin.core.clocks import Standing, State
+from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import N_
-from bulletin.core.wire.fields import sent
+from bulletin.core.wire.fields import to_fields
 from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
 from bulletin.language import Language
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.escape import harmless
-from bulletin.transport.endpoints import REFERENCE_PORTS_ON, beside
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
+from bulletin.transport.endpoints import REFERENCE_PORT_OFFSET, endpoint_at_offset
 
 REFRESH_SECONDS: Final = 1.0
 
 _STATES: Final = {
-    State.NEVER: N_("not set yet"),
-    State.IN_STEP: N_("synchronized"),
-    State.FREE: N_("no reference"),
+    SyncState.NEVER: N_("not set yet"),
+    SyncState.IN_STEP: N_("synchronized"),
+    SyncState.FREE: N_("no reference"),
 }
 _STANDINGS: Final = {
-    Standing.COUNTED: N_("used"),
-    Standing.OUTLIER: N_("outlier"),
-    Standing.SLOW: N_("too slow"),
-    Standing.SILENT: N_("no answer"),
+    RoundResult.COUNTED: N_("used"),
+    RoundResult.OUTLIER: N_("outlier"),
+    RoundResult.SLOW: N_("too slow"),
+    RoundResult.SILENT: N_("no answer"),
 }
 _HEADINGS: Final = (
     N_("clock"),
@@ -50,13 +50,15 @@ TEXT_COLUMNS: Final = 3
 COLUMN_GAP: Final = "  "
 
 
-async def clocks(client: Client, reference: str | None, *, once: bool, watch: bool, **_: Any) -> int:
+async def clocks(client: CommandRunner, reference: str | None, *, once: bool, watch: bool, **_: Any) -> int:
     """Show the accuracy of the servers' clocks, once or every second."""
     if once and watch:
-        raise Mistake(N_("use either --once or --watch, not both"))
-    client.stay()
+        raise UsageError(N_("use either --once or --watch, not both"))
+    client.run_until_interrupted()
     show, timeout = client.show, client.options["timeout"]
-    endpoint = reference or beside(client.options["broker"][0], REFERENCE_PORTS_ON, "--reference")
+    endpoint = reference or endpoint_at_offset(
+        client.options["broker"][0], REFERENCE_PORT_OFFSET, "--reference"
+    )
     repeat = watch or (show.console.out.isatty() and not once and not show.json)
     answer: Deferred[ClocksReply] = Deferred()
 
@@ -77,9 +79,9 @@ async def clocks(client: Client, reference: str | None, *, once: bool, watch: bo
         if latest is not None and (not stale_seconds or stale_seconds >= 2 * REFRESH_SECONDS):
             lines_drawn = _draw(show, latest, stale_seconds, lines_drawn)
             if not repeat:
-                return DONE
+                return EXIT_OK
         if not stale_seconds:
-            await client.link.pause(REFRESH_SECONDS)
+            await client.link.sleep(REFRESH_SECONDS)
         answer = Deferred()
     message = N_("The reference did not answer within {seconds:g} s ({endpoint}).")
     show.notice(message, seconds=timeout, endpoint=endpoint)
@@ -89,10 +91,10 @@ async def clocks(client: Client, reference: str | None, *, once: bool, watch: bo
         show.notice(
             N_("Check that it is running. Its address is on the screen of the board: --reference ADDRESS")
         )
-    return NO_ANSWER
+    return EXIT_NO_ANSWER
 
 
-def _draw(show: Show, reply: ClocksReply, stale_seconds: float, lines_drawn: int) -> int:
+def _draw(show: Printer, reply: ClocksReply, stale_seconds: float, lines_drawn: int) -> int:
     """Print the table, or one object per clock in JSON mode, and return the number of lines drawn.
 
     On a terminal, the cursor moves up and the previous table is erased. No terminal mode is changed, so an
@@ -103,14 +105,14 @@ def _draw(show: Show, reply: ClocksReply, stale_seconds: float, lines_drawn: int
     """
     if show.json:
         for row in reply.clocks if not stale_seconds else ():
-            show.record(time=reply.time, rodadas=reply.rounds, **sent(row))
+            show.record(time=reply.time, rodadas=reply.rounds, **to_fields(row))
         return 0
     terminal = show.console.out.isatty()
     width = shutil.get_terminal_size().columns - 1 if terminal else None
     lines = list(format_table(reply, show.language, show.zone, width))
     if stale_seconds:
         message = N_("The reference has not answered for {seconds:.0f} s. These are its last values:")
-        lines[0] = show.language.say(message, seconds=stale_seconds)
+        lines[0] = show.language.translate(message, seconds=stale_seconds)
     if width is not None:
         lines = [wcwidth.clip(line, 0, width) for line in lines]
     before = f"\x1b[{lines_drawn}F\x1b[J" if terminal else "\n"
@@ -130,9 +132,9 @@ def format_table(
         "The board's time is {time}, after {number} round.",
         "The board's time is {time}, after {number} rounds.",
         reply.rounds,
-        time=moment(reply.time, zone),
+        time=format_time(reply.time, zone),
     )
-    rows = [tuple(map(language.say, _HEADINGS)), *(_cells(row, language) for row in reply.clocks)]
+    rows = [tuple(map(language.translate, _HEADINGS)), *(_cells(row, language) for row in reply.clocks)]
     columns = []
     for number, cells in enumerate(zip(*rows, strict=True)):
         column_width = max(map(wcwidth.wcswidth, cells))
@@ -154,9 +156,9 @@ def format_table(
 
 def _cells(row: ClockRow, language: Language) -> tuple[str, ...]:
     return (
-        harmless(row.name),
-        language.say(_STATES[row.state]),
-        "" if row.standing is None else language.say(_STANDINGS[row.standing]),
+        escape_controls(row.name),
+        language.translate(_STATES[row.state]),
+        "" if row.standing is None else language.translate(_STANDINGS[row.standing]),
         _format_number(row.offset, "+.3f", 1000),
         _format_number(row.error, ".3f", 1000),
         _format_number(row.bound, ".3f", 1000),

@@ -9,29 +9,29 @@ from typing import Any, ClassVar, Final
 import attrs
 
 from bulletin.cli import login, parser as table, webhooks
-from bulletin.cli.foreground import Client
-from bulletin.cli.moderation import describe, parse_subcommand, subcommand_help
-from bulletin.cli.outage_notice import Connection
-from bulletin.cli.output import ANOTHER_BOARD, CommandContext, Show
-from bulletin.cli.parser import JSON, YES, Argument, Command, Program
-from bulletin.client.connection import NoAnswer, Refused, without_effect
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.moderation import describe_channel, parse_subcommand, subcommand_help
+from bulletin.cli.outage_notice import OutageMonitor
+from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
+from bulletin.cli.parser import JSON, YES, Argument, Command, CommandParser
+from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
 from bulletin.core import invocation
 from bulletin.core.board.settings import REMOVED
 from bulletin.core.client.caller import Unreachable
-from bulletin.core.client.naming import tidy
+from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.reader import Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.core.wire.replies import Posted, PublishedPage
-from bulletin.language import Complaint
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.escape import harmless
+from bulletin.language import UserError
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import KEYS
-from bulletin.runtime.option_types import DIRECTORY, FLAG, Kind, Option, endpoint, integer
-from bulletin.runtime.text_input import closed, is_terminal
-from bulletin.transport.endpoints import shown
+from bulletin.runtime.option_types import DIRECTORY, FLAG, Option, OptionType, endpoint, integer
+from bulletin.runtime.text_input import is_terminal, stdin_closed_error
+from bulletin.transport.endpoints import quote_input
 
 COUNT_MAX: Final = 10**9
 
@@ -40,20 +40,20 @@ TAIL_CHANNELS_MAX: Final = 900
 
 CHANNEL: Final = Argument(N_("CHANNEL"), "channel")
 USER: Final = Argument(N_("USER"), "user")
-POST_TEXT: Final = Argument(N_("TEXT"), "text", free=True)
+POST_TEXT: Final = Argument(N_("TEXT"), "text", is_text=True)
 NUMBER: Final = Argument(
-    N_("NUMBER"), "seq", Kind(lambda text: integer(1, COUNT_MAX).parse(text.removeprefix("#")))
+    N_("NUMBER"), "seq", OptionType(lambda text: integer(1, COUNT_MAX).parse(text.removeprefix("#")))
 )
 """The number of a post, with an optional leading ``#``."""
 
 
 def _parse_emoji(text: str) -> str:
     if text.isascii():
-        raise Mistake(N_("{given} is no emoji, such as 👍"), given=shown(text))
+        raise UsageError(N_("{given} is no emoji, such as 👍"), given=quote_input(text))
     return text
 
 
-EMOJI: Final = Argument("EMOJI", "emoji", Kind(_parse_emoji))
+EMOJI: Final = Argument("EMOJI", "emoji", OptionType(_parse_emoji))
 
 SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("begin after the post with this number"))
 BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("the last posts before this number"))
@@ -71,16 +71,16 @@ def _parse_readable_paths(text: str) -> tuple[Path, ...]:
         try:
             path.open("rb").close()
         except OSError as error:
-            raise Mistake(
-                N_("cannot read {file}: {why}"), file=shown(str(path)), why=error.strerror
+            raise UsageError(
+                N_("cannot read {file}: {why}"), file=quote_input(str(path)), why=error.strerror
             ) from None
     return paths
 
 
 FILE: Final = Option(
-    "file", Kind(_parse_readable_paths, many=True), N_("a file to send with it; may be repeated")
+    "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to send with it; may be repeated")
 )
-_PASSWORD_FLAG: Final = Kind(bool, flag=True)
+_PASSWORD_FLAG: Final = OptionType(bool, flag=True)
 """A flag that any value sets, because the variable of ``--password`` holds the password itself."""
 
 
@@ -102,7 +102,7 @@ command = partial(table.command, COMMANDS)
     short="chat",
     needs_proxy=True,
 )
-async def interactive(client: Client) -> int:
+async def interactive(client: CommandRunner) -> int:
     raise AssertionError(client)  # makeService substitutes the session, whose module imports this table
 
 
@@ -136,23 +136,23 @@ command(
     options=(LOCAL,),
     too_many_arguments=N_("this command only lists the users. For administrators there is: {admin}"),
 )
-async def users(client: Client, *, local: bool) -> None:
+async def users(client: CommandRunner, *, local: bool) -> None:
     for user in await client.board.users(local=local):
-        client.show.result([harmless(user)], user=user)
+        client.show.result([escape_controls(user)], user=user)
 
 
 @command("channels", N_("list the channels, the oldest first"), "", options=(LOCAL,))
-async def channels(client: Client, *, local: bool) -> None:
+async def channels(client: CommandRunner, *, local: bool) -> None:
     for channel in await client.board.channels(local=local):
-        client.show.result([harmless(channel)], channel=channel)
+        client.show.result([escape_controls(channel)], channel=channel)
 
 
 @command("create", N_("create a channel, unless it exists"), "", CHANNEL)
-async def create(client: Client, channel: str) -> None:
+async def create(client: CommandRunner, channel: str) -> None:
     is_new = await client.board.create(channel)
     name = client.board.spelled(channel)
     message = N_("Channel {channel} created.") if is_new else N_("Channel {channel} exists already.")
-    client.show.say(message, channel=harmless(name))
+    client.show.say(message, channel=escape_controls(name))
     client.show.record(channel=name, existente=not is_new)
 
 
@@ -166,7 +166,7 @@ async def create(client: Client, channel: str) -> None:
     short="post",
     needs_user=True,
 )
-async def publish(client: Client, channel: str, text: str, reply: int | None, **options: Any) -> None:
+async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
     await _post(client, post, channel, N_("Published as number {seq} of {stream}."), **options)
 
@@ -180,13 +180,13 @@ async def publish(client: Client, channel: str, text: str, reply: int | None, **
     options=(FILE, REPLY, ID, RECEIPT),
     needs_user=True,
 )
-async def send(client: Client, user: str, text: str, reply: int | None, **options: Any) -> None:
+async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.send, user, text, reply=reply or 0)
     await _post(client, post, user, N_("Sent to {stream} as number {seq}."), **options)
 
 
 async def _post(
-    client: Client,
+    client: CommandRunner,
     post: Callable[..., Awaitable[Posted]],
     stream: str,
     message: str,
@@ -207,7 +207,7 @@ async def _post(
     options=(SINCE, BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
     short="read",
 )
-async def history(client: Client, channel: str, **page: Any) -> None:
+async def history(client: CommandRunner, channel: str, **page: Any) -> None:
     await _show_page(client, partial(client.board.history, channel), **page)
 
 
@@ -224,13 +224,13 @@ async def history(client: Client, channel: str, **page: Any) -> None:
     ),
     needs_user=True,
 )
-async def inbox(client: Client, **page: Any) -> None:
+async def inbox(client: CommandRunner, **page: Any) -> None:
     partner = page.pop("with")
     await _show_page(client, partial(client.board.inbox, partner), mixed=partner is not None, **page)
 
 
 async def _show_page(
-    client: Client,
+    client: CommandRunner,
     read: Callable[..., Awaitable[PublishedPage]],
     since: int | None,
     before: int | None,
@@ -243,13 +243,13 @@ async def _show_page(
     :param mixed: whether the posts come from several streams. The cursor is then a Lamport clock.
     """
     if since is not None and before is not None:
-        raise Mistake(N_("use either --since or --before, not both"))
+        raise UsageError(N_("use either --since or --before, not both"))
     page = await read(since=since, before=before, **options)
     for post in page.posts:
         client.show.post(post, stream=mixed)
     if page.more and page.posts:
         option, edge = ("--before", page.posts[0]) if since is None else ("--since", page.posts[-1])
-        client.show.more(option, edge.clock if mixed else edge.seq)
+        client.show.next_page_hint(option, edge.clock if mixed else edge.seq)
 
 
 @command(
@@ -265,23 +265,23 @@ async def _show_page(
     needs_proxy=True,
 )
 async def tail(
-    client: Client, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None
+    client: CommandRunner, channels: tuple[str, ...], *, since: int | None, limit: int, count: int | None
 ) -> None:
     if not client.options["exact"]:
-        channels = tuple(map(tidy, channels))
+        channels = tuple(map(normalize_name, channels))
     channels = tuple(dict.fromkeys(channels))
     if len(channels) > TAIL_CHANNELS_MAX:
-        raise Mistake(N_("this command takes at most {most} channels"), most=TAIL_CHANNELS_MAX)
+        raise UsageError(N_("this command takes at most {most} channels"), most=TAIL_CHANNELS_MAX)
     if since is not None and len(channels) > 1:
-        raise Mistake(N_("--since works with one channel only"))
+        raise UsageError(N_("--since works with one channel only"))
     outage_hint = N_("New posts are shown when it is back.")
-    monitor = Connection(client.link, client.now, client.show.notice, client.show.language, outage_hint)
-    client.link.linked = monitor.linked
+    monitor = OutageMonitor(client.link, client.now, client.show.notice, client.show.language, outage_hint)
+    client.link.on_link_change = monitor.on_link_change
     client.every(1.0, monitor.tick)
-    client.stay()
+    client.run_until_interrupted()
     started: set[Stream] = set()
     async for event in client.board.events(*channels, since=since, last=limit):
-        monitor.heard(event.why if isinstance(event, Failed) else None)
+        monitor.record_outcome(event.why if isinstance(event, Failed) else None)
         if isinstance(event, Failed):
             _raise_unless_transient(client, event, started, several=len(channels) > 1)
             continue
@@ -294,7 +294,7 @@ async def tail(
 
 
 def _raise_unless_transient(
-    client: Client, event: Failed, started: Collection[Stream], *, several: bool
+    client: CommandRunner, event: Failed, started: Collection[Stream], *, several: bool
 ) -> None:
     """Raise an error for a failed stream, unless the failure is transient and the stream has worked before.
 
@@ -307,11 +307,11 @@ def _raise_unless_transient(
     if isinstance(why, Unreachable):
         raise NoAnswer(write=False)
     if several:
-        client.show.notice(N_("{channel} cannot be followed."), channel=harmless(stream.name))
-    raise Refused(without_effect(why), "", stream.name)
+        client.show.notice(N_("{channel} cannot be followed."), channel=escape_controls(stream.name))
+    raise Refused(as_definite(why), "", stream.name)
 
 
-def _show_event(show: Show, event: Event, *, several: bool) -> None:
+def _show_event(show: Printer, event: Event, *, several: bool) -> None:
     match event:
         case Delivered(_, post):
             show.post(post, stream=several)
@@ -320,7 +320,7 @@ def _show_event(show: Show, event: Event, *, several: bool) -> None:
         case WasReset(stream, cursor, head):
             show.record(type="reset", channel=stream.name, cursor=cursor, head=head)
             if not show.json:
-                show.notice(ANOTHER_BOARD)
+                show.notice(BOARD_RESET_NOTICE)
 
 
 @command(
@@ -343,7 +343,7 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
     for post in reversed(page.posts):
         host.show.post(post, stream=True)
     if page.more and page.posts:
-        host.show.more("--before", page.posts[-1].clock)
+        host.show.next_page_hint("--before", page.posts[-1].clock)
     elif not page.posts:
         host.show.notice(N_("No post was found."))
 
@@ -357,7 +357,7 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
     POST_TEXT,
     needs_user=True,
 )
-async def edit(client: Client, channel: str, seq: int, text: str) -> None:
+async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None:
     await client.board.edit(channel, seq, text)
     _confirm_change(client, N_("Number {seq} of {stream} has the new text."), channel, seq)
 
@@ -372,13 +372,13 @@ async def edit(client: Client, channel: str, seq: int, text: str) -> None:
     NUMBER,
     needs_user=True,
 )
-async def delete(client: Client, channel: str, seq: int) -> None:
+async def delete(client: CommandRunner, channel: str, seq: int) -> None:
     await client.board.delete(channel, seq)
     _confirm_change(client, N_("Number {seq} of {stream} is deleted."), channel, seq)
 
 
-def _confirm_change(client: Client, message: str, channel: str, seq: int) -> None:
-    client.show.say(message, stream=harmless(client.board.spelled(channel)), seq=seq)
+def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int) -> None:
+    client.show.say(message, stream=escape_controls(client.board.spelled(channel)), seq=seq)
     client.show.record(seq=seq)
 
 
@@ -392,7 +392,7 @@ def _confirm_change(client: Client, message: str, channel: str, seq: int) -> Non
     options=(Option("remove", FLAG, N_("take it back")),),
     needs_user=True,
 )
-async def react(client: Client, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
+async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
     await client.board.react(channel, seq, emoji, remove=remove)
     _confirm_change(
         client,
@@ -423,11 +423,11 @@ async def download(host: CommandContext, channel: str, seq: int, to: Path | None
         paths = await host.board.download(channel, seq, to or Path(), renamed=renamed)
     except OSError as error:
         file = str(error.filename or to or Path())
-        raise Complaint(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
+        raise UserError(N_("Cannot write {file}: {why}"), file=file, why=error.strerror) from None
     for path in paths:
-        host.show.result([harmless(str(path))], file=str(path), size=path.stat().st_size)
+        host.show.result([escape_controls(str(path))], file=str(path), size=path.stat().st_size)
     if not paths:
-        raise Complaint(N_("This post has no files."))
+        raise UserError(N_("This post has no files."))
 
 
 command(
@@ -458,21 +458,21 @@ command(
     options=(YES,),
     subcommands=subcommand_help,
 )
-async def channel(client: Client, channel: str, words: tuple[str, ...], *, yes: bool) -> None:
+async def channel(client: CommandRunner, channel: str, words: tuple[str, ...], *, yes: bool) -> None:
     if words:
         setting, value, user = parse_subcommand(words, client.options)
         if setting == REMOVED and not yes:
             await client.confirm(
-                N_("Delete {channel} with all its posts, for good? [y/N]"), channel=harmless(channel)
+                N_("Delete {channel} with all its posts, for good? [y/N]"), channel=escape_controls(channel)
             )
         await client.board.set(setting, value, channel=channel, which=user)
         if setting == REMOVED:
-            client.show.say(N_("{channel} is deleted."), channel=harmless(channel))
+            client.show.say(N_("{channel} is deleted."), channel=escape_controls(channel))
             client.show.record(channel=channel, removido=True)
             return
     settings = await client.board.settings(channel)
     name, now = client.board.spelled(channel), client.now().wall
-    client.show.result(describe(client.show.language, name, settings, now), channel=name, **settings)
+    client.show.result(describe_channel(client.show.language, name, settings, now), channel=name, **settings)
 
 
 command(
@@ -509,18 +509,18 @@ command(
         Option("watch", FLAG, N_("update it every second, even without a terminal")),
     ),
 )
-async def clocks(client: Client, **options: Any) -> int:
+async def clocks(client: CommandRunner, **options: Any) -> int:
     from bulletin.cli.clocks import clocks as show_clocks  # noqa: PLC0415 - lazy, for a faster start
 
     return await show_clocks(client, **options)
 
 
-class Options(Program):
+class Options(CommandParser):
     """The options of ``bulletin-client``."""
 
     commands: ClassVar[Sequence[Command]] = COMMANDS
     table: ClassVar = (*CONNECTION_OPTIONS, LANG, JSON, EXACT)
-    about: ClassVar[str] = N_(
+    epilog: ClassVar[str] = N_(
         "Exit status: 0 done, 1 refused by the board, 2 wrong usage, 3 no answer in time, 130 interrupted. "
         "COMMAND --help explains a command."
     )
@@ -534,16 +534,18 @@ class Options(Program):
         complete_connection_options(self, needs_proxy=command.needs_proxy)
         if not self["exact"]:
             names = ("user", "channel", "with")
-            self.given |= {key: tidy(self.given[key]) for key in names if self.given.get(key)}
+            self.parameters |= {
+                key: normalize_name(self.parameters[key]) for key in names if self.parameters.get(key)
+            }
         self["board-key"] = self.get("keys") or self["board-key"]  # the key file includes the public key
         needs_user = command.needs_user
         if command is INTERACTIVE:
             if self["json"]:
                 name = self.name_of(command)
-                raise Mistake(N_("{command} does not take --json. Use tail or history"), command=name)
+                raise UsageError(N_("{command} does not take --json. Use tail or history"), command=name)
             if sys.stdin is None:
-                raise closed()
+                raise stdin_closed_error()
             needs_user = not (is_terminal(sys.stdin) and is_terminal(sys.stdout))
         if needs_user and self["user"] is None:
             login_ = invocation.command(invocation.CLIENT, "login")
-            raise Mistake(self.missing_user_message, command=self.name_of(command), login=login_)
+            raise UsageError(self.missing_user_message, command=self.name_of(command), login=login_)

@@ -12,16 +12,22 @@ import attrs
 from twisted.internet.defer import CancelledError
 
 from bulletin.cli.foreground_job import Job
-from bulletin.cli.moderation import say_until
-from bulletin.cli.output import Show, refusal_words, unknown_outcome_advice
-from bulletin.cli.parser import DONE, NO_ANSWER, REFUSED, Program
+from bulletin.cli.moderation import report_mute_expiry
+from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice
+from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED, CommandParser
 from bulletin.client.api import Board
-from bulletin.client.connection import Link, NoAnswer, Refused, reach_of, unreachable_message
+from bulletin.client.connection import (
+    BoardConnection,
+    NoAnswer,
+    Refused,
+    connection_settings,
+    unreachable_message,
+)
 from bulletin.core import invocation
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
 from bulletin.core.wire.replies import Posted
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.escape import escape_controls
 
 PROGRESS_BYTES_MIN: Final = 4 * MIB
 """Upload progress is shown for files that are larger than this."""
@@ -45,7 +51,7 @@ A placeholder such as ``{users}`` is replaced by the full command line of that c
 """
 
 
-class Client(Job):
+class CommandRunner(Job):
     """Runs one client command against a board, and explains its failures.
 
     :param options: the parsed command line.
@@ -54,22 +60,24 @@ class Client(Job):
 
     def __init__(
         self,
-        options: Program,
-        show: Show,
+        options: CommandParser,
+        show: Printer,
         *,
         random_bytes: Callable[[int], bytes] = os.urandom,
         **arguments: Any,
     ) -> None:
         super().__init__(show, keys=options["board-key"], **arguments)
         self.options = options
-        self.link = Link(self, reach_of(options, options["timeout"]), random_bytes=random_bytes)
+        self.link = BoardConnection(
+            self, connection_settings(options, options["timeout"]), random_bytes=random_bytes
+        )
         self.board = Board(self.link, options["user"] or "", careful=not options["exact"])
         self.board.secret = options.secret
         self._posting = False
         """Whether a post has been sent and may have taken effect."""
 
     def open(self) -> None:
-        self.link.open(heard=lambda event: self.board.heard(event))  # noqa: PLW0108 - a session replaces self.board
+        self.link.open(on_event=lambda event: self.board.heard(event))  # noqa: PLW0108 - a session replaces self.board
         super().open()
 
     async def run(self) -> int:
@@ -77,11 +85,11 @@ class Client(Job):
             return await self.options.run(self)
         except Refused as refused:
             await self._report_refusal(refused)
-            return REFUSED
+            return EXIT_REFUSED
         except NoAnswer as no_answer:
-            self.show.notice(unreachable_message(self.link), brokers=", ".join(self.link.reach.brokers))
+            self.show.notice(unreachable_message(self.link), brokers=", ".join(self.link.settings.brokers))
             self._report_unknown_outcome(no_answer.write)
-            return NO_ANSWER
+            return EXIT_NO_ANSWER
         except CancelledError:
             self._report_unknown_outcome(self._posting)
             raise
@@ -110,22 +118,24 @@ class Client(Job):
 
     def _show_progress(self, name: str, size: int, done: int) -> None:
         if size > PROGRESS_BYTES_MIN and self.show.console.err.isatty():
-            self.show.console.complain(f"\r{harmless(name)} {done / size:4.0%}", "\n" if done == size else "")
+            self.show.console.print_error(
+                f"\r{escape_controls(name)} {done / size:4.0%}", "\n" if done == size else ""
+            )
 
-    def stay(self, interrupted: int = DONE) -> None:
+    def run_until_interrupted(self, interrupted: int = EXIT_OK) -> None:
         """Mark the command as long-running: it ends when it is interrupted or its output is closed.
 
         :param interrupted: the exit status after an interruption. A closed output always gives 0.
         """
-        self.interrupted = interrupted
+        self.interrupted_status = interrupted
         self.every(1.0, self._watch_output)
 
-    def left(self) -> None:
-        self.options.left(self.board.user)
+    def forget_login(self) -> None:
+        self.options.forget_login(self.board.user)
 
     def _watch_output(self) -> None:
         if self.show.console.is_hung_up():
-            self.interrupted = DONE
+            self.interrupted_status = EXIT_OK
             self.cancel()
 
     # Error reporting
@@ -133,7 +143,7 @@ class Client(Job):
     def _report_unknown_outcome(self, write: bool) -> None:
         if write and self.link.has_sent:
             retry_command = command_with_id(self.options, self.board.last_id) if self._posting else None
-            self.show.console.complain(unknown_outcome_advice(self.show.language, retry_command))
+            self.show.console.print_error(unknown_outcome_advice(self.show.language, retry_command))
 
     async def _report_refusal(self, refused: Refused) -> None:
         show, refusal = self.show, refused.refusal
@@ -141,12 +151,16 @@ class Client(Job):
         id_ = self.board.last_id if self._posting else None
         retry_command = None if id_ is None else command_with_id(self.options, id_)
         show.refused(
-            refusal, refusal_words(refusal, refused.sentence, show.language, retry_command, suggestion), id_
+            refusal,
+            describe_refusal(refusal, refused.sentence, show.language, retry_command, suggestion),
+            id_,
         )
         if refusal.code is Code.FORBIDDEN and refusal.reason is None and self.link.caller.token is None:
             self._show_hint(N_("If you have a password, log in first: {login} --password"), refused)
         elif refusal.code is Code.MUTED:
-            await say_until(self.board, show, self.options.given.get("channel") or "", self.now().wall)
+            await report_mute_expiry(
+                self.board, show, self.options.parameters.get("channel") or "", self.now().wall
+            )
         elif suggestion is None and refusal.code in HINTS:
             self._show_hint(HINTS[refusal.code], refused)
         if refusal.code is Code.SIMILAR_NAME and not self.options["exact"]:
@@ -155,13 +169,13 @@ class Client(Job):
     def _show_hint(self, template: str, refused: Refused) -> None:
         """Print a hint, with its placeholders replaced by commands that can be pasted into a shell."""
         names = {"user": self.board.user, "channel": refused.name}
-        argv, language = [*invocation.words(), *sys.argv[1:]], self.show.language
+        argv, language = [*invocation.launch_arguments(), *sys.argv[1:]], self.show.language
         before = argv[: -len(self.options.words) - 1]  # keeps the options that select the board
         commands = {}
         for placeholder in re.findall(r"\{(\w+)\}", template):
             command = self.options.find(placeholder)
             arguments = (
-                shlex.quote(harmless(name))
+                shlex.quote(escape_controls(name))
                 if (name := names.get(argument.key))
                 else argument.placeholder(language)
                 for argument in command.arguments
@@ -171,10 +185,10 @@ class Client(Job):
         self.show.notice(template, **commands)
 
 
-def command_with_id(options: Program, id_: str) -> str:
+def command_with_id(options: CommandParser, id_: str) -> str:
     """Return this process's command line with ``--id`` added, so that running it again posts at most once."""
-    argv = [*invocation.words(), *sys.argv[1:]]
-    words, arguments, text = options.words, options.arguments, options.given["text"]
+    argv = [*invocation.launch_arguments(), *sys.argv[1:]]
+    words, arguments, text = options.words, options.arguments, options.parameters["text"]
     before, command_options = (
         argv[: -len(words)],
         words[: -len(arguments)],

@@ -11,15 +11,15 @@ from twisted.application.service import Service
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 
-from bulletin.cli.output import Console, Show, failed
-from bulletin.cli.parser import DONE, EXIT_USAGE, INTERRUPTED, REFUSED
+from bulletin.cli.output import Console, Printer, crash_message
+from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_OK, EXIT_REFUSED, EXIT_USAGE
 from bulletin.core import invocation
 from bulletin.core.errors import N_
-from bulletin.language import Complaint, Language
+from bulletin.language import Language, UserError
 from bulletin.runtime import shutdown
-from bulletin.runtime.clock import take_reactor
+from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.service import Role, StartError
-from bulletin.runtime.text_input import can_ask, locale_encoding
+from bulletin.runtime.text_input import can_prompt, locale_encoding
 
 T = TypeVar("T")
 
@@ -37,12 +37,12 @@ def standard_console() -> Console:
 
 def _final_status(status: int, console: Console, language: Language) -> int:
     """Return the final exit status. Failing to write the result is an error, except for a broken pipe."""
-    error = console.lost
-    if status != DONE or error is None or error.errno == errno.EPIPE:
+    error = console.write_error
+    if status != EXIT_OK or error is None or error.errno == errno.EPIPE:
         return status
     _log.error("Cannot write the result: {why}", why=error)
-    console.complain(language.say(N_("Cannot write the result: {why}"), why=error.strerror))
-    return REFUSED
+    console.print_error(language.translate(N_("Cannot write the result: {why}"), why=error.strerror))
+    return EXIT_REFUSED
 
 
 class Job(Role):
@@ -55,12 +55,12 @@ class Job(Role):
     label = "client"
     program: ClassVar[str] = invocation.CLIENT
 
-    def __init__(self, show: Show, **arguments: Any) -> None:
+    def __init__(self, show: Printer, **arguments: Any) -> None:
         super().__init__(**arguments)
         self.show = show
         self.done: Deferred[int] = Deferred()
         """Fires with the exit status."""
-        self.interrupted = INTERRUPTED
+        self.interrupted_status = EXIT_INTERRUPTED
         """The exit status after an interruption."""
         self._running: Deferred[None] | None = None
 
@@ -68,7 +68,7 @@ class Job(Role):
     async def run(self) -> int:
         """Do the work, and return the exit status.
 
-        :raises Complaint: the work failed for a reason that is shown to the user.
+        :raises UserError: the work failed for a reason that is shown to the user.
         """
 
     def open(self) -> None:
@@ -97,31 +97,31 @@ class Job(Role):
     async def confirm(self, question: str, **values: object) -> None:
         """Ask for confirmation at the terminal before an irreversible action.
 
-        :raises Complaint: the user declined, or there is no terminal.
+        :raises UserError: the user declined, or there is no terminal.
         """
-        if not can_ask():
-            raise Complaint(N_("This needs a confirmation, but there is no terminal. Add --yes."))
+        if not can_prompt():
+            raise UserError(N_("This needs a confirmation, but there is no terminal. Add --yes."))
         self.show.notice(question, **values)
         if (await self.read_line()).strip().lower() not in {b"y", b"yes", b"s", b"sim"}:
-            raise Complaint(N_("Nothing was changed."))
+            raise UserError(N_("Nothing was changed."))
 
     async def _run(self) -> None:
         show = self.show
         try:
             status = await self.run()
         except CancelledError:
-            status = self.interrupted
-        except Complaint as error:
-            show.notice(error.sentence, **error.values)
-            status = REFUSED
+            status = self.interrupted_status
+        except UserError as error:
+            show.notice(error.template, **error.values)
+            status = EXIT_REFUSED
         except Exception:  # noqa: BLE001 - logged and reported
             _log.failure("The command failed")
-            show.console.complain(failed(show.language, self.program))
-            status = REFUSED
+            show.console.print_error(crash_message(show.language, self.program))
+            status = EXIT_REFUSED
         self.done.callback(_final_status(status, show.console, show.language))
 
 
-class Foreground(Service):
+class ForegroundService(Service):
     """Runs a role in the foreground, and exits the process with the role's status.
 
     :param role: started once the reactor runs, so that a signal always causes a clean shutdown.
@@ -131,14 +131,14 @@ class Foreground(Service):
 
     def __init__(self, role: Role, done: Deferred[int], reactor: Any = None) -> None:
         self.reactor = reactor
-        self.status = DONE
+        self.status = EXIT_OK
         self._role = role
         done.addCallback(self._on_done)
 
     def startService(self) -> None:
         super().startService()
-        self.reactor = self.reactor or take_reactor()
-        shutdown.stop_on_signals(self.reactor, overdue=INTERRUPTED)
+        self.reactor = self.reactor or monotonic_reactor()
+        shutdown.stop_on_signals(self.reactor, timeout_status=EXIT_INTERRUPTED)
         self.reactor.addSystemEventTrigger("before", "shutdown", self._role.stopService)
         self.reactor.addSystemEventTrigger("after", "shutdown", self._exit_process)
         self.reactor.callWhenRunning(self._start_role)

@@ -5,20 +5,20 @@ import unicodedata
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final, Protocol
 
-from bulletin.cli.output import CommandContext, moment, refusal_words
+from bulletin.cli.output import CommandContext, describe_refusal, format_time
 from bulletin.client.api import Board
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.replies import LoggedIn
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.runtime import text_input
-from bulletin.runtime.escape import harmless
-from bulletin.runtime.options import variable
-from bulletin.runtime.text_input import can_ask, standard_input
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.options import read_variable
+from bulletin.runtime.text_input import can_prompt, read_standard_input
 
 if TYPE_CHECKING:
-    from bulletin.cli.foreground import Client
+    from bulletin.cli.foreground import CommandRunner
 
 PASSWORD_CHARACTERS_MIN: Final = 8
 """The minimum length of a password that is chosen at a prompt. Scripts may set shorter ones."""
@@ -35,20 +35,20 @@ _SHORT_ID_DIGITS: Final = 6
 class PasswordPrompter(Protocol):
     """The source of passwords for a login: a terminal, a chat session or a script.
 
-    If `person` is true, a new password must be typed twice, and a wrong one can be retried. `secret` reads a
+    If `is_interactive` is true, a new password must be typed twice, and a wrong one can be retried. `ask_secret` reads a
     line without echo, and returns an empty string if the user cancels. The other methods report errors and
     progress.
     """
 
     @property
-    def person(self) -> bool: ...
-    async def secret(self, sentence: str, **values: str) -> str: ...
-    def wrong(self, sentence: str, **values: object) -> None: ...
-    def refused(self, refused: Refused) -> None: ...
-    def done(self, sentence: str, **values: object) -> None: ...
+    def is_interactive(self) -> bool: ...
+    async def ask_secret(self, sentence: str, **values: str) -> str: ...
+    def report_error(self, sentence: str, **values: object) -> None: ...
+    def report_refusal(self, refused: Refused) -> None: ...
+    def report_progress(self, sentence: str, **values: object) -> None: ...
 
 
-class Entering:
+class LoginPrompt:
     """Logs a user in, and prompts for passwords as needed.
 
     :param board: the client, whose ``user`` is the name to log in.
@@ -67,16 +67,18 @@ class Entering:
         try:
             return await self._board.login()
         except Refused as refused:
-            if refused.refusal.code is not Code.NOT_AUTHORIZED or not self._prompter.person:
+            if refused.refusal.code is not Code.NOT_AUTHORIZED or not self._prompter.is_interactive:
                 raise
             if not await self._board.has_password():
-                self._prompter.done(N_("This board asks everybody for a password. Choose one."))
-            result = await self.with_password()
+                self._prompter.report_progress(N_("This board asks everybody for a password. Choose one."))
+            result = await self.log_in_with_password()
             if result is None:
                 raise
             return result
 
-    async def with_password(self, *, change: bool = False, invite: str | None = None) -> LoggedIn | None:
+    async def log_in_with_password(
+        self, *, change: bool = False, invite: str | None = None
+    ) -> LoggedIn | None:
         """Log in with a password. If the name has none yet, set one.
 
         :param change: whether to change the password.
@@ -86,7 +88,7 @@ class Entering:
         prompter, board = self._prompter, self._board
         has_password = invite is None and await board.has_password()
         if (
-            has_password and change and not prompter.person
+            has_password and change and not prompter.is_interactive
         ):  # use a single request, so that a script can retry it
             return await self._change_password(await self._ask_current_password())
         chosen_password = ""
@@ -97,19 +99,21 @@ class Entering:
                 result = await board.login(password, invite=invite)
             except Refused as refused:
                 code = refused.refusal.code
-                if code not in _REPROMPT_CODES or not prompter.person:
+                if code not in _REPROMPT_CODES or not prompter.is_interactive:
                     raise
-                prompter.refused(refused)
+                prompter.report_refusal(refused)
                 if code is Code.WRONG_INVITE:
                     chosen_password = "" if has_password else password
                     has_password = False  # a members-only board doesn't reveal that a name is new
-                    invite = await prompter.secret(N_("Invitation code:"))
+                    invite = await prompter.ask_secret(N_("Invitation code:"))
                     if not invite:
                         return None
             else:
                 if has_password:
                     return await self._change_password(password) if change else result
-                prompter.done(N_("The name {user} has a password now."), user=harmless(board.user))
+                prompter.report_progress(
+                    N_("The name {user} has a password now."), user=escape_controls(board.user)
+                )
                 return result
         return None
 
@@ -118,24 +122,26 @@ class Entering:
         if not new:
             return None
         result = await self._board.login(password, new_password=new)
-        self._prompter.done(N_("The password is changed. Your other devices are logged out."))
+        self._prompter.report_progress(N_("The password is changed. Your other devices are logged out."))
         return result
 
     async def _ask_current_password(self) -> str:
-        return await self._prompter.secret(N_("Password of {user}:"), user=harmless(self._board.user))
+        return await self._prompter.ask_secret(
+            N_("Password of {user}:"), user=escape_controls(self._board.user)
+        )
 
     async def _ask_new_password(self) -> str:
         """Prompt for a new password. An interactive user must type it twice."""
-        while new := await self._prompter.secret(N_("New password:")):
-            if not self._prompter.person:
+        while new := await self._prompter.ask_secret(N_("New password:")):
+            if not self._prompter.is_interactive:
                 break
             if len(_normalize(new)) < PASSWORD_CHARACTERS_MIN:
                 message = N_("This password is too short. Choose one with at least {count} characters.")
-                self._prompter.wrong(message, count=PASSWORD_CHARACTERS_MIN)
-            elif _normalize(new) == _normalize(await self._prompter.secret(N_("Type it again:"))):
+                self._prompter.report_error(message, count=PASSWORD_CHARACTERS_MIN)
+            elif _normalize(new) == _normalize(await self._prompter.ask_secret(N_("Type it again:"))):
                 break
             else:
-                self._prompter.wrong(N_("You typed two different passwords."))
+                self._prompter.report_error(N_("You typed two different passwords."))
         return new
 
 
@@ -151,22 +157,22 @@ class TerminalPrompter:
     :param passwords: the script's passwords, in the order of the prompts.
     """
 
-    def __init__(self, client: "Client", passwords: Iterable[str] = ()) -> None:
+    def __init__(self, client: "CommandRunner", passwords: Iterable[str] = ()) -> None:
         self._client = client
         self._passwords = list(passwords)
-        self.person = can_ask() and not self._passwords
-        self.done = self.wrong = client.show.notice
+        self.is_interactive = can_prompt() and not self._passwords
+        self.report_progress = self.report_error = client.show.notice
 
-    async def secret(self, sentence: str, **values: str) -> str:
+    async def ask_secret(self, sentence: str, **values: str) -> str:
         if self._passwords:
             return self._passwords.pop(0)
-        if not can_ask():
-            raise Complaint(N_("Standard input has no password. Write it there, on a line of its own."))
+        if not can_prompt():
+            raise UserError(N_("Standard input has no password. Write it there, on a line of its own."))
         password = ""
         while not password:
-            data = await self._read_without_echo(self._client.show.language.say(sentence, **values))
+            data = await self._read_without_echo(self._client.show.language.translate(sentence, **values))
             if not data:  # Ctrl-D
-                raise Complaint(N_("Nothing was typed."))
+                raise UserError(N_("Nothing was typed."))
             password = text_input.decode(data).removesuffix("\n")
         return password
 
@@ -175,36 +181,36 @@ class TerminalPrompter:
         original, hidden = termios.tcgetattr(0), termios.tcgetattr(0)
         hidden[3] &= ~termios.ECHO
         termios.tcsetattr(0, termios.TCSADRAIN, hidden)
-        console.complain(question, end=" ")
+        console.print_error(question, end=" ")
         try:
             return await self._client.read_line()
         finally:
             termios.tcsetattr(0, termios.TCSADRAIN, original)
-            console.complain("")
+            console.print_error("")
 
-    def refused(self, refused: Refused) -> None:
+    def report_refusal(self, refused: Refused) -> None:
         show = self._client.show
-        show.console.complain(refusal_words(refused.refusal, refused.sentence, show.language))
+        show.console.print_error(describe_refusal(refused.refusal, refused.sentence, show.language))
 
 
 async def login(
-    client: "Client", user: str, *, password: bool, new_password: bool, invite: str | None
+    client: "CommandRunner", user: str, *, password: bool, new_password: bool, invite: str | None
 ) -> None:
     """Log in, and save or print the token if a password was used."""
     # A script supplies the passwords in the order of the interactive prompts.
-    secret = variable(client.options.environment, "BULLETIN_PASSWORD")
+    secret = read_variable(client.options.environment, "BULLETIN_PASSWORD")
     secrets = [] if secret is None else [secret]
-    if (password + new_password > len(secrets) or invite) and not can_ask():
-        secrets += filter(None, standard_input().split("\n"))
+    if (password + new_password > len(secrets) or invite) and not can_prompt():
+        secrets += filter(None, read_standard_input().split("\n"))
     client.board.user = user
-    prompt = Entering(client.board, TerminalPrompter(client, secrets))
+    prompt = LoginPrompt(client.board, TerminalPrompter(client, secrets))
     if password or new_password or invite:
-        result = await prompt.with_password(change=new_password, invite=invite)
+        result = await prompt.log_in_with_password(change=new_password, invite=invite)
         assert result is not None, "cancelling at a terminal raises an error"
     else:
         result = await prompt.log_in()
-    is_saved = client.options.entered(client.board.user, result.token)
-    show, name = client.show, harmless(client.board.user)
+    is_saved = client.options.save_login(client.board.user, result.token)
+    show, name = client.show, escape_controls(client.board.user)
     message = N_("Welcome back, {user}.") if result.existing else N_("Welcome, {user}. You are registered.")
     token = "" if is_saved else result.token
     if token and not show.json:  # print only the token on standard output, for use in $(…)
@@ -233,16 +239,16 @@ async def devices(host: CommandContext) -> None:
     """List the devices on which the user is logged in with a password, oldest first."""
     logins = await _fetch_logins(host)
     if not logins:
-        host.show.notice(_NO_PASSWORD, user=harmless(host.board.user))
+        host.show.notice(_NO_PASSWORD, user=escape_controls(host.board.user))
     for id_, device in logins.items():
         message = (
             N_("{id} {device}, since {since}, until {until} (this one)")
             if device["este"]
             else N_("{id} {device}, since {since}, until {until}")
         )
-        since, until = (moment(device[when]).partition(" ")[0] for when in ("desde", "ate"))
-        name = harmless(device["aparelho"])
-        line = host.show.language.say(
+        since, until = (format_time(device[when]).partition(" ")[0] for when in ("desde", "ate"))
+        name = escape_controls(device["aparelho"])
+        line = host.show.language.translate(
             message, id=id_[:_SHORT_ID_DIGITS], device=name, since=since, until=until
         )
         host.show.result([line], id=id_, **device)
@@ -253,17 +259,17 @@ async def logout(host: CommandContext, device: str | None) -> None:
 
     :param device: the device's name or a prefix of the login's id, or None for this device.
     """
-    done = host.show.language.say(N_("Logged out."))
+    done = host.show.language.translate(N_("Logged out."))
     try:
         logins = await _fetch_logins(host)
     except Refused as refused:
         if device or host.board.link.caller.token is None or refused.refusal.code is not Code.NOT_AUTHORIZED:
             raise
         host.show.result([done])  # the token has expired, or another device has revoked it
-        host.left()
+        host.forget_login()
         return
     if not logins:
-        raise Complaint(_NO_PASSWORD, user=harmless(host.board.user))
+        raise UserError(_NO_PASSWORD, user=escape_controls(host.board.user))
     matches = [
         id_
         for id_, login in logins.items()
@@ -277,8 +283,8 @@ async def logout(host: CommandContext, device: str | None) -> None:
                 "You are not logged in on {device}. Write its name or number as the list of your devices shows it."
             )
         )
-        raise Complaint(message, device=harmless(device or ""))
+        raise UserError(message, device=escape_controls(device or ""))
     await host.board.set(TOKEN, None, which=matches[0])
     host.show.result([done], id=matches[0])
     if logins[matches[0]]["este"]:
-        host.left()
+        host.forget_login()

@@ -17,15 +17,15 @@ from twisted.logger import globalLogBeginner, textFileLogObserver
 
 from bulletin.cli import parser as table
 from bulletin.cli.commands import COMMANDS, Options as ClientOptions
-from bulletin.cli.foreground import Client
-from bulletin.cli.login import Entering, TerminalPrompter
-from bulletin.cli.parser import Argument, Command, Program
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.login import LoginPrompt, TerminalPrompter
+from bulletin.cli.parser import Argument, Command, CommandParser
 from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
 from bulletin.core import invocation
 from bulletin.core.errors import N_, Code
-from bulletin.roles.supervisor.layout import WEB_PORT_ON
-from bulletin.runtime.help_text import in_columns, wrapped
+from bulletin.roles.supervisor.layout import WEB_PORT_OFFSET
+from bulletin.runtime.help_text import format_columns, wrap_paragraph
 from bulletin.runtime.option_types import Option
 
 START: Final = "start"
@@ -57,9 +57,9 @@ _OWN_COMMANDS: Final[list[Command]] = []
     ),
     Argument(N_("ADDRESS"), "address", optional=True),
 )
-async def connect(client: Client, address: str | None) -> None:
+async def connect(client: CommandRunner, address: str | None) -> None:
     """Check that a board answers, and save it with the user's name. Without an address, show what is saved."""
-    del address  # `Options.take` has turned it into --broker
+    del address  # `Options.store_values` has turned it into --broker
     options = client.options
     assert isinstance(options, Options), "only this program has the command"
     if options.has_options_to_save:
@@ -70,9 +70,13 @@ async def connect(client: Client, address: str | None) -> None:
                 raise
         options.save_board()
         if options["user"] is not None:
-            result = await Entering(client.board, TerminalPrompter(client)).log_in()
+            result = await LoginPrompt(client.board, TerminalPrompter(client)).log_in()
             options.entered(client.board.user, result.token)
-    say, saved, current_broker = client.show.language.say, options.config.load(), ",".join(options["broker"])
+    say, saved, current_broker = (
+        client.show.language.translate,
+        options.config.load(),
+        ",".join(options["broker"]),
+    )
     if "broker" not in saved:
         message = N_("No board is remembered. Commands use {broker}. To change that: {command} ADDRESS")
         command = invocation.command(invocation.CLIENT, "connect")
@@ -96,7 +100,7 @@ def broker_address(address: str) -> str:
     scheme, host, port = match.groups()
     if port is None:
         return host
-    return f"{host}:{int(port) - (WEB_PORT_ON if scheme.lower() == 'http' else 0)}"
+    return f"{host}:{int(port) - (WEB_PORT_OFFSET if scheme.lower() == 'http' else 0)}"
 
 
 class Options(ClientOptions):
@@ -113,14 +117,14 @@ class Options(ClientOptions):
 
     def take(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
         """Convert the options, and use the saved values as defaults."""
-        if self.given.get("address"):
-            given = {**given, "broker": broker_address(self.given["address"])}
+        if self.parameters.get("address"):
+            given = {**given, "broker": broker_address(self.parameters["address"])}
         self.has_options_to_save = any(name in given for name in SAVED_OPTIONS)
-        super().take(self.config.with_saved_options(given, table), table)
+        super().store_values(self.config.with_saved_options(given, table), table)
 
     def check(self) -> None:
         super().check()
-        user = self.given["user"] if self.command is LOGIN else self["user"]
+        user = self.parameters["user"] if self.command is LOGIN else self["user"]
         if self["token"] is None and user is not None:
             self["token"] = self.config.token(user, self["broker"])
 
@@ -130,7 +134,7 @@ class Options(ClientOptions):
             return super().help()
         from bulletin.cli.admin import Options as AdminOptions  # noqa: PLC0415 - lazy, for a faster start
 
-        say = self.language.say
+        say = self.language.translate
         common = [each for each in self.commands if each.name in COMMON_COMMANDS]
         commands = [(START, say(N_("Start a board on this machine")))]
         commands += [(each.short, each.summary_line(self.language)) for each in common]
@@ -150,7 +154,7 @@ class Options(ClientOptions):
                 command=invocation.command(invocation.CLIENT, "chat"),
             ),
         )
-        return "\n".join((*lines, "", *in_columns(commands), "", *wrapped(" ".join(others))))
+        return "\n".join((*lines, "", *format_columns(commands), "", *wrap_paragraph(" ".join(others))))
 
     def save_board(self, **fields: str) -> None:
         """Save the current board, and any further fields, for later commands."""
@@ -171,7 +175,7 @@ class Options(ClientOptions):
         self.config.save_token(user, self["broker"], "")
 
 
-def parted(words: Sequence[str]) -> tuple[list[str], str, list[str]]:
+def split_at_command(words: Sequence[str]) -> tuple[list[str], str, list[str]]:
     """Split a command line into the words before the command's name, the name (or ""), and the words after it."""
     names = [option.name if option.kind.flag else f"{option.name}=" for option in Options.table]
     try:
@@ -182,12 +186,12 @@ def parted(words: Sequence[str]) -> tuple[list[str], str, list[str]]:
     return before, "".join(rest[:1]).strip().lower(), list(rest[1:])
 
 
-def program_of(name: str) -> type[Program]:
+def parser_for(name: str) -> type[CommandParser]:
     """Return the parser of the program that has this command. The default is the client."""
-    if name and not Options.has(name):
+    if name and not Options.has_command(name):
         from bulletin.cli.admin import Options as AdminOptions  # noqa: PLC0415 - lazy, for a faster start
 
-        if AdminOptions.has(name):
+        if AdminOptions.has_command(name):
             return AdminOptions
     return Options
 
@@ -196,14 +200,14 @@ def main() -> None:
     """Run the command, and exit with its status."""
     words = sys.argv[1:]
     log, words = (words[:2], words[2:]) if words[:1] == [LOGFILE] else ([], words)
-    before, name, after = parted(words)
+    before, name, after = split_at_command(words)
     if name == START:
         # The supervisor is a long-running role, so twistd runs it.
         sys.argv[1:] = ["--nodaemon", *log, invocation.BOARD, *before, *after]
         import_module("twisted.scripts.twistd").run()
         return
-    program = program_of(name)
-    options = program(os.environ, invocation.SHORT)
+    program = parser_for(name)
+    options = program(os.environ, invocation.BULLETIN)
     options.parseOptions(words or ["--help"])
     file = Path(log[1]).open("a") if len(log) == 2 else None  # noqa: SIM115 - stays open until the process exits
     observers = [] if file is None else [textFileLogObserver(file)]

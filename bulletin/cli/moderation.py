@@ -5,8 +5,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final
 
-from bulletin.cli.output import Show, moment
-from bulletin.cli.parser import Program
+from bulletin.cli.output import Printer, format_time
+from bulletin.cli.parser import CommandParser
 from bulletin.client.api import Board
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.board.commands import Value
@@ -27,14 +27,14 @@ from bulletin.core.board.settings import (
 from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.language import Language
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import integer
-from bulletin.transport.endpoints import shown
+from bulletin.transport.endpoints import quote_input
 
 _USER: Final = (N_("USER"),)
 
-CHANGES: Final[dict[str, tuple[tuple[str, ...], str]]] = {
+CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
     "topic": ((N_("TEXT"),), N_("say what the channel is about; '' removes that")),
     "title": ((N_("TEXT"),), N_("show another name for the channel; '' removes that")),
     "archive": ((), N_("make the channel read-only")),
@@ -61,7 +61,7 @@ CHANGES: Final[dict[str, tuple[tuple[str, ...], str]]] = {
 }
 """The arguments and the description of each subcommand."""
 
-FOR_EVER: Final = 10**10
+BAN_SECONDS: Final = 10**10
 """The duration of a ban, which is the longest mute that the board accepts."""
 
 _FIXED_VALUES: Final[dict[str, tuple[str, Value]]] = {
@@ -74,7 +74,7 @@ _FIXED_VALUES: Final[dict[str, tuple[str, Value]]] = {
     "moderator": (ROLE, MODERATOR),
     "owner": (ROLE, OWNER),
     "remove": (ROLE, None),
-    "ban": (MUTED, FOR_EVER),
+    "ban": (MUTED, BAN_SECONDS),
     "unmute": (MUTED, None),
     "unban": (MUTED, None),
 }
@@ -86,36 +86,38 @@ _SECONDS_PER_UNIT: Final = {"s": 1, "m": 60, "min": 60, "h": 3600, "d": 86_400}
 def subcommand_help(language: Language) -> list[tuple[str, str]]:
     """Return the name and the description of each subcommand, for the help of ``channel``."""
     rows = []
-    for name, (arguments, summary) in CHANGES.items():
-        usage = " ".join(map(language.say, arguments))
-        rows.append((name, f"{usage}: {language.say(summary)}" if usage else language.say(summary)))
+    for name, (arguments, summary) in CHANNEL_SUBCOMMANDS.items():
+        usage = " ".join(map(language.translate, arguments))
+        rows.append(
+            (name, f"{usage}: {language.translate(summary)}" if usage else language.translate(summary))
+        )
     return rows
 
 
-def parse_subcommand(words: Sequence[str], program: Program) -> tuple[str, Value, str]:
+def parse_subcommand(words: Sequence[str], program: CommandParser) -> tuple[str, Value, str]:
     """Parse a subcommand, and return the setting, its new value, and the user it applies to (or "").
 
     :param words: the words that follow the channel's name.
-    :raises Mistake: the words are not a valid subcommand.
+    :raises UsageError: the words are not a valid subcommand.
     """
     change, *words = words
     change = change.lower()
-    if change not in CHANGES:
-        raise program.unknown_command_error(change, CHANGES)
-    arguments, _ = CHANGES[change]
+    if change not in CHANNEL_SUBCOMMANDS:
+        raise program.unknown_command_error(change, CHANNEL_SUBCOMMANDS)
+    arguments, _ = CHANNEL_SUBCOMMANDS[change]
     if arguments == ("TEXT",) and words:
         words = [" ".join(words)]
     if len(words) != len(arguments):
-        usage = map(program.language.say, ("CHANNEL", change, *arguments))
-        raise Mistake(
-            N_("type it like this: {usage}"), usage=f"{program.typed_line} {' '.join(usage)}".strip()
+        usage = map(program.language.translate, ("CHANNEL", change, *arguments))
+        raise UsageError(
+            N_("type it like this: {usage}"), usage=f"{program.runnable_command} {' '.join(usage)}".strip()
         )
     values = dict(zip(arguments, words, strict=True))
-    setting, value = setting_of(change, values)
+    setting, value = setting_for(change, values)
     return setting, value, values.get("USER", "")
 
 
-def setting_of(change: str, values: Mapping[str, str]) -> tuple[str, Value]:
+def setting_for(change: str, values: Mapping[str, str]) -> tuple[str, Value]:
     """Return the setting that a subcommand changes, and its new value; see :mod:`bulletin.core.board.settings`.
 
     :param values: the subcommand's arguments, by placeholder.
@@ -123,34 +125,36 @@ def setting_of(change: str, values: Mapping[str, str]) -> tuple[str, Value]:
     if change in _FIXED_VALUES:
         return _FIXED_VALUES[change]
     if change == "mute":
-        return MUTED, seconds(values["TIME"])
+        return MUTED, parse_duration(values["TIME"])
     if change in {"topic", "title"}:
         return TOPIC if change == "topic" else TITLE, values["TEXT"].strip() or None
     number = integer(0, CLOCK_MAX).parse(values["NUMBER"])
     return KEEP_DAYS if change == "keep-days" else KEEP_POSTS, number or None
 
 
-def seconds(text: str) -> int:
+def parse_duration(text: str) -> int:
     """Parse a duration such as ``10m`` or ``2h`` into seconds.
 
-    :raises Mistake: the text is not a duration.
+    :raises UsageError: the text is not a duration.
     """
     match = re.fullmatch(f"([1-9][0-9]{{0,4}})({'|'.join(_SECONDS_PER_UNIT)})", text.strip().lower())
     if match is None:
-        raise Mistake(N_("{given} is not a time. Write it like 10m, 2h or 1d"), given=shown(text))
+        raise UsageError(N_("{given} is not a time. Write it like 10m, 2h or 1d"), given=quote_input(text))
     return int(match[1]) * _SECONDS_PER_UNIT[match[2]]
 
 
-def describe(language: Language, channel: str, settings: Mapping[str, Any], now: float) -> Iterator[str]:
+def describe_channel(
+    language: Language, channel: str, settings: Mapping[str, Any], now: float
+) -> Iterator[str]:
     """Yield the lines that describe a channel's settings.
 
     :param settings: the result of `Board.settings`.
     :param now: the current Unix time.
     """
-    say = language.say
+    say = language.translate
     topic = settings[TOPIC] or say(N_("no topic"))
-    title = f" ({harmless(settings[TITLE])})" if settings.get(TITLE) else ""
-    yield f"{harmless(channel)}{title}: {harmless(topic)}"
+    title = f" ({escape_controls(settings[TITLE])})" if settings.get(TITLE) else ""
+    yield f"{escape_controls(channel)}{title}: {escape_controls(topic)}"
     access = (
         N_("Private: only members can read and write.")
         if settings[PRIVATE]
@@ -170,17 +174,19 @@ def describe(language: Language, channel: str, settings: Mapping[str, Any], now:
         (MODERATOR, N_("Moderators: {users}")),
         (MEMBER, N_("Members: {users}")),
     ):
-        users = ", ".join(harmless(user) for user, user_role in settings[ROLE].items() if user_role == role)
+        users = ", ".join(
+            escape_controls(user) for user, user_role in settings[ROLE].items() if user_role == role
+        )
         if users:
             yield say(message, users=users)
     for user, until in settings[MUTED].items():
-        if until > now + FOR_EVER / 2:
-            yield say(N_("Banned: {user}"), user=harmless(user))
+        if until > now + BAN_SECONDS / 2:
+            yield say(N_("Banned: {user}"), user=escape_controls(user))
         elif until > now:
-            yield say(N_("Muted until {time}: {user}"), time=moment(until), user=harmless(user))
+            yield say(N_("Muted until {time}: {user}"), time=format_time(until), user=escape_controls(user))
 
 
-async def say_until(board: Board, show: Show, channel: str, now: float) -> None:
+async def report_mute_expiry(board: Board, show: Printer, channel: str, now: float) -> None:
     """Tell a muted user when the mute expires. Say nothing for a ban.
 
     :param channel: the channel that refused the post, or empty to check only the board-wide mute.
@@ -191,5 +197,5 @@ async def say_until(board: Board, show: Show, channel: str, now: float) -> None:
         for scope in dict.fromkeys(("", channel)):
             muted = (await board.settings(scope)).get(MUTED, {})
             until = max(until, muted.get(board.user, 0.0))
-    if 0 < until < now + FOR_EVER / 2:
-        show.notice(N_("You can write there again after {time}."), time=moment(until))
+    if 0 < until < now + BAN_SECONDS / 2:
+        show.notice(N_("You can write there again after {time}."), time=format_time(until))

@@ -9,15 +9,15 @@ from collections.abc import Callable
 from enum import Enum
 from typing import Final
 
-from bulletin.client.connection import Link, unreachable_message
-from bulletin.core.client.caller import Finished, Unreachable
+from bulletin.client.connection import BoardConnection, unreachable_message
+from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.requests import ReadLevel, ShowSettings
 from bulletin.language import Language
 
 
-class Trouble(Enum):
+class OutageKind(Enum):
     """The kinds of outage."""
 
     BOARD = "board"
@@ -26,16 +26,16 @@ class Trouble(Enum):
     """No proxy is connected, so new posts arrive late, by polling the history."""
 
 
-REPORT_DELAY_SECONDS: Final = {Trouble.BOARD: 2.0, Trouble.PROXY: 10.0}
+REPORT_DELAY_SECONDS: Final = {OutageKind.BOARD: 2.0, OutageKind.PROXY: 10.0}
 """How long each kind of outage must last before it is reported."""
 
 
-def passes(refusal: Refusal) -> bool:
+def is_transient(refusal: Refusal) -> bool:
     """Return whether a refusal indicates a temporary outage. The rate limit on wrong passwords does not."""
     return refusal.retry_after is not None and refusal.code is not Code.TOO_MANY_TRIES
 
 
-class Connection:
+class OutageMonitor:
     """Tracks whether the board is reachable, and reports outages to the user.
 
     :param link: the connection to watch.
@@ -47,7 +47,7 @@ class Connection:
 
     def __init__(
         self,
-        link: Link,
+        link: BoardConnection,
         now: Callable[[], Instant],
         notify: Callable[..., object],
         language: Language,
@@ -58,20 +58,20 @@ class Connection:
         self._notify = notify
         self._language = language
         self._hint = hint
-        self._failing_since = dict.fromkeys(Trouble, now().monotonic)
+        self._failing_since = dict.fromkeys(OutageKind, now().monotonic)
         """The monotonic time at which each current outage began."""
-        self._reported: set[Trouble] = set()
+        self._reported: set[OutageKind] = set()
         self._refusal: Refusal | None = None
         self._connected_brokers: set[int] = set()
         self._is_probing = False
         self._has_answered = False
         """Whether the board has answered at least once."""
 
-    def fails(self, kind: Trouble = Trouble.BOARD) -> bool:
+    def is_down(self, kind: OutageKind = OutageKind.BOARD) -> bool:
         """Return whether there is an outage of this kind, even if it has not been reported yet."""
         return kind in self._failing_since
 
-    def linked(self, broker: int | None, up: bool) -> None:
+    def on_link_change(self, broker: int | None, up: bool) -> None:
         """Record that a broker, or the proxies if ``broker`` is None, connected or disconnected.
 
         A connected broker doesn't end an outage, because its servers may still be starting. Only a reply
@@ -82,18 +82,18 @@ class Connection:
             if not self._connected_brokers:
                 self.record_failure()
         elif up:
-            self._mark_recovered(Trouble.PROXY)
+            self._mark_recovered(OutageKind.PROXY)
         else:
-            self._failing_since.setdefault(Trouble.PROXY, self._now().monotonic)
+            self._failing_since.setdefault(OutageKind.PROXY, self._now().monotonic)
         self.tick()
 
-    def heard(self, outcome: object) -> None:
+    def record_outcome(self, outcome: object) -> None:
         if isinstance(outcome, Unreachable):
             self.record_failure()
-        elif isinstance(outcome, Refusal) and passes(outcome):
+        elif isinstance(outcome, Refusal) and is_transient(outcome):
             self.record_failure(outcome)
         else:
-            self._mark_recovered(Trouble.BOARD)
+            self._mark_recovered(OutageKind.BOARD)
             self._has_answered = True
 
     def record_failure(self, why: Refusal | None = None) -> None:
@@ -101,19 +101,19 @@ class Connection:
 
         :param why: the board's refusal, if it sent one.
         """
-        self._failing_since.setdefault(Trouble.BOARD, self._now().monotonic)
+        self._failing_since.setdefault(OutageKind.BOARD, self._now().monotonic)
         self._refusal = why
 
     def tick(self) -> None:
         """Probe an unavailable board, and report any outage that is due. Call this periodically."""
         now = self._now().monotonic
         if not self._link.reader.streams:  # a proxy is not needed until a stream is followed
-            self._failing_since[Trouble.PROXY] = now
-        if self.fails() and self._connected_brokers and not self._is_probing:
+            self._failing_since[OutageKind.PROXY] = now
+        if self.is_down() and self._connected_brokers and not self._is_probing:
             self._is_probing = True  # any request will do as a probe
             self._link.call(ShowSettings(ReadLevel.LINEARIZABLE, "", ""), self._on_probe_finished)
         # An outage of the board takes precedence over a missing proxy.
-        kind = next(filter(self.fails, Trouble), None)
+        kind = next(filter(self.is_down, OutageKind), None)
         if (
             kind is not None
             and kind not in self._reported
@@ -122,27 +122,27 @@ class Connection:
             self._reported.add(kind)
             self._report(kind)
 
-    def _on_probe_finished(self, finished: Finished) -> None:
+    def _on_probe_finished(self, finished: FinishedCall) -> None:
         self._is_probing = False
-        self.heard(finished.outcome)
+        self.record_outcome(finished.outcome)
 
-    def _mark_recovered(self, kind: Trouble) -> None:
+    def _mark_recovered(self, kind: OutageKind) -> None:
         if self._failing_since.pop(kind, None) is None:
             return
-        if kind is Trouble.BOARD and self.fails(Trouble.PROXY):
+        if kind is OutageKind.BOARD and self.is_down(OutageKind.PROXY):
             # Restart the proxy's delay, so that it has time to reconnect too.
-            self._failing_since[Trouble.PROXY] = self._now().monotonic
+            self._failing_since[OutageKind.PROXY] = self._now().monotonic
         if kind not in self._reported:
             return
         self._reported.remove(kind)
-        if kind is Trouble.PROXY:
+        if kind is OutageKind.PROXY:
             self._notify(N_("New posts arrive at once again."))
         elif self._has_answered:  # a first connection needs no notice
             self._notify(N_("The connection is back."))
 
-    def _report(self, kind: Trouble) -> None:
-        reach = self._link.reach
-        if kind is Trouble.PROXY:
+    def _report(self, kind: OutageKind) -> None:
+        reach = self._link.settings
+        if kind is OutageKind.PROXY:
             message = N_(
                 "New posts may arrive a few seconds late, because no proxy answers at {proxies} (--proxy)."
             )
@@ -150,7 +150,7 @@ class Connection:
         elif self._refusal is None and not self._has_answered:
             self._notify(unreachable_message(self._link), brokers=", ".join(reach.brokers))
         else:
-            say = self._language.say
+            say = self._language.translate
             lost = N_("The connection to the board is lost.")
             # Drop the refusal's second sentence, which says to try again: the client retries by itself.
             why = (

@@ -15,23 +15,23 @@ from bulletin.client.attachments import text_with_attachments
 from bulletin.core import invocation
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.core.wire.publications import Published, flat
+from bulletin.core.wire.publications import Published, to_flat_fields
 from bulletin.core.wire.replies import Posted
 from bulletin.language import Language
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.escape import escape_controls
 
 _LINE_ENDS: Final = re.compile("\r\n|\r|\n|\x85|\u2028|\u2029")
 
-CONTINUED: Final = "    | "
+CONTINUATION_PREFIX: Final = "    | "
 """The prefix of a post's continuation lines, which keeps its text from posing as another post."""
 
 
-def paragraphs(text: str) -> list[str]:
+def escaped_lines(text: str) -> list[str]:
     """Split a text into lines, expand tabs, and escape control characters."""
-    return [harmless(line.replace("\t", "    ")) for line in _LINE_ENDS.split(text)]
+    return [escape_controls(line.replace("\t", "    ")) for line in _LINE_ENDS.split(text)]
 
 
-def moment(seconds: float, zone: tzinfo | None = None) -> str:
+def format_time(seconds: float, zone: tzinfo | None = None) -> str:
     """Format a Unix timestamp for display.
 
     :param zone: the time zone, or None for local time.
@@ -49,45 +49,45 @@ class Console:
     :param out: the binary stream for results.
     :param err: the binary stream for errors and notices.
     :param encoding: the encoding of both streams. Characters that it lacks are escaped.
-    :param lost: the write error that has ended the output, or None.
+    :param write_error: the write error that has ended the output, or None.
     """
 
     out: IO[bytes]
     err: IO[bytes]
     encoding: str = "utf-8"
-    lost: OSError | None = None
+    write_error: OSError | None = None
 
-    def line(self, text: str) -> None:
+    def print_line(self, text: str) -> None:
         """Write a line to standard output, and flush it."""
-        if self.lost is not None:
+        if self.write_error is not None:
             return
         try:
             self.out.write(self._encode(text))
             self.out.flush()
         except OSError as error:
-            self.lost = error
+            self.write_error = error
 
-    def complain(self, text: str, end: str = "\n") -> None:
+    def print_error(self, text: str, end: str = "\n") -> None:
         """Write a line to standard error. A closed standard error is ignored."""
         try:
             self.err.write(self._encode(text, end))
             self.err.flush()
         except OSError as error:
             if error.errno not in {errno.EPIPE, errno.EBADF, errno.EIO}:
-                self.lost = error
+                self.write_error = error
 
     def is_hung_up(self) -> bool:
         """Return whether standard output is gone, because its pipe or terminal is closed or a write failed."""
         poller = select.poll()
         poller.register(self.out.fileno(), 0)  # with an empty mask, poll reports only errors and hang-ups
-        return self.lost is not None or bool(poller.poll(0))
+        return self.write_error is not None or bool(poller.poll(0))
 
     def _encode(self, text: str, end: str = "\n") -> bytes:
         return (text + end).encode(self.encoding, "backslashreplace")
 
 
 @attrs.define
-class Show:
+class Printer:
     """Prints results on standard output, and everything else on standard error.
 
     Results are either translated text or, with ``--json``, one object per line with the protocol's field
@@ -105,7 +105,7 @@ class Show:
     def line(self, text: str) -> None:
         """Print a line, except in JSON mode."""
         if not self.json:
-            self.console.line(text)
+            self.console.print_line(text)
 
     def say(self, sentence: str, **values: object) -> None:
         """Translate and print a message, except in JSON mode.
@@ -113,12 +113,12 @@ class Show:
         :param sentence: a template that is marked for translation.
         :param values: the values of its placeholders. Control characters in them are escaped.
         """
-        self.line(self.words(sentence, **values))
+        self.line(self.translate(sentence, **values))
 
     def record(self, **fields: Any) -> None:
         """Print an object, in JSON mode only."""
         if self.json:
-            self.console.line(json.dumps(fields, allow_nan=False))
+            self.console.print_line(json.dumps(fields, allow_nan=False))
 
     def result(self, lines: Iterable[str], **fields: Any) -> None:
         """Print the lines in text mode, or the fields as an object in JSON mode."""
@@ -128,14 +128,15 @@ class Show:
 
     def notice(self, sentence: str, **values: object) -> None:
         """Translate a message, and print it on standard error."""
-        self.console.complain(self.words(sentence, **values))
+        self.console.print_error(self.translate(sentence, **values))
 
-    def words(self, sentence: str, **values: object) -> str:
+    def translate(self, sentence: str, **values: object) -> str:
         """Translate a message, and fill in its values with control characters escaped."""
         escaped = {
-            name: harmless(value) if isinstance(value, str) else value for name, value in values.items()
+            name: escape_controls(value) if isinstance(value, str) else value
+            for name, value in values.items()
         }
-        return self.language.say(sentence, **escaped)
+        return self.language.translate(sentence, **escaped)
 
     def posted(self, sentence: str, stream: str, posted: Posted, *, receipt: bool = False) -> None:
         """Print the confirmation of a post.
@@ -143,7 +144,7 @@ class Show:
         :param sentence: a template with the placeholders ``stream`` and ``seq``.
         """
         proof = posted.receipt
-        self.say(sentence, stream=harmless(stream), seq=posted.seq)
+        self.say(sentence, stream=escape_controls(stream), seq=posted.seq)
         if receipt:
             message = N_("Receipt: index {index}, term {term}, hash {hash}.")
             self.say(message, index=proof.index, term=proof.term, hash=proof.chain.hex())
@@ -157,25 +158,27 @@ class Show:
         :param revised: whether this is a change to an earlier post, which a bot must not mistake for a new
             one.
         """
-        first, *rest = paragraphs(self.text(post))
-        where = f"{harmless(post.stream)} " if stream else ""
+        first, *rest = escaped_lines(self.post_text(post))
+        where = f"{escape_controls(post.stream)} " if stream else ""
         reply_mark = f" ↩ {post.reply}" if post.reply else ""
-        when = moment(post.received, self.zone)
+        when = format_time(post.received, self.zone)
         lines = [
-            f"{where}#{post.seq} {when} {harmless(post.user)}{reply_mark}: {first}",
-            *(CONTINUED + line for line in rest),
-            *(f"    {emoji} {harmless(', '.join(users))}" for emoji, users in post.reactions),
+            f"{where}#{post.seq} {when} {escape_controls(post.user)}{reply_mark}: {first}",
+            *(CONTINUATION_PREFIX + line for line in rest),
+            *(f"    {emoji} {escape_controls(', '.join(users))}" for emoji, users in post.reactions),
         ]
-        self.result(lines, **({"type": "revised", "post": flat(post)} if revised else flat(post)))
+        self.result(
+            lines, **({"type": "revised", "post": to_flat_fields(post)} if revised else to_flat_fields(post))
+        )
 
-    def text(self, post: Published) -> str:
+    def post_text(self, post: Published) -> str:
         """Return the text of a post with its attachments, marked if it was edited or deleted."""
         text = text_with_attachments(post.message or "", post.files)
         if post.deleted:
-            text = self.language.say(N_("(deleted)"))
-        return text if post.edited is None else text + " " + self.language.say(N_("(edited)"))
+            text = self.language.translate(N_("(deleted)"))
+        return text if post.edited is None else text + " " + self.language.translate(N_("(edited)"))
 
-    def more(self, option: str, cursor: int) -> None:
+    def next_page_hint(self, option: str, cursor: int) -> None:
         """Print the option that fetches the next page."""
         if self.json:
             self.record(type="more", **{option.removeprefix("--"): cursor})
@@ -186,14 +189,14 @@ class Show:
     def refused(self, refusal: Refusal, words: str, id_: str | None = None) -> None:
         """Print a refusal on standard error and, in JSON mode, also as an ``erro`` object.
 
-        :param words: the translated explanation; see `refusal_words`.
+        :param words: the translated explanation; see `describe_refusal`.
         :param id_: the request id with which the command can be retried, if there is one.
         """
         fields = {} if refusal.definite or id_ is None else {"id": id_}
         if refusal.similar is not None:
             fields["parecido"] = refusal.similar
         self.record(type="erro", erro=refusal.word, description=words, definitivo=refusal.definite, **fields)
-        self.console.complain(words)
+        self.console.print_error(words)
 
 
 class CommandContext(Protocol):
@@ -203,14 +206,14 @@ class CommandContext(Protocol):
     def board(self) -> Board: ...
 
     @property
-    def show(self) -> Show: ...
+    def show(self) -> Printer: ...
 
     def now(self) -> Instant: ...
 
-    def left(self) -> None: ...
+    def forget_login(self) -> None: ...
 
 
-def refusal_words(
+def describe_refusal(
     refusal: Refusal,
     sentence: str,
     language: Language,
@@ -226,24 +229,28 @@ def refusal_words(
     near = refusal.similar or near
     is_unknown_code = refusal.code is Code.UNSPECIFIED and sentence
     text = (
-        harmless(sentence) if is_unknown_code else attrs.evolve(refusal, similar=None).sentence(language.code)
+        escape_controls(sentence)
+        if is_unknown_code
+        else attrs.evolve(refusal, similar=None).sentence(language.code)
     )
     if refusal.code is Code.TIMED_OUT:  # the standard message mentions an id, which not every command has
-        text = language.say(N_("The board could not confirm it in time."))
+        text = language.translate(N_("The board could not confirm it in time."))
     if near is not None:
-        text += " " + language.say(N_("Do you mean {near}?"), near=harmless(near))
+        text += " " + language.translate(N_("Do you mean {near}?"), near=escape_controls(near))
     if not refusal.definite:
         text += " " + unknown_outcome_advice(language, again)
     return text
 
 
-def failed(language: Language, program: str = invocation.CLIENT) -> str:
+def crash_message(language: Language, program: str = invocation.CLIENT) -> str:
     """Return the message for an unexpected exception, which explains how to get a log."""
-    rerun = invocation.command(program, "…", own="--logfile FILE")
-    return language.say(N_("The command has failed. To see why, run it again as: {command}"), command=rerun)
+    rerun = invocation.command(program, "…", twistd_options="--logfile FILE")
+    return language.translate(
+        N_("The command has failed. To see why, run it again as: {command}"), command=rerun
+    )
 
 
-ANOTHER_BOARD: Final = N_("This is a new board. Its posts are shown from the first one on.")
+BOARD_RESET_NOTICE: Final = N_("This is a new board. Its posts are shown from the first one on.")
 
 
 def unknown_outcome_advice(language: Language, again: str | None) -> str:
@@ -252,10 +259,10 @@ def unknown_outcome_advice(language: Language, again: str | None) -> str:
     :param again: the full command that retries it safely, or None if the same command can be run again.
     """
     if again is None:
-        return language.say(N_("It may have taken effect. To be sure, run the same command again."))
+        return language.translate(N_("It may have taken effect. To be sure, run the same command again."))
     message = N_(
         "It may have been posted. To be sure, run this command (it is never posted twice): {command}"
     )
     # Keep tabs and newlines: escaping them would change the text, and the board would reject the id.
-    escaped = re.sub(r"[^\t\n]+", lambda part: harmless(part[0]), again)
-    return language.say(message, command=escaped)
+    escaped = re.sub(r"[^\t\n]+", lambda part: escape_controls(part[0]), again)
+    return language.translate(message, command=escaped)

@@ -7,9 +7,9 @@ The commands are defined in `bulletin.cli.commands`. Unlike a role, the client s
 import attrs
 
 from bulletin.cli.commands import INTERACTIVE, Options
-from bulletin.cli.foreground import Client
-from bulletin.cli.foreground_job import Foreground, standard_console
-from bulletin.cli.output import Show
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.foreground_job import ForegroundService, standard_console
+from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_USAGE
 from bulletin.client.reactor import install_asyncio_reactor
 from bulletin.runtime import shutdown
@@ -17,7 +17,7 @@ from bulletin.runtime import shutdown
 __all__ = ["Options", "makeService"]
 
 
-def makeService(options: Options) -> Foreground:
+def makeService(options: Options) -> ForegroundService:
     """Create the service that runs the chosen command."""
     console = standard_console()
     if options.command is INTERACTIVE:
@@ -25,8 +25,8 @@ def makeService(options: Options) -> Foreground:
 
         error = install_asyncio_reactor() if service.at_terminal() else None
         if error is not None:
-            shutdown.say(options.language.say(error))
+            shutdown.print_error(options.language.translate(error))
             raise SystemExit(EXIT_USAGE)
-        options.command = attrs.evolve(INTERACTIVE, run=service.talk)
-    client = Client(options, Show(console, options.language, options["json"]))
-    return Foreground(client, client.done)
+        options.command = attrs.evolve(INTERACTIVE, run=service.run_session)
+    client = CommandRunner(options, Printer(console, options.language, options["json"]))
+    return ForegroundService(client, client.done)

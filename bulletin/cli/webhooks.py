@@ -3,36 +3,36 @@
 import shlex
 from typing import TYPE_CHECKING, Any
 
-from bulletin.cli.output import moment
+from bulletin.cli.output import format_time
 from bulletin.client.connection import Refused
 from bulletin.core import invocation
-from bulletin.core.board.settings import PAGE
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_, Code
-from bulletin.language import Complaint
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.escape import harmless
+from bulletin.language import UserError
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
 
 if TYPE_CHECKING:
-    from bulletin.cli.foreground import Client
+    from bulletin.cli.foreground import CommandRunner
 
 
-async def webhook(client: "Client", channel: str, *, revoke: str | None, **options: Any) -> None:
+async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, **options: Any) -> None:
     """Create a webhook, or list or revoke webhooks if an option says so."""
     if options["list"] and revoke:
-        raise Mistake(N_("use either --list or --revoke, not both"))
+        raise UsageError(N_("use either --list or --revoke, not both"))
     if revoke:
         await client.board.revoke_webhook(channel, revoke.strip().lower())
-        client.show.result([client.show.words(N_("The webhook is revoked."))], id=revoke)
+        client.show.result([client.show.translate(N_("The webhook is revoked."))], id=revoke)
     elif options["list"]:
         await _list(client, channel)
     else:
         await _create(client, channel, options["name"], confirmed=options["yes"])
 
 
-async def _create(client: "Client", channel: str, name: str, *, confirmed: bool) -> None:
+async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed: bool) -> None:
     board = client.board
-    if not (await board.settings()).get(PAGE):
-        raise Complaint(
+    if not (await board.settings()).get(PAGE_URL):
+        raise UserError(
             N_(
                 "The board doesn't know the address of its page. An administrator sets it with the command page."
             )
@@ -42,25 +42,25 @@ async def _create(client: "Client", channel: str, name: str, *, confirmed: bool)
             N_(
                 "{name} is a user already. If you go on, only this webhook can post under the name. Go on? [y/N]"
             ),
-            name=harmless(name),
+            name=escape_controls(name),
         )
     try:
         created = await board.create_webhook(channel, name)
     except Refused as refused:
         if refused.refusal.code is not Code.NAME_IN_USE or refused.refusal.field != "nome":
             raise
-        raise Complaint(
+        raise UserError(
             N_(
                 "The name {name} has a password already. Choose another --name. Or have an administrator free it, which also ends the "
                 "webhooks that it has: {command}"
             ),
-            name=harmless(name),
+            name=escape_controls(name),
             command=invocation.command(invocation.ADMIN, "users", shlex.quote(name), "free"),
         ) from None
     client.show.result([created.address], address=created.address, id=created.id)
 
 
-async def _list(client: "Client", channel: str) -> None:
+async def _list(client: "CommandRunner", channel: str) -> None:
     show, webhooks = client.show, await client.board.webhooks(channel)
     for hook in webhooks:
         message = (
@@ -68,8 +68,8 @@ async def _list(client: "Client", channel: str) -> None:
             if hook.creator
             else N_("{id} {name}, created {time}")
         )
-        line = show.words(
-            message, id=hook.id, name=hook.name, time=moment(hook.created), creator=hook.creator
+        line = show.translate(
+            message, id=hook.id, name=hook.name, time=format_time(hook.created), creator=hook.creator
         )
         fields = {
             "channel": hook.channel,

@@ -22,15 +22,28 @@ from urllib.parse import quote
 import attrs
 from twisted.internet.defer import CancelledError, DeferredQueue
 
-from bulletin.client.attachments import cancel_uploads, line_of, reader_of, split_file_lines, upload
-from bulletin.client.connection import SESSION_BYTES, AnyResult, Link, NoAnswer, Refused, without_effect
+from bulletin.client.attachments import (
+    async_reader,
+    attachment_line,
+    cancel_uploads,
+    split_attachment_lines,
+    upload,
+)
+from bulletin.client.connection import (
+    SESSION_BYTES,
+    AnyResult,
+    BoardConnection,
+    NoAnswer,
+    Refused,
+    as_definite,
+)
 from bulletin.client.downloads import save
-from bulletin.client.suggestions import COMPARED_NAMES_MAX, near
+from bulletin.client.suggestions import COMPARED_NAMES_MAX, closest_match
 from bulletin.core.board.commands import Value
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE, PASSWORD
-from bulletin.core.board.validation import look
+from bulletin.core.board.settings import ADMINISTRATOR, LEGACY_WEBHOOK_DEVICE, PAGE_URL, PASSWORD
+from bulletin.core.board.validation import visible_form
 from bulletin.core.client.reader import Delivered, Event, Failed
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
@@ -71,7 +84,7 @@ class PostOptions(TypedDict, total=False):
     progress: Callable[[str, int, int], object]
 
 
-class Page(TypedDict, total=False):
+class PageOptions(TypedDict, total=False):
     """The keyword arguments that select a page of posts; see `Board.history`."""
 
     since: int | None
@@ -104,7 +117,9 @@ class Board:
         machine may retry such a post, and a retry must carry the same secret.
     """
 
-    def __init__(self, link: Link, user: str = "", *, careful: bool = True, default_secret: str = "") -> None:
+    def __init__(
+        self, link: BoardConnection, user: str = "", *, careful: bool = True, default_secret: str = ""
+    ) -> None:
         self.link = link
         self._user = user
         self._careful = careful
@@ -138,7 +153,7 @@ class Board:
             return refusal.similar
         list_names = self.users if refusal.code is Code.NO_SUCH_USER else self.channels
         try:
-            return near(name, await list_names(local=True, most=COMPARED_NAMES_MAX))
+            return closest_match(name, await list_names(local=True, most=COMPARED_NAMES_MAX))
         except (Refused, NoAnswer):  # a suggestion is optional
             return None
 
@@ -162,7 +177,9 @@ class Board:
         if password is None:
             return await self.ask(requests.Login(self.user, careful=self._careful), LoggedIn)
         device = device or _default_device_name()
-        request = requests.Enter(self.user, password, new_password, invite, device, careful=self._careful)
+        request = requests.PasswordLogin(
+            self.user, password, new_password, invite, device, careful=self._careful
+        )
         for attempts_left in reversed(range(LOGIN_ATTEMPTS_MAX)):
             try:
                 result = await self.ask(request, LoggedIn)
@@ -170,7 +187,7 @@ class Board:
             except Refused as refused:
                 if refused.refusal.code is not Code.OVERLOADED or not attempts_left:
                     raise
-                await self.link.pause(refused.refusal.retry_after or 0.0)
+                await self.link.sleep(refused.refusal.retry_after or 0.0)
         self.link.caller.token = result.token
         return result
 
@@ -249,7 +266,7 @@ class Board:
 
         :param which: for a per-user setting, the user that it applies to.
         """
-        await self.ask(requests.Set(self.user, setting, channel, which, value), replies.Noted)
+        await self.ask(requests.SetSetting(self.user, setting, channel, which, value), replies.Noted)
 
     # Webhooks
 
@@ -258,8 +275,8 @@ class Board:
 
         :param name: the user name under which the messages are posted.
         """
-        page = (await self.settings()).get(PAGE) or ""
-        key = replies.TOKEN_MARK + token_urlsafe(24)
+        page = (await self.settings()).get(PAGE_URL) or ""
+        key = replies.TOKEN_PREFIX + token_urlsafe(24)
         created = await self.ask(
             requests.CreateWebhook(self.user, channel, name, key), replies.WebhookCreated
         )
@@ -321,9 +338,9 @@ class Board:
         if not extras.get("files"):
             return await self.ask(request, Posted, id=id_)
         self.last_id = id_ = id_ or self.link.caller.next_id()
-        page = (await self.settings()).get(PAGE) or ""
+        page = (await self.settings()).get(PAGE_URL) or ""
         attached = await self._upload_all(id_, extras["files"], extras.get("progress", lambda *_: None))
-        lines = (line_of(page, file.id, file.name) for file in attached)
+        lines = (attachment_line(page, file.id, file.name) for file in attached)
         request = attrs.evolve(
             request, message="\n".join(filter(None, (request.message, *lines))), files=attached
         )
@@ -336,13 +353,13 @@ class Board:
 
     async def _upload_all(
         self, post_id: str, paths: Sequence[str | Path], progress: Callable[[str, int, int], object]
-    ) -> tuple[requests.Attached, ...]:
+    ) -> tuple[requests.Attachment, ...]:
         """Upload the attachments of a post.
 
         If the upload is cancelled or fails permanently, its space is freed. After an outage it can be
         resumed.
         """
-        started: dict[int, requests.Attached] = {}
+        started: dict[int, requests.Attachment] = {}
         ask = partial(self.link.ask, expected=replies.PieceStored)
         try:
             for number, path in enumerate(map(Path, paths)):
@@ -350,14 +367,14 @@ class Board:
                 ids = _upload_ids(f"{self.user} {post_id} {number}")
                 for file_id in ids:
                     with path.open("rb") as source:
-                        started[number] = requests.Attached(file_id, path.name, media_type)
+                        started[number] = requests.Attachment(file_id, path.name, media_type)
                         size = os.fstat(source.fileno()).st_size
                         try:
                             await upload(
                                 ask,
                                 self.user,
                                 file_id,
-                                reader_of(source),
+                                async_reader(source),
                                 size,
                                 partial(progress, path.name, size),
                             )
@@ -420,7 +437,7 @@ class Board:
         :param channel: a channel, or the recipient of a private message.
         """
         text = await self._with_file_lines(channel, seq, text) if text else ""
-        request = requests.Amend(self.user, False, channel, seq, text, self.secret or self._default_secret)
+        request = requests.EditPost(self.user, False, channel, seq, text, self.secret or self._default_secret)
         try:
             await self.ask(request, replies.Amended)
         except Refused as refused:
@@ -443,9 +460,11 @@ class Board:
             return text  # the edit will report the error; or the sender just can't read the recipient's inbox
         if post is None or not post.files:
             return text
-        page = (await self.settings()).get(PAGE) or ""
-        body, _ = split_file_lines(text, post.files)
-        return "\n".join(filter(None, (body, *(line_of(page, file.id, file.name) for file in post.files))))
+        page = (await self.settings()).get(PAGE_URL) or ""
+        body, _ = split_attachment_lines(text, post.files)
+        return "\n".join(
+            filter(None, (body, *(attachment_line(page, file.id, file.name) for file in post.files)))
+        )
 
     async def delete(self, channel: str, seq: int) -> None:
         """Delete a post; see `edit` for the parameters and the time limit."""
@@ -495,7 +514,7 @@ class Board:
                 return sent.get(seq)
             before = page.posts[0].clock
 
-    async def history(self, channel: str, **page: Unpack[Page]) -> PublishedPage:
+    async def history(self, channel: str, **page: Unpack[PageOptions]) -> PublishedPage:
         """Return a page of a channel's posts, oldest first. By default it has the latest posts.
 
         :param page: ``since=12`` selects the first posts after number 12, and ``before=12`` the last ones
@@ -503,14 +522,16 @@ class Board:
         """
         return await self.page(Stream(StreamKind.CHANNEL, channel), **page)
 
-    async def inbox(self, partner: str | None = None, **page: Unpack[Page]) -> PublishedPage:
+    async def inbox(self, partner: str | None = None, **page: Unpack[PageOptions]) -> PublishedPage:
         """Return a page of the private messages to the user, or of the conversation with ``partner``.
 
         For a conversation, ``since`` and ``before`` are Lamport clocks instead of post numbers.
         """
         return await self.page(Stream(StreamKind.INBOX, self.user), partner, **page)
 
-    async def page(self, stream: Stream, partner: str | None = None, **page: Unpack[Page]) -> PublishedPage:
+    async def page(
+        self, stream: Stream, partner: str | None = None, **page: Unpack[PageOptions]
+    ) -> PublishedPage:
         """Return a page of posts of a channel or an inbox; see `history` and `inbox`."""
         cursor = page.get("since"), page.get("before"), page.get("limit", PAGE_POSTS_DEFAULT)
         query = PageQuery(stream.kind, stream.name, partner, *cursor)
@@ -552,7 +573,7 @@ class Board:
                 case Delivered(_, post):
                     yield post
                 case Failed(stream, Refusal(retry_after=None) as why):
-                    raise Refused(without_effect(why), "", stream.name)
+                    raise Refused(as_definite(why), "", stream.name)
 
     async def events(
         self, *channels: str, since: int | None = None, last: int = 0
@@ -591,11 +612,11 @@ class Board:
                 self._unfollow(stream)
 
     def _unfollow(self, stream: Stream) -> None:
-        if self._followers.pop(stream, None) is not None and not self.link.closed:
-            self.link.leave(stream)
+        if self._followers.pop(stream, None) is not None and not self.link.is_closed:
+            self.link.unfollow(stream)
 
     def heard(self, event: Event) -> None:
-        """Pass an event to the loop that follows its stream. This is the callback for `Link.open`."""
+        """Pass an event to the loop that follows its stream. This is the callback for `BoardConnection.open`."""
         if event.stream in self._followers:
             self._followers[event.stream].put(event)
 
@@ -608,7 +629,7 @@ class Board:
         *,
         id: str | None = None,  # noqa: A002 - the wire's own word
     ) -> AnyResult:
-        """Send a request and return its result, correcting names where possible; see `Link.ask`."""
+        """Send a request and return its result, correcting names where possible; see `BoardConnection.ask`."""
         while True:
             corrected = self._correct_names(request)
             if isinstance(corrected, Write):
@@ -637,7 +658,7 @@ class Board:
         name, refusal = refused.name, refused.refusal
         if not self._careful or refusal.similar in {None, name} or not name:
             return False
-        if refusal.code not in _UNKNOWN_NAME_CODES and look(name) != look(refusal.similar):
+        if refusal.code not in _UNKNOWN_NAME_CODES and visible_form(name) != visible_form(refusal.similar):
             return False
         self._spellings[name] = refusal.similar
         return True
@@ -679,7 +700,7 @@ def _read_level(*, local: bool) -> ReadLevel:
 
 def _refused_name(request: Write | Query, field: str | None) -> str | None:
     """Return the name that the request has in the field that a refusal reports."""
-    if isinstance(request, requests.Amend | requests.React) and request.inbox and field == "user":
+    if isinstance(request, requests.EditPost | requests.React) and request.inbox and field == "user":
         field = "receptor"  # the board reports the field "user" for both the sender and the recipient
     source = request.query if isinstance(request, requests.History) else request
     names = (getattr(source, name, None) for name in _ATTRIBUTES_BY_FIELD.get(field or "", ()))

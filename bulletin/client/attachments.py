@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from typing import IO, Any, Final
 from urllib.parse import quote
 
-from bulletin.client.connection import Link
-from bulletin.core.board.attachments import pieces_in
+from bulletin.client.connection import BoardConnection
+from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.model import File
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.requests import CancelUpload, Upload
@@ -35,12 +35,12 @@ async def upload(
     :param ask: sends a request to the board, with retries.
     :param progress: called with the number of bytes uploaded so far.
     """
-    for number in range(1, pieces_in(size) + 1):
+    for number in range(1, piece_count(size) + 1):
         await ask(Upload(user, id_, size, number, b64encode(await read(PIECE_BYTES)).decode()))
         progress(min(size, number * PIECE_BYTES))
 
 
-def reader_of(file: IO[bytes]) -> ReadBytes:
+def async_reader(file: IO[bytes]) -> ReadBytes:
     """Adapt a local file for `upload`."""
 
     async def read(size: int) -> bytes:
@@ -49,12 +49,14 @@ def reader_of(file: IO[bytes]) -> ReadBytes:
     return read
 
 
-async def cancel_uploads(link: Link, user: str, ids: Iterable[str], token: str | None = None) -> None:
+async def cancel_uploads(
+    link: BoardConnection, user: str, ids: Iterable[str], token: str | None = None
+) -> None:
     """Free the space of uploads that will never be posted."""
     await link.send_best_effort([CancelUpload(user, id_) for id_ in ids], CANCEL_TIMEOUT_SECONDS, token=token)
 
 
-def line_of(page: str, id_: str, name: str) -> str:
+def attachment_line(page: str, id_: str, name: str) -> str:
     """Return the line that represents an attachment in the text of a post.
 
     The line is for clients without support for attachments. Ours use the post's list of files.
@@ -64,8 +66,8 @@ def line_of(page: str, id_: str, name: str) -> str:
     return f"{name} {page.rstrip('/')}/api/file/{id_}/{quote(name)}" if page else name
 
 
-def split_file_lines(text: str, files: Sequence[File]) -> tuple[str, dict[str, str]]:
-    """Split a post into the author's text and its trailing attachment lines, keyed by file id; see `line_of`."""
+def split_attachment_lines(text: str, files: Sequence[File]) -> tuple[str, dict[str, str]]:
+    """Split a post into the author's text and its trailing attachment lines, keyed by file id; see `attachment_line`."""
     lines = text.split("\n")
     lines_by_id: dict[str, str] = {}
     while lines:
@@ -92,6 +94,6 @@ def format_size(size: float) -> str:
 
 def text_with_attachments(text: str, files: Sequence[File]) -> str:
     """Return the text of a post, followed by a line for each attachment with its name, any URL, and its size."""
-    body, lines = split_file_lines(text, files)
+    body, lines = split_attachment_lines(text, files)
     file_lines = (f"{lines.get(file.id, file.name)} ({format_size(file.size)})" for file in files)
     return "\n".join(filter(None, (body, *file_lines)))

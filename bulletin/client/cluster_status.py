@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from twisted.internet.defer import Deferred
 
-from bulletin.core.clocks import LamportClock, Standing, State
+from bulletin.core.clocks import LamportClock, RoundResult, SyncState
 from bulletin.core.errors import Refusal
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.envelope import Dialect
@@ -22,19 +22,19 @@ from bulletin.core.wire.reference import (
     ReferenceRequest,
 )
 from bulletin.runtime.service import Role
-from bulletin.transport.bounds import Full
+from bulletin.transport.bounds import QueueFull
 
 REFERENCE_TIMEOUT_SECONDS: Final = 1.0
 """How long to wait for the reference's replies."""
 
 StatusReplies = tuple[ClocksReply | None, MembersReply | None]
 
-_STATES: Final = {State.NEVER: "unset", State.IN_STEP: "synchronized", State.FREE: "free"}
+_STATES: Final = {SyncState.NEVER: "unset", SyncState.IN_STEP: "synchronized", SyncState.FREE: "free"}
 _STANDINGS: Final = {
-    Standing.COUNTED: "used",
-    Standing.OUTLIER: "outlier",
-    Standing.SLOW: "slow",
-    Standing.SILENT: "silent",
+    RoundResult.COUNTED: "used",
+    RoundResult.OUTLIER: "outlier",
+    RoundResult.SLOW: "slow",
+    RoundResult.SILENT: "silent",
 }
 
 
@@ -71,8 +71,8 @@ class ReferenceConnection:
         try:
             for body in requests:
                 stamps = self._clock.tick(), self._role.now().wall
-                self._dealer.send(wire.encode(wire.Addressed(body, Dialect.SERVICE, *stamps)))
-        except Full:
+                self._dealer.send(wire.encode(wire.ReferenceMessage(body, Dialect.SERVICE, *stamps)))
+        except QueueFull:
             return False
         return True
 
@@ -86,25 +86,29 @@ class ReferenceConnection:
         self._on_reply(reply.body)
 
 
-class Cluster:
+class ClusterStatus:
     """Fetches the state of the servers and their clocks. Concurrent callers share one query.
 
-    :param waits: whether to wait for the connection. If false, an unreachable reference is reported at once.
+    :param wait_for_connection: whether to wait for the connection. If false, an unreachable reference is reported at once.
     """
 
-    def __init__(self, role: Role, endpoint: str, clock: LamportClock, *, waits: bool = False) -> None:
+    def __init__(
+        self, role: Role, endpoint: str, clock: LamportClock, *, wait_for_connection: bool = False
+    ) -> None:
         self._reactor = role.reactor
         self._waiters: list[Deferred[StatusReplies]] = []
         self._clocks: ClocksReply | None = None
         self._members: MembersReply | None = None
         self._timer: Any = None
-        self._reference = ReferenceConnection(role, endpoint, clock, self._on_reply, 2 if waits else 0)
+        self._reference = ReferenceConnection(
+            role, endpoint, clock, self._on_reply, 2 if wait_for_connection else 0
+        )
 
     async def state(self) -> dict[str, Any]:
         """Return the JSON response of ``/api/cluster``, which the HTTP reference describes."""
-        clocks, members = await self.ask()
+        clocks, members = await self.fetch()
         rows = () if members is None else members.members
-        term, leader = leader_of(rows)
+        term, leader = find_leader(rows)
         return {
             "reference": clocks is not None and members is not None,
             "time": None if clocks is None else clocks.time,
@@ -115,7 +119,7 @@ class Cluster:
             "clocks": [] if clocks is None else [_clock_json(row) for row in clocks.clocks],
         }
 
-    async def ask(self) -> StatusReplies:
+    async def fetch(self) -> StatusReplies:
         """Return the reference's replies about clocks and members. A reply that timed out is None."""
         answer: Deferred[StatusReplies] = Deferred()
         self._waiters.append(answer)
@@ -142,7 +146,7 @@ class Cluster:
             answer.callback((self._clocks, self._members))
 
 
-def leader_of(rows: Iterable[MemberRow]) -> tuple[int, str] | tuple[None, None]:
+def find_leader(rows: Iterable[MemberRow]) -> tuple[int, str] | tuple[None, None]:
     """Return the term and the name of the leader, or two Nones if there is no leader."""
     leaders = [
         (row.log.term, row.name) for row in rows if row.alive and row.log and row.log.leader == row.name

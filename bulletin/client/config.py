@@ -16,15 +16,15 @@ from typing import Any, Final
 
 from bulletin.core import invocation
 from bulletin.core.errors import N_
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.runtime.option_types import Option
-from bulletin.runtime.options import variable
+from bulletin.runtime.options import read_variable
 from bulletin.storage.filesystem import replace_durably
 
 SAVED_OPTIONS: Final = ("broker", "board-key", "user")
 
 
-def folder(environment: Mapping[str, str], xdg_variable: str, default: str) -> Path:
+def xdg_folder(environment: Mapping[str, str], xdg_variable: str, default: str) -> Path:
     """Return the client's folder in an XDG base directory. It may not exist yet.
 
     :param xdg_variable: the variable that names the base directory, such as ``XDG_STATE_HOME``.
@@ -42,7 +42,7 @@ def folder(environment: Mapping[str, str], xdg_variable: str, default: str) -> P
 
 def state_folder(environment: Mapping[str, str]) -> Path:
     """Return the folder for tokens and for the chat session's files."""
-    return folder(environment, "XDG_STATE_HOME", ".local/state")
+    return xdg_folder(environment, "XDG_STATE_HOME", ".local/state")
 
 
 def account_key(user: str, brokers: Iterable[str]) -> str:
@@ -75,14 +75,14 @@ class TokenFile:
 class Config:
     """Reads and writes the saved board, user name, secret and tokens.
 
-    Methods raise `Complaint` if ``board.json`` is unreadable or a file can't be written.
+    Methods raise `UserError` if ``board.json`` is unreadable or a file can't be written.
 
     :param environment: the environment variables, which locate the files and override saved options.
     """
 
     def __init__(self, environment: Mapping[str, str]) -> None:
         self._environment = environment
-        self.path = folder(environment, "XDG_CONFIG_HOME", ".config") / "board.json"
+        self.path = xdg_folder(environment, "XDG_CONFIG_HOME", ".config") / "board.json"
 
     def load(self) -> dict[str, Any]:
         """Return the contents of ``board.json``, which are empty if the file doesn't exist."""
@@ -97,7 +97,7 @@ class Config:
         except (OSError, ValueError, RecursionError):
             pass
         command = invocation.command(invocation.CLIENT, "connect")
-        raise Complaint(
+        raise UserError(
             N_("{file} cannot be read. Delete it, and run: {command} ADDRESS"),
             file=self.path,
             command=command,
@@ -111,21 +111,21 @@ class Config:
     def with_saved_options(self, explicit: Mapping[str, str], table: Sequence[Option]) -> dict[str, str]:
         """Return the explicit options, plus the saved ones that no option or variable overrides."""
         saved = self.load()
-        if "broker" in explicit or variable(self._environment, "BULLETIN_BROKER"):
+        if "broker" in explicit or read_variable(self._environment, "BULLETIN_BROKER"):
             saved.pop("board-key", None)  # the saved key belongs to the saved board
         defaults = {
             option.name: saved[option.name]
             for option in table
             if option.name in SAVED_OPTIONS
             and saved.get(option.name)
-            and not variable(self._environment, option.variable)
+            and not read_variable(self._environment, option.variable)
         }
         return {**defaults, **explicit}
 
     def secret(self, user: str, brokers: Iterable[str]) -> str:
         """Return the `Board.secret` for one user of one board, or an empty string if no seed can be stored."""
         saved = self.load()
-        with suppress(Complaint):
+        with suppress(UserError):
             if "secret" not in saved:
                 saved["secret"] = token_hex()
                 self._store(saved)
@@ -158,5 +158,5 @@ def _write_private(path: Path, data: bytes) -> None:
     replace_durably(path, data)
 
 
-def _write_error(error: OSError) -> Complaint:
-    return Complaint(N_("Cannot write {file}: {why}"), file=error.filename, why=error.strerror)
+def _write_error(error: OSError) -> UserError:
+    return UserError(N_("Cannot write {file}: {why}"), file=error.filename, why=error.strerror)

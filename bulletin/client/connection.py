@@ -10,7 +10,7 @@ import attrs
 from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import LoopingCall, deferLater
 
-from bulletin.core.client.caller import TICK_SECONDS, Caller, Finished, Unreachable
+from bulletin.core.client.caller import TICK_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.client.reader import Event, Reader
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import ENGLISH, N_, Code, Refusal
@@ -22,9 +22,9 @@ from bulletin.core.wire.publications import (
     topic_of,
 )
 from bulletin.core.wire.replies import Result
-from bulletin.core.wire.requests import Query, Write, explained
-from bulletin.transport.bounds import Full
-from bulletin.transport.curve import encrypted
+from bulletin.core.wire.requests import Query, Write, with_invalid_character
+from bulletin.transport.bounds import QueueFull
+from bulletin.transport.curve import encrypted_endpoint
 
 if TYPE_CHECKING:
     from bulletin.runtime.service import Role
@@ -38,7 +38,7 @@ BACKLOG_REQUESTS_MAX: Final = 256
 IDLE_TICK_SECONDS: Final = 1.0
 """The timer's interval while no request is pending and no stream is followed."""
 
-NO_BOARD: Final = N_("The board does not answer. Check that it is running, and --broker.")
+NO_ANSWER_MESSAGE: Final = N_("The board does not answer. Check that it is running, and --broker.")
 
 AnyResult = TypeVar("AnyResult", bound=Result)
 
@@ -70,13 +70,13 @@ class NoAnswer(Exception):
         self.write = write
 
 
-def without_effect(refusal: Refusal) -> Refusal:
+def as_definite(refusal: Refusal) -> Refusal:
     """Return the refusal marked as definite, for a read, which never has an effect."""
     return attrs.evolve(refusal, definite=True)
 
 
 @attrs.frozen
-class Reach:
+class ConnectionSettings:
     """The endpoints of a board, with the client's timeout and token.
 
     :param brokers: the endpoints at which the brokers accept clients.
@@ -91,35 +91,35 @@ class Reach:
     token: str | None = None
 
 
-def reach_of(options: Mapping[str, Any], timeout: float) -> Reach:
+def connection_settings(options: Mapping[str, Any], timeout: float) -> ConnectionSettings:
     """Build the connection settings from parsed options. A board key selects the encrypted ports."""
     brokers, proxies = options["broker"], options["proxy"]
     if options["board-key"] is not None:
-        brokers, proxies = tuple(map(encrypted, brokers)), tuple(map(encrypted, proxies))
-    return Reach(brokers, proxies, timeout, options.get("token"))
+        brokers, proxies = tuple(map(encrypted_endpoint, brokers)), tuple(map(encrypted_endpoint, proxies))
+    return ConnectionSettings(brokers, proxies, timeout, options.get("token"))
 
 
-class Link:
+class BoardConnection:
     """A connection to the brokers and proxies of a board.
 
     :param role: provides the sockets, timers and clocks. Its ``open`` must call :meth:`open`.
-    :param reach: the board's endpoints, and the timeout.
+    :param settings: the board's endpoints, and the timeout.
     :param random_bytes: the source of the session id; tests replace it.
     """
 
     def __init__(
-        self, role: "Role", reach: Reach, *, random_bytes: Callable[[int], bytes] = os.urandom
+        self, role: "Role", settings: ConnectionSettings, *, random_bytes: Callable[[int], bytes] = os.urandom
     ) -> None:
-        self.reach = reach
+        self.settings = settings
         session = random_bytes(SESSION_BYTES).hex()
-        self.caller = Caller(session, len(reach.brokers), reach.timeout, role.now, self._send)
-        self.caller.token = reach.token
+        self.caller = Caller(session, len(settings.brokers), settings.timeout, role.now, self._send)
+        self.caller.token = settings.token
         self.call, self.clock = self.caller.call, self.caller.clock
         self.reader = Reader(self.caller, role.now, self._dispatch_event)
-        self.exists = self.reader.exists
-        self.heard: Callable[[Event], object] | None = None
+        self.exists = self.reader.note_head
+        self.on_event: Callable[[Event], object] | None = None
         """Called with each event of the followed streams; see :class:`~bulletin.core.client.reader.Reader`."""
-        self.linked: Callable[[int | None, bool], object] | None = None
+        self.on_link_change: Callable[[int | None, bool], object] | None = None
         """Called on connect and disconnect, with the broker's index (None for the proxies) and the new state."""
         self.wait: Callable[[Deferred[Any]], Awaitable[Any]] = lambda deferred: deferred
         """Converts a Deferred to something that the caller's coroutines can await, such as an asyncio future."""
@@ -130,20 +130,20 @@ class Link:
         self._timer: LoopingCall | None = None
 
     @property
-    def closed(self) -> bool:
+    def is_closed(self) -> bool:
         """Whether `close` has been called."""
         return self.caller.closed
 
     def open(
         self,
         *,
-        heard: Callable[[Event], object] | None = None,
-        linked: Callable[[int | None, bool], object] | None = None,
+        on_event: Callable[[Event], object] | None = None,
+        on_link_change: Callable[[int | None, bool], object] | None = None,
     ) -> None:
-        """Connect to the brokers, and set the callbacks :attr:`heard` and :attr:`linked`."""
-        self.heard, self.linked = heard, linked
+        """Connect to the brokers, and set the callbacks :attr:`on_event` and :attr:`on_link_change`."""
+        self.on_event, self.on_link_change = on_event, on_link_change
         role = self._role
-        for number, endpoint in enumerate(self.reach.brokers):
+        for number, endpoint in enumerate(self.settings.brokers):
             dealer = role.sockets.Dealer(
                 role.transport,
                 connect=(endpoint,),
@@ -183,7 +183,7 @@ class Link:
         :raises Refused: the board refused the request.
         :raises NoAnswer: the request timed out.
         """
-        answered: Deferred[Finished] = Deferred()
+        answered: Deferred[FinishedCall] = Deferred()
         self.call(request, answered.callback, id=id, token=token)
         finished = await self.wait(answered)
         outcome = finished.outcome
@@ -191,8 +191,8 @@ class Link:
         if isinstance(outcome, Unreachable):
             raise NoAnswer(write=write)
         if isinstance(outcome, Refusal):
-            outcome = explained(outcome, request)
-            raise Refused(outcome if write else without_effect(outcome), finished.sentence)
+            outcome = with_invalid_character(outcome, request)
+            raise Refused(outcome if write else as_definite(outcome), finished.message)
         assert isinstance(outcome, expected), "Caller has checked the type of the reply"
         return outcome
 
@@ -200,9 +200,9 @@ class Link:
         self, requests: Sequence[Write], seconds: float, *, token: str | None = None
     ) -> None:
         """Send requests and ignore their outcomes. Wait for the replies, but at most ``seconds``."""
-        if self.closed:
+        if self.is_closed:
             return
-        answers: list[Deferred[Finished]] = [Deferred() for _ in requests]
+        answers: list[Deferred[FinishedCall]] = [Deferred() for _ in requests]
         for request, answer in zip(requests, answers, strict=True):
             self.call(request, answer.callback, token=token)
         timeout: Deferred[None] = deferLater(self._role.reactor, seconds)
@@ -213,7 +213,7 @@ class Link:
         finally:
             timeout.cancel()
 
-    async def pause(self, seconds: float) -> None:
+    async def sleep(self, seconds: float) -> None:
         await self.wait(deferLater(self._role.reactor, seconds))
 
     def follow(self, stream: Stream, *, since: int | None = None, last: int = 0) -> None:
@@ -226,7 +226,7 @@ class Link:
         if self._subscriber is None:
             subscriber = role.sockets.Subscriber(
                 role.transport,
-                connect=self.reach.proxies,
+                connect=self.settings.proxies,
                 received=self._on_publication,
                 linked=partial(self._on_link_changed, None),
             )
@@ -236,12 +236,12 @@ class Link:
         self._subscriber.subscribe(topic_of(stream.name))
         self.reader.follow(stream, since=since, last=last)
 
-    def leave(self, stream: Stream) -> None:
+    def unfollow(self, stream: Stream) -> None:
         assert self._subscriber is not None
         self._subscriber.unsubscribe(topic_of(stream.name))
         self.reader.leave(stream)
 
-    def hear_presence(self, seen: Callable[[str], object]) -> None:
+    def subscribe_to_presence(self, seen: Callable[[str], object]) -> None:
         """Call ``seen`` with the name of each user who is online. A stream must be followed first."""
         assert self._subscriber is not None
         self._on_presence = seen
@@ -249,7 +249,7 @@ class Link:
 
     def _on_publication(self, topic: bytes, body: bytes) -> None:
         if topic != PRESENCE_TOPIC:
-            self.reader.publication(topic, body)
+            self.reader.receive(topic, body)
             return
         with suppress(Refusal):  # ignore a malformed publication, as the reader does
             publication = publications.read(topic, body)
@@ -263,12 +263,12 @@ class Link:
             self._timer.interval = IDLE_TICK_SECONDS
 
     def _dispatch_event(self, event: Event) -> None:
-        if self.heard is not None:
-            self.heard(event)
+        if self.on_event is not None:
+            self.on_event(event)
 
     def _on_link_changed(self, broker: int | None, up: bool) -> None:
-        if self.linked is not None:
-            self.linked(broker, up)
+        if self.on_link_change is not None:
+            self.on_link_change(broker, up)
 
     def _send(self, broker: int, body: bytes) -> None:
         if self._timer is not None and self._timer.interval == IDLE_TICK_SECONDS:
@@ -276,12 +276,12 @@ class Link:
             self._timer.reset()
         try:
             self._dealers[broker].send(body)
-        except Full:
+        except QueueFull:
             # The dealer counts the dropped request, and the caller retries it.
-            self._role.quiet.info("broker full", "A broker takes nothing at the moment.")
+            self._role.rate_limited_log.info("broker full", "A broker takes nothing at the moment.")
 
 
-def unreachable_message(link: Link) -> str:
+def unreachable_message(link: BoardConnection) -> str:
     """Return the likely reason that no broker has answered, as a template with the placeholder ``brokers``."""
     if link.has_sent:  # a broker without servers takes some seconds to report that
         return N_(

@@ -8,7 +8,7 @@ from itertools import count
 from pathlib import Path
 from typing import BinaryIO, Final
 
-from bulletin.core.board.validation import UNSEEN
+from bulletin.core.board.validation import BLANK_CHARACTERS
 
 NAME_BYTES_MAX: Final = 255
 """The longest file name that common file systems allow."""
@@ -17,7 +17,7 @@ EXTENSION_BYTES_MAX: Final = 32
 """A longer suffix is not treated as an extension, and may be truncated."""
 
 _UNSAFE: Final = re.compile(
-    rf"(?![ \xa0\u202f\u3000\u200c\u200d])[{UNSEEN}/\\\x00-\x1f\x7f-\x9f\ud800-\udfff]"
+    rf"(?![ \xa0\u202f\u3000\u200c\u200d])[{BLANK_CHARACTERS}/\\\x00-\x1f\x7f-\x9f\ud800-\udfff]"
 )
 """Matches path separators, and characters that control a terminal or disguise a name.
 

@@ -6,15 +6,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, ClassVar, Final
 
 from bulletin.client.config import Config
-from bulletin.core.client.naming import tidy
+from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import ENGLISH, N_, PORTUGUESE
 from bulletin.language import Language
 from bulletin.runtime import text_input
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import BOARD_KEY
-from bulletin.runtime.option_types import FLAG, Kind, Option, choice, endpoints, real
-from bulletin.runtime.options import RoleOptions, variable
-from bulletin.transport.endpoints import proxies_beside
+from bulletin.runtime.option_types import FLAG, Option, OptionType, choice, endpoints, real
+from bulletin.runtime.options import ProgramOptions, read_variable
+from bulletin.transport.endpoints import default_proxy_endpoints
 
 LANGUAGES: Final = (ENGLISH, PORTUGUESE)
 
@@ -24,10 +24,10 @@ def decode_argument(word: str) -> str:
     try:
         return text_input.decode(os.fsencode(word))
     except (UnicodeDecodeError, UnicodeEncodeError) as error:
-        raise Mistake(N_("an argument is not valid {encoding}"), encoding=error.encoding.upper()) from None
+        raise UsageError(N_("an argument is not valid {encoding}"), encoding=error.encoding.upper()) from None
 
 
-TEXT: Final = Kind(decode_argument)
+TEXT: Final = OptionType(decode_argument)
 """Accepts any text. Names and ids are validated by the board."""
 
 CONNECTION_OPTIONS: Final = (
@@ -57,19 +57,19 @@ def requested_language(words: Iterable[str], environment: Mapping[str, str]) -> 
     :param words: the command line.
     """
     codes = re.findall("^--lang[=\n](.*)$", "\n".join(words), re.MULTILINE)
-    code = codes[-1] if codes else variable(environment, "BULLETIN_LANG")
-    return Language(code) if code in LANGUAGES else Language.of(environment)
+    code = codes[-1] if codes else read_variable(environment, "BULLETIN_LANG")
+    return Language(code) if code in LANGUAGES else Language.from_environment(environment)
 
 
 def complete_connection_options(options: dict[str, Any], *, needs_proxy: bool) -> None:
     """Normalize the user name unless ``--exact`` is set, and derive the default proxies from the brokers."""
     if options["user"] and not options["exact"]:
-        options["user"] = tidy(options["user"])
+        options["user"] = normalize_name(options["user"])
     if options["proxy"] is None:
-        options["proxy"] = proxies_beside(options["broker"]) if needs_proxy else ()
+        options["proxy"] = default_proxy_endpoints(options["broker"]) if needs_proxy else ()
 
 
-class LibraryOptions(RoleOptions):
+class LibraryOptions(ProgramOptions):
     """Parses the options of `bulletin.client.run`, with the same defaults as the ``bulletin`` command."""
 
     table: ClassVar = (*CONNECTION_OPTIONS, LANG, EXACT)
@@ -78,8 +78,8 @@ class LibraryOptions(RoleOptions):
         self.language = requested_language(words, self.environment)
         super().read(words)
 
-    def take(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
-        super().take(Config(self.environment).with_saved_options(given, table), table)
+    def store_values(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
+        super().store_values(Config(self.environment).with_saved_options(given, table), table)
 
     def check(self) -> None:
         complete_connection_options(self, needs_proxy=True)  # any program may follow a channel

@@ -10,10 +10,16 @@ from typing import Any, TypeVar
 
 from bulletin.client.api import Board
 from bulletin.client.config import Config
-from bulletin.client.connection import Link, NoAnswer, Refused, reach_of, unreachable_message
+from bulletin.client.connection import (
+    BoardConnection,
+    NoAnswer,
+    Refused,
+    connection_settings,
+    unreachable_message,
+)
 from bulletin.client.options import LibraryOptions
 from bulletin.client.reactor import install_asyncio_reactor
-from bulletin.runtime.clock import take_reactor
+from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.service import Role
 
 T = TypeVar("T")
@@ -66,7 +72,7 @@ def run(
 @cache
 def _asyncio_runner() -> asyncio.Runner:
     """Return the process's only runner. It is shared because Twisted's reactor can't be restarted."""
-    take_reactor().startRunning(installSignalHandlers=False)
+    monotonic_reactor().startRunning(installSignalHandlers=False)
     runner = asyncio.Runner(loop_factory=asyncio.get_event_loop)
     atexit.register(runner.close)
     return runner
@@ -78,7 +84,7 @@ async def _log_in(board: Board, password: str | None) -> None:
     except Refused as refused:
         raise SystemExit(str(refused)) from None
     except NoAnswer:
-        brokers = ", ".join(board.link.reach.brokers)
+        brokers = ", ".join(board.link.settings.brokers)
         raise SystemExit(unreachable_message(board.link).format(brokers=brokers)) from None
 
 
@@ -89,7 +95,7 @@ class _Program(Role):
 
     def __init__(self, options: LibraryOptions) -> None:
         super().__init__(keys=options["board-key"])
-        link = Link(self, reach_of(options, options["timeout"]))
+        link = BoardConnection(self, connection_settings(options, options["timeout"]))
         link.wait = lambda deferred: deferred.asFuture(asyncio.get_running_loop())
         user = options["user"] or ""
         # Prefer the saved secret, which survives a restart. It is empty if it can't be stored.
@@ -97,7 +103,7 @@ class _Program(Role):
         self.board = Board(link, user, careful=not options["exact"], default_secret=secret)
 
     def open(self) -> None:
-        self.board.link.open(heard=self.board.heard)
+        self.board.link.open(on_event=self.board.heard)
 
     def close(self) -> None:
         """Close the connection, so that `Board.follow` loops that are finalized later don't use it."""

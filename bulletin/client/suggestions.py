@@ -5,8 +5,8 @@ from collections.abc import Iterable
 from itertools import islice
 from typing import Final
 
-from bulletin.core.board.validation import look
-from bulletin.core.client.naming import tidy
+from bulletin.core.board.validation import visible_form
+from bulletin.core.client.naming import normalize_name
 
 COMPARED_NAMES_MAX: Final = 2000
 """Maximum names to compare with a mistyped one. More would cause a noticeable delay."""
@@ -15,22 +15,22 @@ SIMILARITY_MIN: Final = 0.6
 """The minimum similarity of a suggestion, as a `difflib` ratio."""
 
 
-class Names(dict[str, None]):
+class KnownNames(dict[str, None]):
     """An ordered set of the user names or the channel names that the client has seen."""
 
-    listed: str | None = None
+    cursor: str | None = None
     """The last name received in a listing, which is the cursor for the next page."""
 
-    def learn(self, name: str) -> None:
+    def add(self, name: str) -> None:
         self.setdefault(name)
 
-    def listing(self, names: Iterable[str]) -> None:
+    def add_page(self, names: Iterable[str]) -> None:
         """Add the names of the next page of the board's listing, and advance the cursor."""
         for name in names:
-            self.learn(name)
-            self.listed = name
+            self.add(name)
+            self.cursor = name
 
-    def beginning(self, prefix: str, most: int) -> list[str]:
+    def starting_with(self, prefix: str, most: int) -> list[str]:
         """Return up to ``most`` names that start with a prefix, ignoring case."""
         folded = prefix.casefold()
         return sorted(islice((name for name in self if name.casefold().startswith(folded)), most))
@@ -38,33 +38,33 @@ class Names(dict[str, None]):
     def first(self, most: int) -> list[str]:
         return list(islice(self, most))
 
-    def spelled(self, typed: str) -> str | None:
+    def resolve(self, typed: str) -> str | None:
         """Return the known name that matches the input, or None if there is none or it is ambiguous.
 
         An exact match wins, then a name that looks the same, then one that differs only in case. The input
         may start with ``#`` or ``@``.
         """
-        name = tidy(typed)
+        name = normalize_name(typed)
         for exact in (typed, name):
             if exact in self:
                 return exact
-        for key in (look, _folded):
+        for key in (visible_form, _folded):
             wanted = key(name)
             matches = list(islice((known for known in self if key(known) == wanted), 2))
             if matches:
                 return matches[0] if len(matches) == 1 else None
         bare = typed.lstrip("#@")
-        return None if bare == typed else self.spelled(bare)
+        return None if bare == typed else self.resolve(bare)
 
-    def near(self, name: str) -> str | None:
-        return near(name, self)
+    def closest(self, name: str) -> str | None:
+        return closest_match(name, self)
 
 
 def _folded(name: str) -> str:
-    return look(name).casefold()
+    return visible_form(name).casefold()
 
 
-def near(word: str, known: Iterable[str]) -> str | None:
+def closest_match(word: str, known: Iterable[str]) -> str | None:
     """Return the known word that is most similar to this one, or None if none is close.
 
     Only `COMPARED_NAMES_MAX` words are compared, and those with the same first letter have priority.
@@ -81,15 +81,15 @@ def near(word: str, known: Iterable[str]) -> str | None:
     return compared[matches[0]] if matches else None
 
 
-class Directory:
+class NameCache:
     """The channel names and user names that the client has seen."""
 
     def __init__(self) -> None:
-        self.channels = Names()
-        self.users = Names()
+        self.channels = KnownNames()
+        self.users = KnownNames()
 
-    def forget(self) -> None:
+    def clear(self) -> None:
         """Forget all names, as is needed when the board has been replaced by a new one."""
         for names in (self.channels, self.users):
             names.clear()
-            names.listed = None
+            names.cursor = None

@@ -25,7 +25,7 @@ REQUEST_TIMEOUT_SECONDS: Final = 4.5
 RETRY_AFTER_SECONDS: Final = 1.0
 """After this long, a request is retried even if its server is alive: it may have gone on to a dead leader."""
 
-DRAIN: Final = 2.0
+DRAIN_TIMEOUT_SECONDS: Final = 2.0
 """How long a stopping broker waits for outstanding replies."""
 
 IN_FLIGHT_REQUESTS_MAX: Final = 512
@@ -41,9 +41,9 @@ Its connection buffers twice as much, and the server counts as lost if that buff
 """
 
 CLIENT_SHARE_DIVISOR: Final = 4
-"""Each client connection may use the broker's :class:`Bounds` divided by this."""
+"""Each client connection may use the broker's :class:`QueueLimits` divided by this."""
 
-BY_A_SERVER: Final = "servidor"
+REFUSED_BY_SERVER: Final = "servidor"
 """The metrics label for all final refusals from servers, such as for a channel that does not exist."""
 
 Envelope = tuple[bytes, ...]
@@ -51,7 +51,7 @@ Envelope = tuple[bytes, ...]
 
 
 @value
-class Bounds:
+class QueueLimits:
     """The maximum number and total size of the requests that a broker holds."""
 
     requests: int = 8192
@@ -119,7 +119,7 @@ class Counters:
     """The broker's counters since it started. The field names are part of the metric names.
 
     :param taken: requests that were not refused on arrival.
-    :param refused: refusals, by error code or under `BY_A_SERVER`.
+    :param refused: refusals, by error code or under `REFUSED_BY_SERVER`.
     :param handed_out: dispatches to servers, including retries.
     :param handed_on: requests taken back from a server that was lost or slow.
     :param later: requests to which a server replied LATER.
@@ -156,13 +156,13 @@ class Dispatcher:
         now: Instant,
         to_server: Callable[[bytes, bytes], bool],
         to_client: Callable[[Envelope, bytes], object],
-        bounds: Bounds | None = None,
+        bounds: QueueLimits | None = None,
     ) -> None:
         self.prefix = prefix
         self._now = now
         self._to_server = to_server
         self._to_client = to_client
-        self._bounds = bounds or Bounds()
+        self._bounds = bounds or QueueLimits()
         self._request_count = self._turn = self._term = self._round = 0
         self._heartbeat_sent_at = now.monotonic
         self._waiting: list[PendingRequest] = []
@@ -180,7 +180,7 @@ class Dispatcher:
 
     # Requests
 
-    def client(self, envelope: Envelope, body: Sequence[bytes], now: Instant) -> None:
+    def receive_from_client(self, envelope: Envelope, body: Sequence[bytes], now: Instant) -> None:
         """Queue or refuse a client's message, given its routing frames and its remaining frames."""
         self._now = now
         if len(body) != 1:
@@ -254,7 +254,7 @@ class Dispatcher:
         now = self._now.monotonic
         rows = tuple(
             [
-                wire.Request(
+                wire.ForwardedRequest(
                     request.id,
                     request.attempt + 1,
                     max(0, int(1000 * (request.arrived_at + REQUEST_TIMEOUT_SECONDS - now))),
@@ -275,7 +275,7 @@ class Dispatcher:
 
     # Servers
 
-    def server(self, identity: bytes, frame: bytes, now: Instant) -> None:
+    def receive_from_server(self, identity: bytes, frame: bytes, now: Instant) -> None:
         """Handle a frame from a server."""
         self._now = now
         try:
@@ -312,7 +312,7 @@ class Dispatcher:
         """
         self._dispatch(leader, [request for request in self.pending.values() if self._take_back(request)])
 
-    def _handle_reply(self, reply: wire.Reply) -> None:
+    def _handle_reply(self, reply: wire.ForwardedReply) -> None:
         request = self.pending.get(reply.id)
         if request is None or reply.attempt > request.attempt:
             self.counters.stray += 1
@@ -322,7 +322,7 @@ class Dispatcher:
         elif reply.attempt < request.attempt:
             self.counters.stray += 1  # the newer attempt may still succeed
         elif reply.result == wire.REFUSAL:
-            self._count_refusal(BY_A_SERVER)
+            self._count_refusal(REFUSED_BY_SERVER)
             self._answer(request, reply.body)
         else:
             self.counters.later += 1
@@ -367,9 +367,9 @@ class Dispatcher:
         self._now = now
         moment = now.monotonic
         for server in [*self.servers.values()]:
-            if moment - server.heard_at >= wire.SILENCE:
+            if moment - server.heard_at >= wire.HEARTBEAT_TIMEOUT_SECONDS:
                 self._drop_server(server)
-        if moment - self._heartbeat_sent_at >= wire.BEAT:
+        if moment - self._heartbeat_sent_at >= wire.HEARTBEAT_INTERVAL_SECONDS:
             self._heartbeat_sent_at = moment
             for server in [*self.servers.values()]:
                 self._send_heartbeat(server)
@@ -394,11 +394,11 @@ class Dispatcher:
             self._waiting = [request for request in self._waiting if request.id in self.pending]
 
     def drain(self, now: Instant) -> None:
-        """Start shutting down: refuse new requests, and wait up to `DRAIN` for outstanding replies."""
-        self._drain_until = now.monotonic + DRAIN
+        """Start shutting down: refuse new requests, and wait up to `DRAIN_TIMEOUT_SECONDS` for outstanding replies."""
+        self._drain_until = now.monotonic + DRAIN_TIMEOUT_SECONDS
 
     @property
-    def draining(self) -> bool:
+    def is_draining(self) -> bool:
         return self._drain_until is not None
 
     # Answers
@@ -440,7 +440,7 @@ class Dispatcher:
         incoming = requests.read(body)
         self.clock.receive(incoming.clock)
         self._count_refusal(refusal.word)
-        return replies.refuse(incoming.heading, refusal, self.clock.tick(), self._now.wall)
+        return replies.refuse(incoming.header, refusal, self.clock.tick(), self._now.wall)
 
     def _count_refusal(self, code: str) -> None:
         self.counters.refused[code] = self.counters.refused.get(code, 0) + 1
@@ -451,5 +451,5 @@ def _error_code_of(refusal: bytes) -> str:
     try:
         result = replies.read(refusal).result
     except Refusal:
-        return BY_A_SERVER
-    return result.word if isinstance(result, Refusal) else BY_A_SERVER
+        return REFUSED_BY_SERVER
+    return result.word if isinstance(result, Refusal) else REFUSED_BY_SERVER

@@ -77,7 +77,7 @@ AGREEMENT_SECONDS: Final = 0.1
 """Two clocks agree if they differ by at most this much."""
 
 
-class Standing(StrEnum):
+class RoundResult(StrEnum):
     """The result of a synchronization round for one clock."""
 
     COUNTED = "conta"
@@ -90,32 +90,32 @@ class Standing(StrEnum):
     """The server is not sending heartbeats."""
 
 
-def agreeing(clocks: Collection[float]) -> list[float]:
+def largest_agreeing_group(clocks: Collection[float]) -> list[float]:
     """Return the largest group of clocks that agree. A tie goes to the group nearest to 0, the local clock."""
     groups = [[clock for clock in clocks if first <= clock <= first + AGREEMENT_SECONDS] for first in clocks]
     return max(groups, key=lambda group: (len(group), -abs(median(group))), default=[])
 
 
-SLEW: Final = 0.9
+SLEW_RATE: Final = 0.9
 """The fraction by which a clock runs faster or slower while it is being corrected."""
 
-FAR_OFF: Final = 1.0
+STEP_THRESHOLD_SECONDS: Final = 1.0
 """A clock that is behind by more than this is stepped forward instead of slewed."""
 
-STEER: Final = 200e-6
+STEER_RATE_MAX: Final = 200e-6
 """Maximum rate at which the reference changes the board's time. It covers the drift of its own machine."""
 
-DRIFT_BOUND: Final = 400e-6 + STEER
+DRIFT_RATE_MAX: Final = 400e-6 + STEER_RATE_MAX
 """Maximum rate at which a clock diverges from the board's time. Each machine drifts by up to 200 ppm."""
 
-FREE_AFTER: Final = 5 * ROUND_SECONDS
+FREE_RUNNING_AFTER_SECONDS: Final = 5 * ROUND_SECONDS
 """A clock counts as free-running after this long without a measurement."""
 
 SECONDS_MAX: Final = 1e11
 """Times further from the epoch than this are refused."""
 
 
-class State(StrEnum):
+class SyncState(StrEnum):
     """The synchronization state of a clock."""
 
     NEVER = "nunca"
@@ -127,7 +127,7 @@ class State(StrEnum):
 
 
 @value
-class Measured:
+class Measurement:
     """A measurement of the board's time, from one synchronization round.
 
     :param at: when it was measured, in this process's monotonic seconds.
@@ -154,7 +154,7 @@ class CorrectedClock:
         self._time = now.wall + offset
         self._remaining = 0.0
         self._in_use = False
-        self._measurement: Measured | None = None
+        self._measurement: Measurement | None = None
         self._heard_at: float | None = None
         self.steps = 0
         """The number of times that the clock was stepped."""
@@ -169,39 +169,47 @@ class CorrectedClock:
         corrected = elapsed + self._remaining
         # Neither argument ever decreases, so the result doesn't either, not even through rounding.
         if self._remaining < 0.0:
-            return self._time + max(elapsed * (1.0 - SLEW), corrected)
-        return self._time + min(elapsed * (1.0 + SLEW), corrected)
+            return self._time + max(elapsed * (1.0 - SLEW_RATE), corrected)
+        return self._time + min(elapsed * (1.0 + SLEW_RATE), corrected)
 
-    def left(self, now: Instant) -> float:
+    def remaining_correction(self, now: Instant) -> float:
         """Return the correction that has yet to be applied, in seconds."""
-        remaining = abs(self._remaining) - SLEW * (now.monotonic - self._anchor) * self._speed
+        remaining = abs(self._remaining) - SLEW_RATE * (now.monotonic - self._anchor) * self._speed
         return copysign(remaining, self._remaining) if remaining > 0.0 else 0.0
 
-    def goal(self, now: Instant) -> float:
+    def target(self, now: Instant) -> float:
         """Return the time that the clock would show if the whole correction were applied at once."""
-        return self.read(now) + self.left(now)
+        return self.read(now) + self.remaining_correction(now)
 
-    def bound(self, now: Instant) -> float | None:
+    def error_bound(self, now: Instant) -> float | None:
         """Return the maximum distance from the board's time, in seconds, or None before the first measurement."""
         previous = self._measurement
         if previous is None:
             return None
-        return previous.error + DRIFT_BOUND * max(0.0, now.monotonic - previous.at) + abs(self.left(now))
+        return (
+            previous.error
+            + DRIFT_RATE_MAX * max(0.0, now.monotonic - previous.at)
+            + abs(self.remaining_correction(now))
+        )
 
-    def state(self, now: Instant) -> State:
+    def state(self, now: Instant) -> SyncState:
         if self._heard_at is None:
-            return State.NEVER
-        return State.FREE if now.monotonic - self._heard_at >= FREE_AFTER else State.IN_STEP
+            return SyncState.NEVER
+        return (
+            SyncState.FREE
+            if now.monotonic - self._heard_at >= FREE_RUNNING_AFTER_SECONDS
+            else SyncState.IN_STEP
+        )
 
     def correction(self, now: Instant) -> float:
         """Return how far this clock is ahead of the machine's wall clock."""
         return self.read(now) - now.wall
 
-    def fix(self) -> None:
+    def mark_in_use(self) -> None:
         """Mark the clock as in use, so that it never steps back from now on."""
         self._in_use = True
 
-    def adjust(self, measurement: Measured, now: Instant) -> bool:
+    def adjust(self, measurement: Measurement, now: Instant) -> bool:
         """Correct the clock with a measurement.
 
         :returns: False if the measurement was ignored because the previous one is more precise and does not
@@ -215,22 +223,22 @@ class CorrectedClock:
         previous = self._measurement
         if previous is not None and previous.source == measurement.source:
             old, new = (
-                each.error + DRIFT_BOUND * (now.monotonic - each.at) for each in (previous, measurement)
+                each.error + DRIFT_RATE_MAX * (now.monotonic - each.at) for each in (previous, measurement)
             )
-            if old <= new and abs(difference - self.left(now)) <= old + new:
+            if old <= new and abs(difference - self.remaining_correction(now)) <= old + new:
                 return False
         self._measurement = measurement
         self._correct(difference, now)
         return True
 
     def steer(self, seconds: float, now: Instant) -> None:
-        """Move :meth:`goal` by this many seconds."""
+        """Move :meth:`target` by this many seconds."""
         self._heard_at = now.monotonic
-        self._correct(self.left(now) + seconds, now)
+        self._correct(self.remaining_correction(now) + seconds, now)
 
     def _correct(self, difference: float, now: Instant) -> None:
         time = self.read(now)
-        if self._in_use and difference <= FAR_OFF:
+        if self._in_use and difference <= STEP_THRESHOLD_SECONDS:
             self._remaining = difference
         else:
             self._remaining = 0.0

@@ -16,17 +16,17 @@ BOARD: Final = "bulletin-board"
 CLIENT: Final = "bulletin-client"
 
 TWISTD: Final = "twistd"
-SHORT: Final = "bulletin"
-PROGRAMS: Final = (TWISTD, SHORT)
+BULLETIN: Final = "bulletin"
+PROGRAMS: Final = (TWISTD, BULLETIN)
 
-PREFIX: Final = "BULLETIN_PREFIX"
+PREFIX_VARIABLE: Final = "BULLETIN_PREFIX"
 """The environment variable that holds a prefix for every command, such as ``docker compose exec servidor``."""
 
 RENAMED: Final = {"users": "user"}
 """The ``bulletin-admin`` commands that ``bulletin`` renames, because a client command has the same name."""
 
 
-def program(name: str, argument: str, environment: Mapping[str, str], virtual: str | None) -> str:
+def program_path(name: str, argument: str, environment: Mapping[str, str], virtual: str | None) -> str:
     """Return the name or path that runs ``twistd`` or ``bulletin`` from any directory.
 
     :param name: the program. Both are installed in the same directory.
@@ -42,7 +42,7 @@ def program(name: str, argument: str, environment: Mapping[str, str], virtual: s
     return os.path.abspath(path.with_name(name))  # noqa: PTH100 - resolve() would follow the environment's links
 
 
-def here(name: str | None = None) -> str:
+def installed_program(name: str | None = None) -> str:
     """Return the name or path of a program in this installation.
 
     :param name: the program; by default the one that started this process.
@@ -50,38 +50,38 @@ def here(name: str | None = None) -> str:
     started = Path(sys.argv[0]).name
     virtual = None if sys.prefix == sys.base_prefix else sys.prefix
     name = name or (started if started in PROGRAMS else TWISTD)
-    return program(name, sys.argv[0], os.environ, virtual)
+    return program_path(name, sys.argv[0], os.environ, virtual)
 
 
-def words(name: str | None = None) -> list[str]:
+def launch_arguments(name: str | None = None) -> list[str]:
     """Return the arguments that start a program, including a ``sudo`` or container prefix."""
-    prefix = os.environ.get(PREFIX) or ("sudo" if "SUDO_USER" in os.environ else "")
-    return [*shlex.split(prefix), here(name)]
+    prefix = os.environ.get(PREFIX_VARIABLE) or ("sudo" if "SUDO_USER" in os.environ else "")
+    return [*shlex.split(prefix), installed_program(name)]
 
 
-def command(name: str, *arguments: str, data: Path | None = None, own: str = "") -> str:
+def command(name: str, *arguments: str, data: Path | None = None, twistd_options: str = "") -> str:
     """Return a complete command line for a message.
 
     :param name: the twistd plugin.
     :param arguments: its arguments, already quoted for a shell.
     :param data: the value of ``--data``, if any.
-    :param own: options for twistd itself.
+    :param twistd_options: options for twistd itself.
     """
-    launcher = words()
+    launcher = launch_arguments()
     parts = [name, *([] if data is None else ["--data", shlex.quote(str(data))]), *arguments]
-    if Path(launcher[-1]).name == SHORT:
+    if Path(launcher[-1]).name == BULLETIN:
         parts = [*(["start"] if name == BOARD else []), *(RENAMED.get(part, part) for part in parts[1:])]
-    elif name == BOARD and not own:
-        own = "-n"
-    return " ".join(filter(None, (shlex.join(launcher), own, *parts)))
+    elif name == BOARD and not twistd_options:
+        twistd_options = "-n"
+    return " ".join(filter(None, (shlex.join(launcher), twistd_options, *parts)))
 
 
-def plain(name: str) -> str:
+def usage_name(name: str) -> str:
     """Return the command for a twistd plugin as a usage line shows it, without a path or prefix."""
-    return f"{SHORT} start" if name == BOARD and Path(sys.argv[0]).name == SHORT else f"{TWISTD} {name}"
+    return f"{BULLETIN} start" if name == BOARD and Path(sys.argv[0]).name == BULLETIN else f"{TWISTD} {name}"
 
 
-def is_last(message: str) -> bool:
+def ends_with_command(message: str) -> bool:
     """Return whether a message ends with a colon and a command line."""
     end = message.rpartition(": ")[2]
-    return any(end.startswith(shlex.join(words(name))) for name in PROGRAMS)
+    return any(end.startswith(shlex.join(launch_arguments(name))) for name in PROGRAMS)

@@ -8,7 +8,7 @@ MIB: Final = 1024 * KIB
 REQUEST_BYTES_MAX: Final = 1 * MIB
 """Maximum size of a client's request body. A larger request is refused with ``grande_demais``."""
 
-REQUEST_BYTES_CUT: Final = 4 * MIB
+REQUEST_BYTES_DISCONNECT: Final = 4 * MIB
 """A client that sends a larger frame is disconnected (ZeroMQ's MAXMSGSIZE)."""
 
 FRAME_BYTES_MAX: Final = 8 * MIB
@@ -47,10 +47,10 @@ PIECE_BYTES: Final = 96 * KIB
 FILE_BYTES_MAX: Final = 100 * MIB
 """Default for the maximum size of a file. An administrator can change it."""
 
-OWN_FILES_BYTES: Final = 1024 * MIB
+USER_QUOTA_BYTES: Final = 1024 * MIB
 """Default quota for all files of one user who has a password."""
 
-OPEN_FILES_BYTES: Final = 10 * 1024 * MIB
+SHARED_QUOTA_BYTES: Final = 10 * 1024 * MIB
 """Default quota shared by all users without a password. It is shared because anybody can invent names."""
 
 FILES_MAX: Final = 1_000_000
@@ -67,7 +67,7 @@ ID_BYTES_MAX: Final = 64
 SECRET_BYTES_MAX: Final = 256
 """Maximum length of a password or an invitation code, in bytes of UTF-8."""
 
-TOKEN_DAYS: Final = 90
+TOKEN_DAYS_DEFAULT: Final = 90
 """Lifetime of a token if the login request has no ``dias``."""
 
 TOKEN_DAYS_MAX: Final = 3650
@@ -96,7 +96,7 @@ PAGE_POSTS_MAX: Final = 500
 PAGE_BYTES_MAX: Final = 512 * KIB
 """A page of history ends early once its texts and names reach this size."""
 
-BESIDE_ITEMS_MAX: Final = 100
+TOP_LEVEL_ITEMS_MAX: Final = 100
 """Maximum length of a list that a reply repeats at its top level. A longer list appears only in ``data``."""
 
 HEADS_PER_FRAME_MAX: Final = 1024
@@ -114,13 +114,13 @@ LIST_BYTES_MAX: Final = 2 * MIB
 ENTRIES_RETAINED: Final = 65_536
 """Default for the number of entries that a server's log keeps for peers that were away."""
 
-RETAIN_SECONDS: Final = 720
+LOG_RETENTION_SECONDS: Final = 720
 """Default for how long the log keeps the entries that an absent server lacks: ten minutes plus a slow restart."""
 
 LOG_BUDGET_BYTES: Final = 1024 * MIB
 """Maximum bytes that the log keeps for absent or slow servers. A small disk allows a quarter of its space."""
 
-OPERATIONS_REMEMBERED: Final = 131_072
+DEDUP_WINDOW_OPERATIONS: Final = 131_072
 """Size of the deduplication window: the number of operations whose ids and first results are kept."""
 
 SESSIONS_PER_USER: Final = 16
@@ -129,5 +129,5 @@ SESSIONS_PER_USER: Final = 16
 BALLAST_BYTES: Final = 8 * MIB
 """Default of ``--ballast``. A server needs twice as much free space to start, and eight times to take writes."""
 
-FILES_ROOM: Final = 512 * MIB
+UPLOAD_FREE_BYTES_MIN: Final = 512 * MIB
 """The leader refuses uploads if its disk has less free space than this, which is reserved for posts."""

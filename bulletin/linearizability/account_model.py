@@ -7,7 +7,15 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.commands import Change, Command, Entrance, Kind, Proof, WebhookChange, secret_hash
+from bulletin.core.board.commands import (
+    AuthMethod,
+    Command,
+    CommandKind,
+    NewToken,
+    SettingChange,
+    WebhookChange,
+    secret_hash,
+)
 from bulletin.core.errors import Code
 
 TOKENS_MAX: Final = 32
@@ -27,9 +35,9 @@ RANKS_NEEDED: Final = {
 """The minimum rank needed to change each channel setting."""
 
 
-def auth_method_of(command: Command) -> Proof:
+def auth_method_of(command: Command) -> AuthMethod:
     """Return how a command's user was authenticated when the server accepted it."""
-    return Proof.TOKEN if isinstance(command.proof, bytes) else command.proof
+    return AuthMethod.TOKEN if isinstance(command.auth, bytes) else command.auth
 
 
 @attrs.frozen
@@ -40,11 +48,11 @@ class Requester:
     """
 
     user: str
-    proof: Proof
+    proof: AuthMethod
 
     @property
     def is_authenticated(self) -> bool:
-        return self.proof in (Proof.TOKEN, Proof.ADMINISTRATOR)
+        return self.proof in (AuthMethod.TOKEN, AuthMethod.ADMINISTRATOR)
 
 
 @attrs.define(eq=False)
@@ -62,7 +70,7 @@ class Accounts:
         return {key[2]: value for key, value in self.values.items() if key[:2] == (what, whose)}
 
     def _rank(self, requester: Requester, channel: str) -> int:
-        if requester.proof is Proof.ADMINISTRATOR or (
+        if requester.proof is AuthMethod.ADMINISTRATOR or (
             requester.is_authenticated and self.get("administrador", "", requester.user)
         ):
             return OWNER
@@ -72,13 +80,14 @@ class Accounts:
 
     def requester_of(self, command: Command) -> Requester:
         """Return a command's requester. An expired or revoked token does not authenticate."""
-        token = command.proof
+        token = command.auth
         if not isinstance(token, bytes) or self.get("ficha", command.user, token.hex()) is not None:
             return Requester(command.user, auth_method_of(command))
         is_webhook = (
-            command.kind is Kind.PUBLISH and self.get("gancho", command.target, token.hex()) == command.user
+            command.kind is CommandKind.PUBLISH
+            and self.get("gancho", command.target, token.hex()) == command.user
         )
-        return Requester(command.user, Proof.WEBHOOK if is_webhook else Proof.ENDED)
+        return Requester(command.user, AuthMethod.WEBHOOK if is_webhook else AuthMethod.INVALID_TOKEN)
 
     def is_webhook_name(self, name: str) -> bool:
         """Return whether a webhook posts under this name."""
@@ -94,28 +103,39 @@ class Accounts:
 
     def write_refusal(self, requester: Requester, command: Command) -> Code | None:
         """Return the error code that forbids this write or this use of a name, or None if it is allowed."""
-        if requester.proof is Proof.ADMINISTRATOR:
+        if requester.proof is AuthMethod.ADMINISTRATOR:
             return None
         is_open = not self.get("senha", requester.user) and self.get("politica") in (None, "aberto")
-        if requester.proof is Proof.ENDED or (requester.proof is Proof.OPEN and not is_open):
+        if requester.proof is AuthMethod.INVALID_TOKEN or (
+            requester.proof is AuthMethod.UNAUTHENTICATED and not is_open
+        ):
             return Code.NOT_AUTHORIZED
-        if requester.proof is Proof.OPEN and self.is_webhook_name(requester.user):
+        if requester.proof is AuthMethod.UNAUTHENTICATED and self.is_webhook_name(requester.user):
             return Code.NAME_IN_USE
-        if command.kind in (Kind.LOGIN, Kind.SET, Kind.CANCEL_UPLOAD, Kind.WEBHOOK):
+        if command.kind in (
+            CommandKind.LOGIN,
+            CommandKind.SET,
+            CommandKind.CANCEL_UPLOAD,
+            CommandKind.WEBHOOK,
+        ):
             return None
-        channel = command.target if command.kind in (Kind.PUBLISH, Kind.AMEND, Kind.REACT) else ""
+        channel = (
+            command.target
+            if command.kind in (CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.REACT)
+            else ""
+        )
         if self._muted(requester.user, channel, command.time):
             return Code.MUTED
         outside = (
             self.get("privado", channel)
             and not self._rank(requester, channel)
-            and requester.proof is not Proof.WEBHOOK
+            and requester.proof is not AuthMethod.WEBHOOK
         )
         return Code.FORBIDDEN if outside or self.get("arquivado", channel) else None
 
     def text_refusal(self, requester: Requester, channel: str, time: float) -> Code | None:
         """Return the error code that forbids writing a topic or title despite sufficient rank, or None."""
-        if requester.proof is not Proof.ADMINISTRATOR and self._muted(requester.user, channel, time):
+        if requester.proof is not AuthMethod.ADMINISTRATOR and self._muted(requester.user, channel, time):
             return Code.MUTED
         return (
             Code.FORBIDDEN
@@ -141,7 +161,7 @@ class Accounts:
         if not self.can_manage_webhooks(requester, channel):
             return Code.FORBIDDEN
         if change.name:
-            refused = self.write_refusal(requester, attrs.evolve(command, kind=Kind.PUBLISH))
+            refused = self.write_refusal(requester, attrs.evolve(command, kind=CommandKind.PUBLISH))
             refused = refused or (Code.NAME_IN_USE if self.get("senha", change.name) else None)
             if refused is None:
                 self.values["gancho", channel, change.id] = change.name
@@ -163,10 +183,10 @@ class Accounts:
         :param text: the new text, or an empty string for a deletion.
         :param owned: whether the request carried the post's secret.
         """
-        own = requester.user == author and (requester.proof is Proof.TOKEN or owned)
+        own = requester.user == author and (requester.proof is AuthMethod.TOKEN or owned)
         return own or (not text and channel != "" and self._rank(requester, channel) >= MODERATOR)
 
-    def can_set(self, requester: Requester, change: Change) -> bool:
+    def can_set(self, requester: Requester, change: SettingChange) -> bool:
         """Return whether the requester may change a setting."""
         channel = change.whose
         if self._rank(requester, "") == OWNER:
@@ -179,7 +199,7 @@ class Accounts:
             return not self.get("privado", channel)
         rank = self._rank(requester, channel)
         if change.what == "silenciado" and rank == MODERATOR:
-            return self._rank(Requester(change.which, Proof.TOKEN), channel) < OWNER
+            return self._rank(Requester(change.which, AuthMethod.TOKEN), channel) < OWNER
         leaves = change.what == "papel" and change.which == requester.user and change.value is None
         return rank >= RANKS_NEEDED[change.what] or (leaves and requester.is_authenticated)
 
@@ -203,13 +223,13 @@ class Accounts:
             if whose == channel and what not in ("removido", "apagado_ate"):
                 del self.values[what, whose, which]
 
-    def apply_login(self, user: str, entrance: Entrance, time: float) -> bool:
+    def apply_login(self, user: str, entrance: NewToken, time: float) -> bool:
         """Apply a password login that the server has verified.
 
         Return False if the password has changed since, or if a new user lacks a required invitation.
         """
         verifier = self.get("senha", user)
-        if entrance.known != (b"" if verifier is None else secret_hash(verifier)):
+        if entrance.checked_verifier_hash != (b"" if verifier is None else secret_hash(verifier)):
             return False
         if verifier is None and self.get("politica") == "convite" and entrance.invite != self.get("convite"):
             return False
@@ -222,10 +242,10 @@ class Accounts:
             revoked = oldest_first[: max(0, len(tokens) + 1 - TOKENS_MAX)]
         for token in revoked:
             del self.values["ficha", user, token]
-        self.values["ficha", user, entrance.token] = [entrance.device, time, entrance.until]
+        self.values["ficha", user, entrance.token] = [entrance.device, time, entrance.expires_at]
         return True
 
-    def set(self, change: Change, time: float) -> None:
+    def set(self, change: SettingChange, time: float) -> None:
         """Apply a change of a setting."""
         key = change.what, change.whose, change.which
         if change.value is None:

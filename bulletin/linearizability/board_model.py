@@ -1,7 +1,7 @@
 """A sequential model of the board's documented behaviour, on which a log is replayed.
 
 The model's deduplication window is unbounded. It therefore cannot check a log in which an id recurs after
-more than :data:`~bulletin.core.limits.OPERATIONS_REMEMBERED` operations.
+more than :data:`~bulletin.core.limits.DEDUP_WINDOW_OPERATIONS` operations.
 """
 
 import math
@@ -10,26 +10,26 @@ from typing import Any, Final, TypeAlias
 
 import attrs
 
-from bulletin.core.board.attachments import pieces_in
+from bulletin.core.board.attachments import piece_count
 from bulletin.core.board.commands import (
-    Amendment,
-    Change,
+    AuthMethod,
     Command,
-    Entrance,
-    Extras,
-    Kind,
+    CommandKind,
+    NewToken,
     OperationId,
-    Piece,
-    Proof,
+    PostEdit,
+    PostExtras,
     Reaction,
+    SettingChange,
+    UploadPiece,
     WebhookChange,
     secret_hash,
     token_id,
 )
-from bulletin.core.board.history import Page, PageQuery
+from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.errors import Code
-from bulletin.core.limits import OPEN_FILES_BYTES, OWN_FILES_BYTES
+from bulletin.core.limits import SHARED_QUOTA_BYTES, USER_QUOTA_BYTES
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import (
     ChannelNames,
@@ -41,11 +41,11 @@ from bulletin.core.wire.replies import (
     WebhookList,
 )
 from bulletin.core.wire.requests import (
-    Amend,
     CancelUpload,
     CreateChannel,
     CreateWebhook,
     Download,
+    EditPost,
     History,
     ListChannels,
     ListUsers,
@@ -58,7 +58,7 @@ from bulletin.core.wire.requests import (
     RevokeWebhook,
     Search,
     Send,
-    Set,
+    SetSetting,
     ShowSettings,
     Upload,
     Write,
@@ -120,22 +120,22 @@ class ModelFile:
 
     @property
     def is_complete(self) -> bool:
-        return len(self.pieces) >= pieces_in(self.size)
+        return len(self.pieces) >= piece_count(self.size)
 
 
-RequestContent: TypeAlias = tuple[Kind, str, str, str, Any]
+RequestContent: TypeAlias = tuple[CommandKind, str, str, str, Any]
 """The client-supplied part of a command: kind, user, target, text and details."""
 
 
 def content_of_command(command: Command) -> RequestContent:
     """Return the content that makes two commands with the same id the same request."""
     details: Any = None
-    if command.kind is Kind.SET:
-        details = Change.unpack(command.detail)
-    elif command.kind is Kind.AMEND:
-        edit = Amendment.unpack(command.detail)
+    if command.kind is CommandKind.SET:
+        details = SettingChange.unpack(command.detail)
+    elif command.kind is CommandKind.EDIT:
+        edit = PostEdit.unpack(command.detail)
         details = edit.inbox, edit.seq
-    elif command.kind is not Kind.LOGIN and command.detail:
+    elif command.kind is not CommandKind.LOGIN and command.detail:
         details = command.detail
     return command.kind, command.user, command.target, command.message, details
 
@@ -144,35 +144,35 @@ def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one ca
     """Return the same content as :func:`content_of_command`, for a request as the client sent it."""
     match request:
         case Login(user):
-            return Kind.LOGIN, user, "", "", None
+            return CommandKind.LOGIN, user, "", "", None
         case CreateChannel(user, channel):
-            return Kind.CREATE_CHANNEL, user, channel, "", None
+            return CommandKind.CREATE_CHANNEL, user, channel, "", None
         case Publish(user, channel, message):
-            return Kind.PUBLISH, user, channel, message, _extras(request)
+            return CommandKind.PUBLISH, user, channel, message, _extras(request)
         case Send(user, receiver, message):
-            return Kind.SEND, user, receiver, message, _extras(request)
+            return CommandKind.SEND, user, receiver, message, _extras(request)
         case Upload(user, file, size, number, data):
-            return Kind.UPLOAD, user, file, data, Piece(number, size).pack()
+            return CommandKind.UPLOAD, user, file, data, UploadPiece(number, size).pack()
         case CancelUpload(user, file):
-            return Kind.CANCEL_UPLOAD, user, file, "", None
+            return CommandKind.CANCEL_UPLOAD, user, file, "", None
         case PublishByWebhook(user, channel, message):
-            return Kind.PUBLISH, user, channel, message, None
+            return CommandKind.PUBLISH, user, channel, message, None
         case CreateWebhook(user, channel, name, key):
-            return Kind.WEBHOOK, user, channel, "", WebhookChange(token_id(key), name).pack()
+            return CommandKind.WEBHOOK, user, channel, "", WebhookChange(token_id(key), name).pack()
         case RevokeWebhook(user, channel, webhook):
-            return Kind.WEBHOOK, user, channel, "", WebhookChange(webhook).pack()
+            return CommandKind.WEBHOOK, user, channel, "", WebhookChange(webhook).pack()
         case React(user, inbox, stream, seq, emoji, removes):
-            return Kind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
-        case Amend(user, inbox, stream, seq, message):
-            return Kind.AMEND, user, stream, message, (inbox, seq)
-        case Set(user, what, channel, which, value):
+            return CommandKind.REACT, user, stream, "", Reaction(inbox, seq, emoji, removes).pack()
+        case EditPost(user, inbox, stream, seq, message):
+            return CommandKind.EDIT, user, stream, message, (inbox, seq)
+        case SetSetting(user, what, channel, which, value):
             whose = {"lido": user, "ficha": user, "senha": which}.get(what, channel)
             return (
-                Kind.SET,
+                CommandKind.SET,
                 user,
                 "",
                 "",
-                Change(what, whose, "" if what == "senha" else which, value),
+                SettingChange(what, whose, "" if what == "senha" else which, value),
             )
     raise AssertionError(f"the model has no {type(request).__name__}")
 
@@ -182,7 +182,7 @@ def _extras(request: Publish | Send) -> bytes | None:
         return None
     secret = secret_hash(request.secret.encode()) if request.secret else b""
     files = tuple([file.id, file.name, file.type, file.width, file.height] for file in request.files)
-    return Extras(request.reply, secret, files).pack()
+    return PostExtras(request.reply, secret, files).pack()
 
 
 @attrs.define(eq=False)
@@ -228,12 +228,12 @@ class BoardModel:
         requester = self.accounts.requester_of(command)
         refused = self.accounts.write_refusal(requester, command)
         changes = {
-            Kind.SET: self._set,
-            Kind.AMEND: self._edit_or_delete,
-            Kind.REACT: self._react,
-            Kind.UPLOAD: self._upload,
-            Kind.CANCEL_UPLOAD: self._cancel_upload,
-            Kind.WEBHOOK: self._webhook,
+            CommandKind.SET: self._set,
+            CommandKind.EDIT: self._edit_or_delete,
+            CommandKind.REACT: self._react,
+            CommandKind.UPLOAD: self._upload,
+            CommandKind.CANCEL_UPLOAD: self._cancel_upload,
+            CommandKind.WEBHOOK: self._webhook,
         }
         if command.kind in changes:
             return WriteOutcome(refused) if refused else changes[command.kind](requester, command)
@@ -241,31 +241,37 @@ class BoardModel:
             expected, missing = _POSTS[command.kind]
             if self._kind_of(command.target) is not expected:
                 return WriteOutcome(missing)
-        if requester.proof is Proof.WEBHOOK:  # a webhook's name is not registered as a user
+        if requester.proof is AuthMethod.WEBHOOK:  # a webhook's name is not registered as a user
             return WriteOutcome(refused) if refused else self._post_by_webhook(command)
-        creates = command.kind is Kind.CREATE_CHANNEL
+        creates = command.kind is CommandKind.CREATE_CHANNEL
         name, kind = (command.target, StreamKind.CHANNEL) if creates else (command.user, StreamKind.INBOX)
         name_refusal = self._name_refusal(name, kind)
         if name_refusal is not None:
             return WriteOutcome(name_refusal)
-        if command.kind is Kind.LOGIN and command.detail and self.accounts.is_webhook_name(command.user):
+        if (
+            command.kind is CommandKind.LOGIN
+            and command.detail
+            and self.accounts.is_webhook_name(command.user)
+        ):
             refused = Code.NAME_IN_USE
-        elif command.kind is Kind.LOGIN and command.detail:
-            entrance = Entrance.unpack(command.detail)
+        elif command.kind is CommandKind.LOGIN and command.detail:
+            entrance = NewToken.unpack(command.detail)
             is_accepted = self.accounts.apply_login(command.user, entrance, command.time)
             refused = None if is_accepted else Code.NOT_AUTHORIZED
-        extras = Extras.unpack(command.detail) if command.kind in _POSTS and command.detail else Extras()
+        extras = (
+            PostExtras.unpack(command.detail) if command.kind in _POSTS and command.detail else PostExtras()
+        )
         refused = refused or self._extras_refusal(requester, command, extras)
         if refused is not None:
             return WriteOutcome(refused)
         existing = self._register(name, kind)
-        if creates and not existing and auth_method_of(command) is Proof.TOKEN:
+        if creates and not existing and auth_method_of(command) is AuthMethod.TOKEN:
             self.accounts.values["papel", name, command.user] = "dono"
         return self._post(command, extras) if command.kind in _POSTS else WriteOutcome(existing=existing)
 
-    def _extras_refusal(self, requester: Requester, command: Command, extras: Extras) -> Code | None:
+    def _extras_refusal(self, requester: Requester, command: Command, extras: PostExtras) -> Code | None:
         """Check that a reply refers to an existing post, and that attachments are complete, unused and the sender's."""
-        if command.kind is Kind.PUBLISH and extras.reply > len(self._posts[command.target]):
+        if command.kind is CommandKind.PUBLISH and extras.reply > len(self._posts[command.target]):
             return Code.NO_SUCH_POST
         for file in (self._files.get(referenced[0]) for referenced in extras.files):
             if file is None or file.stream or file.gone or file.owner != _owner(requester):
@@ -274,7 +280,7 @@ class BoardModel:
                 return Code.NO_SUCH_FILE
         return None
 
-    def _post(self, command: Command, extras: Extras) -> WriteOutcome:
+    def _post(self, command: Command, extras: PostExtras) -> WriteOutcome:
         posts = self._posts[command.target]
         received = max(command.time, posts[-1].received) if posts else max(command.time, 0.0)
         sent = command.id, command.user, command.message
@@ -287,13 +293,13 @@ class BoardModel:
         return WriteOutcome(seq=post.seq)
 
     def _post_by_webhook(self, command: Command) -> WriteOutcome:
-        outcome = self._post(command, Extras())
+        outcome = self._post(command, PostExtras())
         self._webhook_posts.add((command.target, len(self._posts[command.target])))
         return outcome
 
     def _upload(self, requester: Requester, command: Command) -> WriteOutcome:
         """Apply an upload piece, which must be the next one or a duplicate."""
-        piece, owner = Piece.unpack(command.detail), _owner(requester)
+        piece, owner = UploadPiece.unpack(command.detail), _owner(requester)
         file = self._files.get(command.target, ModelFile(owner, piece.size))
         known = len(file.pieces)
         if file.gone or (file.owner, file.size) != (owner, piece.size) or piece.number > known + 1:
@@ -306,9 +312,11 @@ class BoardModel:
         self._files[command.target] = file
         return WriteOutcome(seq=len(file.pieces))
 
-    def _make_room(self, owner: str, piece: Piece, command: Command) -> bool:
+    def _make_room(self, owner: str, piece: UploadPiece, command: Command) -> bool:
         """Return whether a new file fits. Idle uploads are evicted, but only if that frees enough space."""
-        setting, default = ("espaco_conta", OWN_FILES_BYTES) if owner else ("espaco_aberto", OPEN_FILES_BYTES)
+        setting, default = (
+            ("espaco_conta", USER_QUOTA_BYTES) if owner else ("espaco_aberto", SHARED_QUOTA_BYTES)
+        )
         own = [file for _, file in sorted(self._files.items()) if file.owner == owner and not file.gone]
         free: int = (self.accounts.get(setting) or default) - sum(file.size for file in own)
         idle = [
@@ -373,7 +381,7 @@ class BoardModel:
 
     def _edit_or_delete(self, requester: Requester, command: Command) -> WriteOutcome:
         """Apply an edit or deletion. A deleted post stays deleted, and its author comes from the stored post."""
-        edit = Amendment.unpack(command.detail)
+        edit = PostEdit.unpack(command.detail)
         kind = StreamKind.INBOX if edit.inbox else StreamKind.CHANNEL
         posts = self._posts[command.target] if self._kind_of(command.target) is kind else []
         if not self._removed_through(command.target) < edit.seq <= len(posts):
@@ -386,7 +394,7 @@ class BoardModel:
         ) in self._webhook_posts and post.user == requester.user
         author = "" if shares_webhook_name else post.user
         if not self.accounts.can_edit_or_delete(
-            requester, author, channel, command.message, owned=edit.owned
+            requester, author, channel, command.message, owned=edit.has_secret
         ):
             return WriteOutcome(Code.FORBIDDEN)
         if not command.message:
@@ -407,7 +415,7 @@ class BoardModel:
         return WriteOutcome(seq=reaction.seq)
 
     def _set(self, requester: Requester, command: Command) -> WriteOutcome:
-        change = Change.unpack(command.detail)
+        change = SettingChange.unpack(command.detail)
         refused = self._setting_refusal(requester, change, command)
         if refused is not None:
             return WriteOutcome(refused)
@@ -421,7 +429,7 @@ class BoardModel:
             self._drop_files(change.whose, range(self._removed_through(change.whose) + 1))
         return WriteOutcome()
 
-    def _setting_refusal(self, requester: Requester, change: Change, command: Command) -> Code | None:
+    def _setting_refusal(self, requester: Requester, change: SettingChange, command: Command) -> Code | None:
         """Return the error code that forbids a change of a setting, or None."""
         of_user = change.what in ("lido", "ficha", "senha")
         if change.whose and not of_user and self._kind_of(change.whose) is not StreamKind.CHANNEL:
@@ -439,7 +447,7 @@ class BoardModel:
         refused = self.accounts.text_refusal(requester, change.whose, command.time) if is_text else None
         return refused or self._value_refusal(change)
 
-    def _value_refusal(self, change: Change) -> Code | None:
+    def _value_refusal(self, change: SettingChange) -> Code | None:
         value: Any = change.value
         if change.what == "apagado_ate":
             last = len(self._posts[change.whose])
@@ -492,7 +500,7 @@ class BoardModel:
         """Return the error code that forbids listing webhooks, or None."""
         if channel and self._kind_of(channel) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
-        requester = Requester(reader, Proof.TOKEN if reader else Proof.OPEN)
+        requester = Requester(reader, AuthMethod.TOKEN if reader else AuthMethod.UNAUTHENTICATED)
         return None if self.accounts.can_manage_webhooks(requester, channel) else forbidden
 
     def _download_refusal(self, id_: str, reader: str, forbidden: Code) -> Code | None:
@@ -541,9 +549,9 @@ class BoardModel:
                 if size != file.size:
                     return f"got a file of {size} bytes, expected {file.size}"
                 return _compare_prefix(left, list(pieces), more=more, limit=len(left))
-            case History(_, page), (Page(posts, more) | PublishedPage(posts, more)):
+            case History(_, page), (HistoryPage(posts, more) | PublishedPage(posts, more)):
                 return self._compare_page(page, posts, reader, more=more)
-            case Search(), (Page(posts, more) | PublishedPage(posts, more)):
+            case Search(), (HistoryPage(posts, more) | PublishedPage(posts, more)):
                 return _compare_prefix(
                     self._search(query, reader),
                     list(map(_to_model_post, posts)),
@@ -643,15 +651,15 @@ class BoardModel:
 
 
 _POSTS: Final = {
-    Kind.PUBLISH: (StreamKind.CHANNEL, Code.NO_SUCH_CHANNEL),
-    Kind.SEND: (StreamKind.INBOX, Code.NO_SUCH_USER),
+    CommandKind.PUBLISH: (StreamKind.CHANNEL, Code.NO_SUCH_CHANNEL),
+    CommandKind.SEND: (StreamKind.INBOX, Code.NO_SUCH_USER),
 }
 """For each kind of post, the kind of its stream and the error code if that stream does not exist."""
 
 
 def _owner(requester: Requester) -> str:
     """Return the owner under which a requester's files are stored."""
-    return "" if requester.proof is Proof.OPEN else requester.user
+    return "" if requester.proof is AuthMethod.UNAUTHENTICATED else requester.user
 
 
 def _to_model_post(post: Post | Published) -> ModelPost:

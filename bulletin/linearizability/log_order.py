@@ -11,16 +11,16 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.commands import (
-    Change,
+    AuthMethod,
     Command,
-    Entrance,
-    Kind,
+    CommandKind,
+    NewToken,
     OperationId,
-    Proof,
+    SettingChange,
     secret_hash,
     token_id,
 )
-from bulletin.core.board.history import Page
+from bulletin.core.board.history import HistoryPage
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.log.interface import index_of
 from bulletin.core.wire.replies import (
@@ -35,9 +35,9 @@ from bulletin.core.wire.replies import (
     WebhookCreated,
 )
 from bulletin.core.wire.requests import (
-    Amend,
-    Enter,
+    EditPost,
     History,
+    PasswordLogin,
     Query,
     React,
     ReadLevel,
@@ -75,7 +75,7 @@ class WriteCall:
     invoked: float
     returned: float = NEVER
     answer: Result | Refusal | None = None
-    proofs: frozenset[Proof] = frozenset({Proof.OPEN})
+    proofs: frozenset[AuthMethod] = frozenset({AuthMethod.UNAUTHENTICATED})
 
 
 @attrs.frozen
@@ -136,7 +136,7 @@ def check_log_order(
     :param users_max: the maximum number of users, from the bootstrap document.
     :param channels_max: the maximum number of channels.
     """
-    changes = (Change.unpack(command.detail) for _, command in log if command.kind is Kind.SET)
+    changes = (SettingChange.unpack(command.detail) for _, command in log if command.kind is CommandKind.SET)
     deleted = {change.whose for change in changes if change.what == "removido"}
     replay = _Replay(BoardModel(users_max, channels_max, deleted))
     reads_left = sorted(reads, key=lambda read_call: read_call.position)
@@ -160,7 +160,7 @@ class _Replay:
     model: BoardModel
     _anomalies: list[Anomaly] = attrs.field(init=False, factory=list)
     _effects: list[Effect] = attrs.field(init=False, factory=list)
-    _outcomes: dict[tuple[OperationId, RequestContent], tuple[int, WriteOutcome, Proof]] = attrs.field(
+    _outcomes: dict[tuple[OperationId, RequestContent], tuple[int, WriteOutcome, AuthMethod]] = attrs.field(
         init=False, factory=dict
     )
     _tokens: dict[str, tuple[int, WriteOutcome, str]] = attrs.field(init=False, factory=dict)
@@ -175,8 +175,8 @@ class _Replay:
             self._report(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
         self._last = position
         outcome = self.model.apply(command)
-        if command.kind is Kind.LOGIN and command.detail:
-            token = Entrance.unpack(command.detail).token
+        if command.kind is CommandKind.LOGIN and command.detail:
+            token = NewToken.unpack(command.detail).token
             if token not in self._tokens or self._tokens[token][1].refused is not None:
                 self._tokens[token] = position, outcome, command.user
         else:
@@ -240,7 +240,7 @@ class _Replay:
     def check_write(self, call: WriteCall) -> None:
         """Compare a write's reply with the outcome of its operation in the model."""
         what = f"{type(call.request).__name__} {call.operation.id}"
-        if isinstance(call.request, Enter):
+        if isinstance(call.request, PasswordLogin):
             self._check_login(call, call.request, what)
             return
         key = call.operation, content_of_request(call.request)
@@ -254,7 +254,9 @@ class _Replay:
             self._report(anomaly.Kind.LOST_WRITE, f"{what} was {word}, but is not in the log")
             return
         position, outcome, proof = applied
-        if proof not in call.proofs and not (proof is Proof.ENDED and Proof.TOKEN in call.proofs):
+        if proof not in call.proofs and not (
+            proof is AuthMethod.INVALID_TOKEN and AuthMethod.TOKEN in call.proofs
+        ):
             self._report(
                 anomaly.Kind.INVENTED_WRITE,
                 f"{what} at {position} has an authentication that its client did not send: {proof}",
@@ -264,7 +266,7 @@ class _Replay:
             is_from_log = _is_from_log(call.request, answer)
             # One attempt may have looked for the post before it or its stream existed, and another one later.
             missing = answer.code in {Code.NO_SUCH_POST, Code.NO_SUCH_CHANNEL, Code.NO_SUCH_USER}
-            early = isinstance(call.request, Amend | React) and missing
+            early = isinstance(call.request, EditPost | React) and missing
             wrong = answer.code is not outcome.refused and not early
             if answer.definite and wrong and (is_from_log or not outcome.refused):
                 kind = anomaly.Kind.WRONG_ANSWER if outcome.refused else anomaly.Kind.REFUSED_WRITE
@@ -276,18 +278,20 @@ class _Replay:
         self._effects.append(Effect(f"{what} at {position}", call.invoked, returned, position, writes=True))
 
     def _check_success(
-        self, request: Write, answer: Result, applied: tuple[int, WriteOutcome, Proof], id_: str
+        self, request: Write, answer: Result, applied: tuple[int, WriteOutcome, AuthMethod], id_: str
     ) -> None:
         position, outcome, proof = applied
         wrong = _compare_success(answer, outcome, position, id_)
-        secret = request.secret if isinstance(request, Amend) and proof is Proof.OPEN else None
+        secret = (
+            request.secret if isinstance(request, EditPost) and proof is AuthMethod.UNAUTHENTICATED else None
+        )
         if secret is not None and secret_hash(secret.encode()) != outcome.secret:
             wrong = "it succeeded without the post's secret"
         if wrong is not None:
             what = f"{type(request).__name__} {id_} at {position}"
             self._report(anomaly.Kind.WRONG_ANSWER, f"{what}: {wrong}")
 
-    def _check_login(self, call: WriteCall, request: Enter, what: str) -> None:
+    def _check_login(self, call: WriteCall, request: PasswordLogin, what: str) -> None:
         """Check a password login, which is matched by its token because each attempt has its own id."""
         self._logged_in.add(request.user)
         if not isinstance(call.answer, LoggedIn):
@@ -321,11 +325,11 @@ class _Replay:
 
 def _is_server_issued(command: RequestContent) -> bool:
     """Return whether servers issue this command themselves."""
-    return isinstance(command[-1], Change) and command[-1].what == "apagado_ate"
+    return isinstance(command[-1], SettingChange) and command[-1].what == "apagado_ate"
 
 
 def _is_empty_page(answer: Result | Refusal) -> bool:
-    return isinstance(answer, Page | PublishedPage) and not answer.posts and not answer.more
+    return isinstance(answer, HistoryPage | PublishedPage) and not answer.posts and not answer.more
 
 
 def _is_from_log(request: Write, refusal: Refusal) -> bool:
@@ -333,7 +337,7 @@ def _is_from_log(request: Write, refusal: Refusal) -> bool:
 
     Edits and reactions are exempt, since the server reads the post first, and that read can be refused too.
     """
-    return refusal.code in _STATE_CODES and not isinstance(request, Amend | React)
+    return refusal.code in _STATE_CODES and not isinstance(request, EditPost | React)
 
 
 def _compare_success(answer: Result, outcome: WriteOutcome, position: int, id_: str) -> str | None:

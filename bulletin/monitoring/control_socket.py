@@ -8,7 +8,7 @@ import os
 from pathlib import Path
 from typing import Final, Self
 
-SOCKET: Final = "control"
+CONTROL_SOCKET_NAME: Final = "control"
 
 
 class ControlSocketPath:
@@ -21,7 +21,7 @@ class ControlSocketPath:
         self._descriptor = os.open(directory, os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)
 
     def __str__(self) -> str:
-        return f"/proc/self/fd/{self._descriptor}/{SOCKET}"
+        return f"/proc/self/fd/{self._descriptor}/{CONTROL_SOCKET_NAME}"
 
     def __enter__(self) -> Self:
         return self

@@ -13,9 +13,9 @@ class Health:
     """A role's readiness, as reported at ``/readyz``.
 
     :param reason: a one-line message that says why the role is not ready, or what it is doing.
-    :param leads: whether the role is a server and the current leader.
+    :param is_leader: whether the role is a server and the current leader.
     """
 
     ready: bool
     reason: str = "Ready."
-    leads: bool = False
+    is_leader: bool = False

@@ -63,7 +63,7 @@ class _RequestProtocol(Protocol):
             self.response.errback(reason)
 
 
-def ask(
+def send_request(
     reactor: Any,
     address: tuple[str, int] | Path,
     request: str,

@@ -66,10 +66,10 @@ class RecentMaximum:
 
         :param seconds: monotonic time.
         """
-        self.at(seconds)  # rotates the window if it has expired
+        self.value_at(seconds)  # rotates the window if it has expired
         self._current = max(self._current, value)
 
-    def at(self, seconds: float) -> float:
+    def value_at(self, seconds: float) -> float:
         """Return the recent maximum at a monotonic time, or 0 if there are no recent values."""
         elapsed = seconds - self._window_start
         if elapsed >= PEAK_WINDOW_SECONDS:

@@ -61,7 +61,7 @@ class _MonitoringResource(Resource):
         elif request.path == b"/readyz":
             health = self._health()
             status, text = 200 if health.ready else 503, health.reason
-            if health.leads:
+            if health.is_leader:
                 request.setHeader(*LEADER_HEADER.encode().split(b": "))
         elif request.path == b"/metrics":
             return render_metrics(self._samples())

@@ -13,21 +13,21 @@ from twisted.logger import Logger
 from twisted.python.failure import Failure
 
 from bulletin.client.api import Board
-from bulletin.client.connection import NO_BOARD, Link, Refused, reach_of
+from bulletin.client.connection import NO_ANSWER_MESSAGE, BoardConnection, Refused, connection_settings
 from bulletin.client.options import TEXT
 from bulletin.core.board.validation import RESERVED_NAMES
 from bulletin.core.errors import Code
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, gauge
 from bulletin.runtime import shutdown
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import BOARD_KEY
 from bulletin.runtime.option_types import FILE, NAME, Option, integer, real
-from bulletin.runtime.options import BROKER, HTTP, PROXY, RoleOptions
+from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError
-from bulletin.transport.endpoints import proxies_beside
+from bulletin.transport.endpoints import default_proxy_endpoints
 
 IN_FLIGHT_MAX: Final = 16  # the bot stops posting while this many posts are unacknowledged
 CATCH_UP_SECONDS: Final = 0.25  # after a pause, posts that are more overdue than this are skipped
@@ -67,7 +67,7 @@ METRICS: Final = (
 _log = Logger()
 
 
-class Options(RoleOptions):
+class Options(ProgramOptions):
     """The options of ``bulletin-bot``."""
 
     table: ClassVar = (
@@ -92,14 +92,14 @@ class Options(RoleOptions):
     )
 
     def check(self) -> None:
-        self["proxy"] = self["proxy"] or proxies_beside(self["broker"])
+        self["proxy"] = self["proxy"] or default_proxy_endpoints(self["broker"])
         if self["seed"] is None:
             self["seed"] = SystemRandom().randrange(10**9)
         if self["name"] is None:
             rng = Random(self["seed"])  # noqa: S311 - not used for security
             self["name"] = f"bot-{rng.choice(BIRDS)}-{rng.randrange(1000):03}"
         if self["name"] in RESERVED_NAMES:
-            raise Mistake(f"--name: {self['name']!r} is reserved; choose another name")
+            raise UsageError(f"--name: {self['name']!r} is reserved; choose another name")
 
 
 class Bot(Role):
@@ -113,7 +113,7 @@ class Bot(Role):
 
     def __init__(self, options: Mapping[str, Any], **arguments: Any) -> None:
         super().__init__(keys=options["board-key"], http=options["http"], **arguments)
-        self.board = Board(Link(self, reach_of(options, math.inf)), options["name"])
+        self.board = Board(BoardConnection(self, connection_settings(options, math.inf)), options["name"])
         self._options = options
         self._rng = Random(options["seed"])  # noqa: S311 - not used for security
         self._journal: IO[bytes] | None = None
@@ -139,7 +139,7 @@ class Bot(Role):
                 self._journal = options["journal"].open("ab", buffering=0)
             except OSError as error:
                 raise StartError(f"cannot write the journal: {error}") from None
-        self.board.link.open(heard=self.board.heard)
+        self.board.link.open(on_event=self.board.heard)
         self._start_task(self._run())
         self.every(1.0, self._report)
 
@@ -149,7 +149,7 @@ class Bot(Role):
 
     async def _wait_for_in_flight(self) -> None:
         while self._in_flight:
-            await self.board.link.pause(0.02)
+            await self.board.link.sleep(0.02)
 
     def close(self) -> None:
         for task in list(self._tasks):
@@ -168,7 +168,7 @@ class Bot(Role):
         if not self.running:
             return Health(False, "The bot is stopping.")
         if not self._joined or self._oldest_in_flight_seconds() > READINESS_TIMEOUT_SECONDS:
-            return Health(False, NO_BOARD)
+            return Health(False, NO_ANSWER_MESSAGE)
         return Health(True, "The bot is at work.")
 
     def samples(self) -> Iterable[Sample]:
@@ -204,7 +204,7 @@ class Bot(Role):
         inbox = await self.board.inbox(limit=1)
         channels = await self._find_channels()
         chosen = self._rng.sample(list(channels), min(CHANNELS_MAX, len(channels)))
-        names = harmless(", ".join(chosen))
+        names = escape_controls(", ".join(chosen))
         _log.info("The bot {name} is in {channels}", name=self.board.user, channels=names)
         self._joined = True
         self._start_task(self._read(inbox.posts[-1].seq if inbox.posts else inbox.gone))
@@ -255,7 +255,7 @@ class Bot(Role):
                     self._start_task(
                         self._send("inbox", self._last_author, f"Oi, {self._last_author}! (#{messages})")
                     )
-            await self.board.link.pause(0.02)
+            await self.board.link.sleep(0.02)
             now = self.now().monotonic
         self._writing = False
 
@@ -268,7 +268,7 @@ class Bot(Role):
         except Refused as refused:
             self._counts["refused"] += 1
             self._write_journal("refused", stream, id=id_, erro=refused.refusal.word)
-            self.quiet.warn("refused", "The board refused a post: {why}", why=refused)
+            self.rate_limited_log.warn("refused", "The board refused a post: {why}", why=refused)
         else:
             self._counts["posts" if kind == "channel" else "sent"] += 1
             self._write_journal("wrote", stream, seq=posted.seq, id=id_)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from twisted.internet.defer import Deferred
 
-from bulletin.core.broker import BY_A_SERVER, Bounds, Dispatcher
+from bulletin.core.broker import REFUSED_BY_SERVER, Dispatcher, QueueLimits
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
 from bulletin.monitoring.health import Health
@@ -17,7 +17,7 @@ from bulletin.runtime.option_types import Option, integer
 from bulletin.runtime.options import HTTP, listening
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role
-from bulletin.transport.bounds import BROKER_TO_SERVERS, FACING_CLIENTS
+from bulletin.transport.bounds import BROKER_TO_SERVERS_BOUNDS, CLIENT_PORT_BOUNDS
 
 if TYPE_CHECKING:
     from bulletin.core.clocks import Instant
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 TICK_SECONDS: Final = 0.1
 
-_REFUSALS: Final = dict.fromkeys((BY_A_SERVER, *(code.value.code for code in Code)), 0)
+_REFUSALS: Final = dict.fromkeys((REFUSED_BY_SERVER, *(code.value.code for code in Code)), 0)
 """Every code is exported from the start, at 0: Prometheus misses the first increase of a new series."""
 
 _COUNTER_HELP: Final = {
@@ -86,11 +86,13 @@ class Broker(Role):
     def open(self) -> None:
         options = self._options
         router = partial(self.sockets.Router, self.transport, turn_ended=self._turn_ended)
-        bounds = Bounds(options["pending"], options["pending-mib"] * MIB)
+        bounds = QueueLimits(options["pending"], options["pending-mib"] * MIB)
         prefix = os.urandom(8)
         self._dispatcher = Dispatcher(prefix, self.now(), self._to_server, self._to_client, bounds)
-        servers = router(listen=options["servers"], received=self._from_server, bounds=BROKER_TO_SERVERS)
-        clients = router(listen=options["clients"], received=self._from_client, bounds=FACING_CLIENTS)
+        servers = router(
+            listen=options["servers"], received=self._from_server, bounds=BROKER_TO_SERVERS_BOUNDS
+        )
+        clients = router(listen=options["clients"], received=self._from_client, bounds=CLIENT_PORT_BOUNDS)
         self._servers: Router = self.watch("servers", servers)
         self._clients: Router = self.watch("clients", clients)
         if options["encrypted"]:
@@ -107,7 +109,7 @@ class Broker(Role):
     def health(self) -> Health:
         if not self.running:
             return Health(ready=False, reason="The broker is not running.")
-        if self._dispatcher.draining:
+        if self._dispatcher.is_draining:
             return Health(ready=False, reason="The broker is stopping.")
         ready = sum(server.accepts for server in self._dispatcher.servers.values())
         if not ready:
@@ -139,13 +141,13 @@ class Broker(Role):
 
     def _from_client(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
         self._turn_time = self._turn_time or self.now()
-        self._dispatcher.client(envelope, body, self._turn_time)
+        self._dispatcher.receive_from_client(envelope, body, self._turn_time)
 
     def _from_server(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
         self._turn_time = self._turn_time or self.now()
         # A valid message from a server is an identity followed by exactly one frame.
         frame = body[0] if len(envelope) == 1 and len(body) == 1 else b""
-        self._dispatcher.server(envelope[0], frame, self._turn_time)
+        self._dispatcher.receive_from_server(envelope[0], frame, self._turn_time)
 
     def _to_server(self, identity: bytes, frame: bytes) -> bool:
         return self._servers.send_to((identity,), frame)
@@ -165,7 +167,7 @@ class Broker(Role):
         for kind, count in (*counts.refused.items(), ("junk", counts.malformed)):
             if kind in _WARNINGS and count != self._last_warned_counts.get(kind, 0):
                 self._last_warned_counts[kind] = count
-                self.quiet.warn(kind, _WARNINGS[kind], count=count)
+                self.rate_limited_log.warn(kind, _WARNINGS[kind], count=count)
         if self._drained is not None and not self._dispatcher.pending:
             drained, self._drained = self._drained, None
             drained.callback(None)

@@ -52,7 +52,7 @@ class Proxy(Role):
 
     def _subscribed(self, wanted: bool) -> None:
         """Tell the servers whether any client is subscribed. They publish nothing while none is."""
-        self.front.want(wanted)
+        self.front.set_subscribed(wanted)
 
     def health(self) -> Health:
         return Health(True, "Ready.") if self.running else Health(False, "The proxy is stopping.")

@@ -6,20 +6,20 @@ from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from twisted.logger import Logger
 
-from bulletin.core.clocks import LamportClock, State
+from bulletin.core.clocks import LamportClock, SyncState
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.store.errors import StoreError
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, counter, counters, gauge
 from bulletin.runtime import shutdown
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import DIRECTORY, Option
-from bulletin.runtime.options import HTTP, RoleOptions, listening
+from bulletin.runtime.options import HTTP, ProgramOptions, listening
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError
-from bulletin.storage.reference_state import RankStore
-from bulletin.transport.bounds import BETWEEN_ROLES
+from bulletin.storage.reference_state import ReferenceStore
+from bulletin.transport.bounds import INTERNAL_BOUNDS
 from bulletin.transport.rate_limit import RateLimitedLog
 
 if TYPE_CHECKING:
@@ -44,7 +44,7 @@ _CLOCK_COUNTER_HELP: Final = {
 _log = Logger()
 
 
-class Options(RoleOptions):
+class Options(ProgramOptions):
     """The options of ``bulletin-reference``."""
 
     table: ClassVar = (
@@ -63,7 +63,7 @@ class Reference(Role):
     def __init__(self, options: Mapping[str, Any], **arguments: Any) -> None:
         super().__init__(http=options["http"], keys=options["keys"], **arguments)
         self._listen = options["listen"]
-        self._store = RankStore(options["data"])
+        self._store = ReferenceStore(options["data"])
         self._event_log = RateLimitedLog(
             _log, lambda: self.now().monotonic, burst=LOG_LINES_PER_MINUTE, period=60.0
         )
@@ -81,7 +81,7 @@ class Reference(Role):
                 listen=self._listen,
                 received=self._received,
                 turn_ended=self._flush,
-                bounds=BETWEEN_ROLES,
+                bounds=INTERNAL_BOUNDS,
             )
         except BaseException:
             self._store.close()
@@ -120,7 +120,7 @@ class Reference(Role):
         yield gauge("reference_clock_spread_seconds", "How far the averaged clocks differ.", clocks.spread)
         yield gauge("clock_correction_seconds", ahead, clocks.correction)
         yield gauge("clock_left_seconds", "What is left to correct in the board's time.", clocks.left)
-        for state in State:
+        for state in SyncState:
             current = float(clocks.state is state)
             yield gauge("clock_state", "1 for the current state.", current, state=state.name.lower())
 
@@ -139,8 +139,8 @@ class Reference(Role):
         if self._router is None:
             return
         ready = self._coordinator.ready(self.now())
-        for message in ready.sentences:
-            self._event_log.info("told", "{what}", what=harmless(message))
+        for message in ready.log_messages:
+            self._event_log.info("told", "{what}", what=escape_controls(message))
         if ready.record is not None:
             try:
                 self._store.write(ready.record)

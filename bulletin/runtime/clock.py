@@ -37,7 +37,7 @@ def system_instant() -> Instant:
     return Instant(_steady_clock(), time.time())
 
 
-def take_reactor() -> Any:
+def monotonic_reactor() -> Any:
     """Return the global reactor, with its timers switched to a monotonic clock.
 
     Twisted's timers use the wall clock, so setting that back by an hour would stall them for an hour.

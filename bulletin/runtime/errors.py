@@ -3,21 +3,21 @@
 from twisted.python import usage
 
 from bulletin.core import invocation
-from bulletin.language import Complaint
+from bulletin.language import UserError
 
 
-class Mistake(Complaint):
+class UsageError(UserError):
     """An option or argument is invalid. The message is one sentence without a final full stop."""
 
 
-def whole(text: str) -> str:
+def as_sentence(text: str) -> str:
     """Capitalize a message and add a full stop, unless it ends with a question mark or a command to copy."""
-    is_terminated = text.endswith("?") or invocation.is_last(text)
+    is_terminated = text.endswith("?") or invocation.ends_with_command(text)
     return text[:1].upper() + text[1:] + ("" if is_terminated else ".")
 
 
-class WrongUsage(usage.UsageError):
-    """Carries the complete, translated message of a `Mistake` when the parser must not exit the process."""
+class CommandLineError(usage.UsageError):
+    """Carries the complete, translated message of a `UsageError` when the parser must not exit the process."""
 
 
 def write_execute_error_message(option: str, unit: str) -> str:

@@ -16,7 +16,7 @@ printed next. Overrides, which show letters backwards, are always escaped.
 """
 
 
-def harmless(text: str) -> str:
+def escape_controls(text: str) -> str:
     """Escape control characters in untrusted text before it is printed or logged."""
     return _UNSAFE.sub(
         lambda match: match[1] or match[0].encode("unicode_escape", "surrogatepass").decode(), text

@@ -12,22 +12,22 @@ from bulletin.runtime.option_types import Option
 WIDTH_MIN: Final = 50
 
 
-def table_of_options(table: Sequence[Option], language: Language) -> list[str]:
+def format_options(table: Sequence[Option], language: Language) -> list[str]:
     """Return the lines of the options section of ``--help``."""
     rows = [
         (f"--{option.name}" + ("" if option.kind.flag else "="), option.help(language)) for option in table
     ]
-    rows.append(("--help", language.say(N_("show this help"))))
-    rows.append(("--version", language.say(N_("show the version"))))
-    return [language.say(N_("Options:")), *in_columns(rows)]
+    rows.append(("--help", language.translate(N_("show this help"))))
+    rows.append(("--version", language.translate(N_("show the version"))))
+    return [language.translate(N_("Options:")), *format_columns(rows)]
 
 
-def wrapped(text: str) -> list[str]:
+def wrap_paragraph(text: str) -> list[str]:
     """Wrap a paragraph to the terminal's width."""
     return textwrap.wrap(text, max(shutil.get_terminal_size().columns, WIDTH_MIN))
 
 
-def in_columns(rows: Sequence[tuple[str, str]]) -> list[str]:
+def format_columns(rows: Sequence[tuple[str, str]]) -> list[str]:
     """Format names and descriptions in two columns, wrapped to the terminal's width."""
     left = max(len(name) for name, _ in rows) + 4
     width = max(shutil.get_terminal_size().columns, WIDTH_MIN, left + 20)

@@ -13,12 +13,12 @@ from zmq.utils import z85
 
 from bulletin.core import invocation
 from bulletin.core.errors import N_
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.option_types import FILE, FLAG, Kind, Option
-from bulletin.runtime.options import RoleOptions
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import FILE, FLAG, Option, OptionType
+from bulletin.runtime.options import ProgramOptions
 from bulletin.storage.filesystem import replace_durably
-from bulletin.transport.curve import Keys, encrypted
-from bulletin.transport.endpoints import parse_endpoint, shown
+from bulletin.transport.curve import CurveKeys, encrypted_endpoint
+from bulletin.transport.endpoints import parse_endpoint, quote_input
 
 _FORBIDDEN_MODE_BITS: Final = 0o007
 """A key file must not be accessible to others. Group access is allowed, since systemd passes it that way."""
@@ -34,60 +34,60 @@ secret-key = "{secret}"
 """
 
 
-def create(file: Path) -> Keys:
+def create_key_file(file: Path) -> CurveKeys:
     """Generate a key pair and write it to a file that only its owner can read."""
     public, secret = zmq.curve_keypair()
     while not _SHELL_SAFE_KEY.fullmatch(public):
         public, secret = zmq.curve_keypair()
     replace_durably(file, _KEY_FILE_TEMPLATE.format(public=public.decode(), secret=secret.decode()).encode())
-    return Keys(public, secret, file)
+    return CurveKeys(public, secret, file)
 
 
-def read(file: Path) -> Keys:
+def read_key_file(file: Path) -> CurveKeys:
     """Read a key file.
 
-    :raises Mistake: the file is missing, invalid or accessible to other users.
+    :raises UsageError: the file is missing, invalid or accessible to other users.
     """
     template = N_("{file} has no valid keys. Copy the board's key file again")
     try:
         if file.stat().st_mode & _FORBIDDEN_MODE_BITS:
-            raise Mistake(
+            raise UsageError(
                 N_("other users can read the secret key in {file}. Run: chmod 600 {file}"), file=file
             )
         with suppress(ValueError, zmq.ZMQError):
             public, secret = load_certificate(file)
             if secret is not None and zmq.curve_public(secret) == public:
-                return Keys(public, secret, file)
+                return CurveKeys(public, secret, file)
     except FileNotFoundError:
         command = invocation.command(invocation.ADMIN, "keys", shlex.quote(str(file)))
         template = N_("there is no key file {file}. Create it with: {command}")
-        raise Mistake(template, file=file, command=command) from None
+        raise UsageError(template, file=file, command=command) from None
     except OSError as error:
-        raise Mistake(N_("cannot read {file}: {why}"), file=file, why=error.strerror) from None
-    raise Mistake(template, file=file)
+        raise UsageError(N_("cannot read {file}: {why}"), file=file, why=error.strerror) from None
+    raise UsageError(template, file=file)
 
 
-def _parse_public_key(text: str) -> Keys:
+def _parse_public_key(text: str) -> CurveKeys:
     key = text.strip()
     with suppress(ValueError, KeyError, struct.error):
         if len(z85.decode(key.encode("ascii"))) == 32:
-            return Keys(key.encode())
+            return CurveKeys(key.encode())
     template = N_(
         "{given} is not the public key of a board. Ask the board's administrator for it: the command keys shows it"
     )
-    raise Mistake(template, given=shown(text))
+    raise UsageError(template, given=quote_input(text))
 
 
 KEYS: Final = Option(
     "keys",
-    Kind(lambda text: read(FILE.parse(text))),
+    OptionType(lambda text: read_key_file(FILE.parse(text))),
     "the board's key file, which the administrators' command keys creates: only roles with the same keys connect, and connections are encrypted",
 )
 """The ``--keys`` option of the board's roles, which need the secret key."""
 
 BOARD_KEY: Final = Option(
     "board-key",
-    Kind(_parse_public_key),
+    OptionType(_parse_public_key),
     N_("encrypt, with the board's public key; the ports are those of --broker and --proxy + 100"),
 )
 """The ``--board-key`` option of clients, which need only the public key."""
@@ -95,7 +95,7 @@ BOARD_KEY: Final = Option(
 ENCRYPTED_ONLY: Final = Option("encrypted-only", FLAG, "close the port for clients without encryption")
 
 
-class ServingOptions(RoleOptions):
+class ServingOptions(ProgramOptions):
     """Options of a role that serves clients. With ``--keys``, ``self["encrypted"]`` has its encrypted endpoints."""
 
     client_endpoints_option: ClassVar[str]
@@ -105,8 +105,10 @@ class ServingOptions(RoleOptions):
         self["encrypted"] = ()
         if self["keys"] is not None:
             plain = self[self.client_endpoints_option]
-            self["encrypted"] = tuple(parse_endpoint(encrypted(endpoint), listen=True) for endpoint in plain)
+            self["encrypted"] = tuple(
+                parse_endpoint(encrypted_endpoint(endpoint), listen=True) for endpoint in plain
+            )
             if self["encrypted-only"]:
                 self[self.client_endpoints_option] = ()
         elif self["encrypted-only"]:
-            raise Mistake("use --encrypted-only together with --keys")
+            raise UsageError("use --encrypted-only together with --keys")

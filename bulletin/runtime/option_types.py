@@ -12,9 +12,9 @@ import attrs
 from bulletin.core.errors import N_
 from bulletin.core.limits import NAME_BYTES_MAX
 from bulletin.language import Language
-from bulletin.runtime.errors import Mistake
-from bulletin.transport.binding import interface_of
-from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, shown
+from bulletin.runtime.errors import UsageError
+from bulletin.transport.binding import bind_address
+from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, quote_input
 
 _TRUE: Final = frozenset({"1", "true", "yes", "on", "sim"})
 _FALSE: Final = frozenset({"0", "false", "no", "off", "nao", "não"})
@@ -30,26 +30,26 @@ class HostPort:
     @property
     def interface(self) -> str:
         """The host in the form that Twisted's ``listenTCP`` expects."""
-        return interface_of(self.host)
+        return bind_address(self.host)
 
     def __str__(self) -> str:
         return f"{self.host}:{self.port}"
 
 
 @attrs.frozen
-class Kind:
+class OptionType:
     """The type of an option's value.
 
-    :param parse: converts the option's text to its value, or raises `Mistake`.
+    :param parse: converts the option's text to its value, or raises `UsageError`.
     :param flag: whether the option takes no value on the command line.
     :param endpoints: whether the value consists of endpoints, to which a missing scheme or port is added.
-    :param many: whether the option may be repeated. Its values reach ``parse`` joined by NUL characters.
+    :param repeatable: whether the option may be repeated. Its values reach ``parse`` joined by NUL characters.
     """
 
     parse: Callable[[str], Any]
     flag: bool = False
     endpoints: bool = False
-    many: bool = False
+    repeatable: bool = False
 
 
 @attrs.frozen
@@ -62,7 +62,7 @@ class Option:
     """
 
     name: str
-    kind: Kind
+    kind: OptionType
     doc: str
     default: str | None = None
     port: int | None = None
@@ -72,11 +72,11 @@ class Option:
         return "BULLETIN_" + self.name.upper().replace("-", "_")
 
     def help(self, language: Language) -> str:
-        doc, name, default = language.say(self.doc), self.variable, self.default
+        doc, name, default = language.translate(self.doc), self.variable, self.default
         if default is None:
-            return language.say(N_("{doc} (variable: {variable})"), doc=doc, variable=name)
+            return language.translate(N_("{doc} (variable: {variable})"), doc=doc, variable=name)
         template = N_("{doc} (default: {default}; variable: {variable})")
-        return language.say(template, doc=doc, variable=name, default=default)
+        return language.translate(template, doc=doc, variable=name, default=default)
 
     def parse(self, text: str) -> Any:
         if self.kind.endpoints:
@@ -96,54 +96,56 @@ def with_scheme_and_port(endpoint: str, port: int | str) -> str:
     return f"{TCP}{address}:{port}" if ":" not in address or address.endswith("]") else TCP + address
 
 
-def endpoints(*, listen: bool) -> Kind:
+def endpoints(*, listen: bool) -> OptionType:
     """Return an option type that parses comma-separated endpoints into a tuple."""
-    return Kind(lambda text: parse_endpoints(text, listen=listen), endpoints=True)
+    return OptionType(lambda text: parse_endpoints(text, listen=listen), endpoints=True)
 
 
-def endpoint(*, listen: bool) -> Kind:
+def endpoint(*, listen: bool) -> OptionType:
     """Return an option type for a single endpoint."""
-    return Kind(lambda text: parse_endpoint(text, listen=listen), endpoints=True)
+    return OptionType(lambda text: parse_endpoint(text, listen=listen), endpoints=True)
 
 
-def _number(convert: Callable[[str], float], minimum: float, maximum: float, template: str) -> Kind:
+def _number(convert: Callable[[str], float], minimum: float, maximum: float, template: str) -> OptionType:
     def parse(text: str) -> float:
         value = math.nan
         with suppress(ValueError):
             value = convert(text)
         if not minimum <= value <= maximum:
-            raise Mistake(template, given=shown(text), least=minimum, most=maximum)
+            raise UsageError(template, given=quote_input(text), least=minimum, most=maximum)
         return value
 
-    return Kind(parse)
+    return OptionType(parse)
 
 
-def integer(minimum: int, maximum: int) -> Kind:
+def integer(minimum: int, maximum: int) -> OptionType:
     """Return an option type for an integer in an inclusive range."""
     return _number(int, minimum, maximum, N_("{given} is not a whole number from {least} to {most}"))
 
 
-def real(minimum: float, maximum: float) -> Kind:
+def real(minimum: float, maximum: float) -> OptionType:
     """Return an option type for a float in an inclusive range."""
     return _number(float, minimum, maximum, N_("{given} is not a number from {least:g} to {most:g}"))
 
 
-def choice(*words: str) -> Kind:
+def choice(*words: str) -> OptionType:
     """Return an option type that accepts only the given words."""
 
     def parse(text: str) -> str:
         if text not in words:
-            raise Mistake(N_("{given} is not one of {words}"), given=shown(text), words=", ".join(words))
+            raise UsageError(
+                N_("{given} is not one of {words}"), given=quote_input(text), words=", ".join(words)
+            )
         return text
 
-    return Kind(parse)
+    return OptionType(parse)
 
 
 def _parse_name(text: str) -> str:
     if text == text.strip() and text.isprintable() and 0 < len(text.encode()) <= NAME_BYTES_MAX:
         return text
     template = N_("{given} must have 1 to {most} bytes, without spaces around it or invisible characters")
-    raise Mistake(template, given=shown(text), most=NAME_BYTES_MAX)
+    raise UsageError(template, given=quote_input(text), most=NAME_BYTES_MAX)
 
 
 def _parse_path(text: str) -> Path:
@@ -163,7 +165,7 @@ def _parse_directory(text: str) -> Path:
         template = N_("permission denied: {given}")
     except (OSError, ValueError, RuntimeError):
         template = N_("{given} cannot be a directory")
-    raise Mistake(template, given=shown(text))
+    raise UsageError(template, given=quote_input(text))
 
 
 def _parse_file(text: str) -> Path:
@@ -171,23 +173,23 @@ def _parse_file(text: str) -> Path:
         path = _parse_path(text)
         if path.parent.is_dir() and not path.is_dir():
             return path
-    raise Mistake(f"{shown(text)} cannot be a file, or its directory does not exist")
+    raise UsageError(f"{quote_input(text)} cannot be a file, or its directory does not exist")
 
 
 def _parse_bool(text: str) -> bool:
     word = text.lower()
     if word not in _TRUE | _FALSE:
-        raise Mistake(N_("{given} is neither yes nor no"), given=shown(text))
+        raise UsageError(N_("{given} is neither yes nor no"), given=quote_input(text))
     return word in _TRUE
 
 
-NAME: Final = Kind(_parse_name)
-DIRECTORY: Final = Kind(_parse_directory)
+NAME: Final = OptionType(_parse_name)
+DIRECTORY: Final = OptionType(_parse_directory)
 """Parses a directory, which need not exist yet, into an absolute ``Path``."""
-FILE: Final = Kind(_parse_file)
+FILE: Final = OptionType(_parse_file)
 """Parses a file name into an absolute ``Path``. The file need not exist yet, but its directory must."""
-HOST_PORT: Final = Kind(lambda text: HostPort(*parse_host_port(text, listen=True)))
-FLAG: Final = Kind(_parse_bool, flag=True)
+HOST_PORT: Final = OptionType(lambda text: HostPort(*parse_host_port(text, listen=True)))
+FLAG: Final = OptionType(_parse_bool, flag=True)
 """A boolean option. Its environment variable takes words such as ``yes`` and ``no``."""
 CLOCK_OFFSET: Final = real(-1e9, 1e9)
 CLOCK_DRIFT: Final = real(-1e6, 1e6)

@@ -21,12 +21,12 @@ from typing import Any, ClassVar, Final, NoReturn
 
 from bulletin.core import invocation
 from bulletin.core.errors import ENGLISH, N_
-from bulletin.language import Complaint, Language
-from bulletin.runtime.errors import Mistake, WrongUsage, whole
-from bulletin.runtime.help_text import table_of_options
+from bulletin.language import Language, UserError
+from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence
+from bulletin.runtime.help_text import format_options
 from bulletin.runtime.option_types import HOST_PORT, Option, endpoints
 from bulletin.runtime.version import version
-from bulletin.transport.endpoints import TCP, shown
+from bulletin.transport.endpoints import TCP, quote_input
 
 _TYPOGRAPHIC_DASH_OPTION: Final = re.compile(
     r"-*[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]*(?P<name>[a-z-]+)(=.*)?", re.DOTALL
@@ -59,7 +59,7 @@ def _prepare_pid_file(twistd: Any) -> None:
             file.unlink()  # after a power cut, an unrelated process may have this pid
 
 
-class RoleOptions(dict[str, Any]):
+class ProgramOptions(dict[str, Any]):
     """Parses one program's options, with the interface that twistd expects of ``usage.Options``.
 
     After parsing, ``self[name]`` is the value of an option.
@@ -83,7 +83,7 @@ class RoleOptions(dict[str, Any]):
         """Parse the command line.
 
         A usage error prints one line to stderr and exits. If neither ``parent`` nor ``called`` is set, as in
-        tests, it raises `WrongUsage` instead.
+        tests, it raises `CommandLineError` instead.
         """
         is_process = self.parent is not None or bool(self._called)
         if is_process:
@@ -94,11 +94,11 @@ class RoleOptions(dict[str, Any]):
             if "pidfile" in (self.parent or ()):  # client commands have no pid file
                 _prepare_pid_file(self.parent)
             self.prepare()
-        except Complaint as error:
+        except UserError as error:
             self.release()
-            message = self._sentence(error)
+            message = self._error_message(error)
             if not is_process:
-                raise WrongUsage(message) from None
+                raise CommandLineError(message) from None
             sys.stderr.write(f"{self.command_line.split()[-1]}: {message}\n")
             sys.exit(self.exit_status)
         if is_process and not self.get("certificate"):
@@ -106,14 +106,14 @@ class RoleOptions(dict[str, Any]):
             # time.
             sys.modules.setdefault("OpenSSL", None)  # type: ignore[arg-type] # None makes the import fail
 
-    # Hooks for subclasses. The first three may raise `Mistake`.
+    # Hooks for subclasses. The first three may raise `UsageError`.
 
     def read(self, words: Sequence[str]) -> None:
         """Parse the command-line arguments and store the option values."""
         values, arguments = self.split(words, self.table)
         if arguments:
-            raise Mistake(N_("unexpected argument {given}"), given=shown(arguments[0]))
-        self.take(values, self.table)
+            raise UsageError(N_("unexpected argument {given}"), given=quote_input(arguments[0]))
+        self.store_values(values, self.table)
 
     def check(self) -> None:
         """Validate options that depend on each other, and fill in derived values."""
@@ -125,28 +125,30 @@ class RoleOptions(dict[str, Any]):
         """Release the resources that `check` acquired. This is called after a usage error."""
 
     def help(self) -> str:
-        usage_ = self.language.say(N_("Usage: {words}"), words=f"{self.command_line} [options]".lstrip())
-        return "\n".join((usage_, *table_of_options(self.table, self.language)))
+        usage_ = self.language.translate(
+            N_("Usage: {words}"), words=f"{self.command_line} [options]".lstrip()
+        )
+        return "\n".join((usage_, *format_options(self.table, self.language)))
 
     # Helpers for subclasses
 
     @property
     def command_line(self) -> str:
         """The program's name for usage messages, such as ``twistd bulletin-server``. It is empty in tests."""
-        return self._called if self.parent is None else invocation.plain(self.parent.subCommand)
+        return self._called if self.parent is None else invocation.usage_name(self.parent.subCommand)
 
     @property
-    def typed_line(self) -> str:
+    def runnable_command(self) -> str:
         """The command that runs this program in the user's terminal, with any path or prefix that it needs."""
         first, _, words = self.command_line.partition(" ")
         if first not in invocation.PROGRAMS:
             return self.command_line
-        return f"{shlex.join(invocation.words(first))} {words}".rstrip()
+        return f"{shlex.join(invocation.launch_arguments(first))} {words}".rstrip()
 
     @property
-    def help_line(self) -> str:
+    def help_command(self) -> str:
         """The command that shows this program's help."""
-        return f"{self.typed_line} --help".lstrip()
+        return f"{self.runnable_command} --help".lstrip()
 
     def split(
         self, words: Sequence[str], table: Sequence[Option], *, anywhere: bool = False
@@ -163,17 +165,17 @@ class RoleOptions(dict[str, Any]):
             match = _TYPOGRAPHIC_DASH_OPTION.fullmatch(word)
             if match is not None and match["name"] in names:
                 template = N_("{given} begins with a dash that is not a hyphen. Type --{option}")
-                raise Mistake(template, given=shown(word), option=match["name"])
+                raise UsageError(template, given=quote_input(word), option=match["name"])
         get_options = getopt.gnu_getopt if anywhere else getopt.getopt
         try:
             options, rest = get_options(
                 list(words), "", [name if name in flags else f"{name}=" for name in names]
             )
         except getopt.GetoptError as error:
-            raise self._wrong_option(error.opt, words, table) from None
+            raise self._explain_getopt_error(error.opt, words, table) from None
         values = {name.removeprefix("--"): text for name, text in options}
         for option in table:
-            if option.kind.many and option.name in values:
+            if option.kind.repeatable and option.name in values:
                 values[option.name] = "\0".join(text for name, text in options if name == f"--{option.name}")
         if "help" in values:
             print_and_exit(self.help())
@@ -181,28 +183,30 @@ class RoleOptions(dict[str, Any]):
             print_and_exit(f"BulletInBoard {version()}, Twisted {metadata.version('twisted')}")
         return {name: "yes" if name in flags else text for name, text in values.items()}, rest
 
-    def take(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
+    def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         """Parse and store each option's value, falling back to its variable or default, then call `check`."""
         for option in table:
             self[option.name] = self._parse_value(option, values.get(option.name))
         self.check()
 
-    def _sentence(self, error: Complaint) -> str:
-        return whole(self.language.tell(error))
+    def _error_message(self, error: UserError) -> str:
+        return as_sentence(self.language.translate_error(error))
 
     def _parse_value(self, option: Option, text: str | None) -> Any:
         source = f"--{option.name}"
-        if text is None and (from_environment := variable(self.environment, option.variable)):
+        if text is None and (from_environment := read_variable(self.environment, option.variable)):
             text, source = from_environment, option.variable
         text = option.default if text is None else text
         if text is None:
             return False if option.kind.flag else None
         try:
             return option.parse(text)
-        except Complaint as error:
-            raise Mistake("{source}: {why}", source=source, why=self.language.tell(error)) from None
+        except UserError as error:
+            raise UsageError(
+                "{source}: {why}", source=source, why=self.language.translate_error(error)
+            ) from None
 
-    def _wrong_option(self, name: str, words: Sequence[str], table: Sequence[Option]) -> Mistake:
+    def _explain_getopt_error(self, name: str, words: Sequence[str], table: Sequence[Option]) -> UsageError:
         """Return the usage error for an option that getopt rejected."""
         flags = {"help", "version", *(option.name for option in table if option.kind.flag)}
         names = sorted({option.name for option in table} | flags)
@@ -211,17 +215,19 @@ class RoleOptions(dict[str, Any]):
         candidates = [name] if name in names else [known for known in names if known.startswith(name)]
         if not candidates or not as_typed.startswith("--"):
             template = N_("unknown option {option}. {help} lists the options")
-            return Mistake(template, option=shown(as_typed), help=self.help_line)
+            return UsageError(template, option=quote_input(as_typed), help=self.help_command)
         if len(candidates) > 1:
             options = ", ".join(f"--{known}" for known in candidates)
-            return Mistake(N_("{option} is ambiguous. It may be {options}"), option=as_typed, options=options)
+            return UsageError(
+                N_("{option} is ambiguous. It may be {options}"), option=as_typed, options=options
+            )
         template = (
             N_("--{option} takes no value") if candidates[0] in flags else N_("--{option} needs a value")
         )
-        return Mistake(template, option=candidates[0])
+        return UsageError(template, option=candidates[0])
 
 
-def variable(environment: Mapping[str, str], name: str) -> str | None:
+def read_variable(environment: Mapping[str, str], name: str) -> str | None:
     """Return an environment variable without surrounding quotes, or None if it is unset or empty."""
     text = environment.get(name, "")
     if len(text) >= 2 and text[0] == text[-1] and text[0] in "\"'":

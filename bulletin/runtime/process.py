@@ -10,8 +10,8 @@ from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
 
 from bulletin.runtime import shutdown
-from bulletin.runtime.clock import take_reactor
-from bulletin.runtime.options import RoleOptions
+from bulletin.runtime.clock import monotonic_reactor
+from bulletin.runtime.options import ProgramOptions
 from bulletin.runtime.service import StartError
 from bulletin.runtime.systemd import SystemdNotifier
 from bulletin.runtime.version import version
@@ -41,7 +41,7 @@ class Process(MultiService):
         :raises StartError: in the background, where twistd expects an exception instead.
         """
         if self._reactor is None:
-            self._reactor = take_reactor()
+            self._reactor = monotonic_reactor()
             # Each client needs a file descriptor, and shells allow only 1,024. The systemd units set this
             # limit too.
             soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -55,7 +55,7 @@ class Process(MultiService):
         except StartError:
             if self._daemon:
                 raise
-            raise SystemExit(shutdown.FAILED) from None
+            raise SystemExit(shutdown.EXIT_FAILURE) from None
         if notifier:
             loop = LoopingCall(lambda: notifier.send(WATCHDOG=1, STATUS=self._service.health().reason))
             loop.clock = self._reactor
@@ -68,6 +68,6 @@ class Process(MultiService):
         return maybeDeferred(super().stopService)
 
 
-def make_process_service(service: Any, options: RoleOptions) -> Process:
+def make_process_service(service: Any, options: ProgramOptions) -> Process:
     """Wrap a service in a `Process`, as ``makeService`` must return it."""
     return Process(service, daemon=options.parent is not None and not options.parent["nodaemon"])

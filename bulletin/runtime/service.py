@@ -27,7 +27,7 @@ from bulletin.transport.rate_limit import RateLimitedLog
 
 if TYPE_CHECKING:
     from bulletin.transport.connection import Connection, Transport
-    from bulletin.transport.curve import Keys
+    from bulletin.transport.curve import CurveKeys
     from bulletin.transport.sockets import Sockets
 
     AnyConnection = TypeVar("AnyConnection", bound=Connection)
@@ -73,7 +73,7 @@ class Role(Service):
         self,
         *,
         http: HostPort | None = None,
-        keys: "Keys | None" = None,
+        keys: "CurveKeys | None" = None,
         sockets: "Sockets | None" = None,
         reactor: Any = None,
         instant: Callable[[], Instant] = system_instant,
@@ -82,7 +82,7 @@ class Role(Service):
         self.keys = keys
         self.now = instant
         self._http_listener: Any = None
-        self.quiet = RateLimitedLog(_log, lambda: self.now().monotonic)
+        self.rate_limited_log = RateLimitedLog(_log, lambda: self.now().monotonic)
         self.reactor: Any = reactor
         self._sockets = sockets
         self._timers: list[LoopingCall] = []
@@ -121,7 +121,7 @@ class Role(Service):
                 self.transport.turn(function)
             except Exception:  # noqa: BLE001 - logged; an exception would stop the LoopingCall
                 message = "Internal error in a timer of the {label}, which goes on; please report it"
-                self.quiet.failure("timer", message, label=self.label)
+                self.rate_limited_log.failure("timer", message, label=self.label)
 
         timer = LoopingCall(call)
         timer.clock = self.reactor
@@ -159,7 +159,7 @@ class Role(Service):
                     f"cannot listen on port {error.port}: {error.socketError}. Choose another port or address"
                 )
             message = f"{self.label}: {reason}."
-            shutdown.say(message)
+            shutdown.print_error(message)
             raise StartError(message) from None
         except BaseException:
             self._close_timers_and_sockets()

@@ -9,28 +9,28 @@ from typing import Any, Final, NoReturn
 from twisted.internet.error import ReactorNotRunning
 from twisted.logger import Logger
 
-FAILED: Final = 1
+EXIT_FAILURE: Final = 1
 
-PATIENCE: Final = 5
+SHUTDOWN_TIMEOUT_SECONDS: Final = 5
 """How long a clean shutdown may take when `stop_on_signals` is given an exit status to force."""
 
 
-def stop_on_signals(reactor: Any, overdue: int | None = None) -> None:
+def stop_on_signals(reactor: Any, timeout_status: int | None = None) -> None:
     """Make SIGTERM, SIGINT and SIGHUP shut the process down cleanly with status 0.
 
     With twistd's own handlers, the process dies from the signal after shutting down, which looks like a
     failure.
 
-    :param overdue: the status to exit with if shutdown takes longer than `PATIENCE`, as when a write blocks.
+    :param timeout_status: the status to exit with if shutdown takes longer than `SHUTDOWN_TIMEOUT_SECONDS`, as when a write blocks.
         None means that there is no timeout.
     """
 
     def handle_signal(*_: object) -> None:
         reactor.callFromThread(stop, reactor)
         # A second Ctrl-C must not restart the timeout.
-        if overdue is not None and not signal.getitimer(signal.ITIMER_REAL)[0]:
-            signal.signal(signal.SIGALRM, lambda *_: os._exit(overdue))
-            signal.alarm(PATIENCE)
+        if timeout_status is not None and not signal.getitimer(signal.ITIMER_REAL)[0]:
+            signal.signal(signal.SIGALRM, lambda *_: os._exit(timeout_status))
+            signal.alarm(SHUTDOWN_TIMEOUT_SECONDS)
 
     def install() -> None:
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
@@ -50,15 +50,15 @@ def fail(reactor: Any, message: str) -> None:
     """Stop the reactor after a fatal error, then print the message and exit with status 1."""
 
     def exit_with_error() -> NoReturn:
-        say(message)
-        os._exit(FAILED)  # twistd has no way to set the exit status
+        print_error(message)
+        os._exit(EXIT_FAILURE)  # twistd has no way to set the exit status
 
     Logger().error("{message}", message=message)
     reactor.addSystemEventTrigger("after", "shutdown", exit_with_error)
     stop(reactor)
 
 
-def say(message: str) -> None:
+def print_error(message: str) -> None:
     """Write a line to the real stderr, bypassing twistd's redirection of ``sys.stderr`` to the log.
 
     Write errors are ignored, since there is nowhere to report them.

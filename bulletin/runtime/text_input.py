@@ -15,8 +15,8 @@ from typing import Final, TextIO
 
 from bulletin.core.errors import N_
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
-from bulletin.core.wire.texts import with_line_feeds
-from bulletin.runtime.errors import Mistake
+from bulletin.core.wire.texts import normalize_line_breaks
+from bulletin.runtime.errors import UsageError
 
 STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16
 """The most bytes to read from standard input. In UTF-16, a CRLF line break takes four bytes."""
@@ -47,10 +47,10 @@ def decode(data: bytes) -> str:
                     text
                 ):  # probably another encoding; fail rather than post garbled text
                     raise
-    return with_line_feeds(text.replace("\r\n", "\n").replace("\r", "\n"))
+    return normalize_line_breaks(text.replace("\r\n", "\n").replace("\r", "\n"))
 
 
-def lines(file: io.BufferedReader) -> Iterator[str]:
+def read_lines(file: io.BufferedReader) -> Iterator[str]:
     """Yield the lines of a file or pipe without line endings, each as soon as it arrives.
 
     Undecodable bytes become lone surrogates, as in ``sys.argv``. A line from a pipe that ends in a lone CR is
@@ -73,7 +73,7 @@ def locale_encoding() -> str:
     return "utf-8" if encoding == "ascii" else encoding
 
 
-def can_ask() -> bool:
+def can_prompt() -> bool:
     """Return whether standard input is a terminal, so that the user can be prompted."""
     return sys.stdin is not None and not sys.stdin.closed and sys.stdin.isatty()
 
@@ -87,36 +87,36 @@ def is_terminal(file: TextIO | None) -> bool:
         return False
 
 
-def text_of(argument: str) -> str:
+def text_from_argument(argument: str) -> str:
     """Return the text to post: the argument itself, or standard input if the argument is ``-``.
 
-    :raises Mistake: standard input cannot be read, or the argument is ``--help``, which the user hardly meant
+    :raises UsageError: standard input cannot be read, or the argument is ``--help``, which the user hardly meant
         to post.
     """
     if argument == "--help":
-        raise Mistake(
+        raise UsageError(
             N_("--help would be posted here. For help, put it first. To post it, use - and standard input")
         )
-    return standard_input() if argument == "-" else argument
+    return read_standard_input() if argument == "-" else argument
 
 
-def standard_input() -> str:
+def read_standard_input() -> str:
     """Read and decode standard input, and strip its final line break."""
     if sys.stdin is None:
-        raise closed()
+        raise stdin_closed_error()
     data = sys.stdin.buffer.read(STDIN_BYTES_MAX)
     try:
         text = decode(data)
     except UnicodeDecodeError as error:
-        raise Mistake(
+        raise UsageError(
             N_("standard input is not valid {encoding}. Save the text as UTF-8"),
             encoding=error.encoding.upper(),
         ) from None
     if len(data) == STDIN_BYTES_MAX or len(text.encode()) > MESSAGE_BYTES_MAX + 1:
-        raise Mistake(N_("standard input is longer than {most} KiB"), most=MESSAGE_BYTES_MAX // KIB)
+        raise UsageError(N_("standard input is longer than {most} KiB"), most=MESSAGE_BYTES_MAX // KIB)
     return text.removesuffix("\n")
 
 
-def closed() -> Mistake:
+def stdin_closed_error() -> UsageError:
     """Return the error to raise when standard input is closed."""
-    return Mistake(N_("standard input is closed"))
+    return UsageError(N_("standard input is closed"))

@@ -16,17 +16,17 @@ from random import Random
 
 import attrs
 
-from bulletin.core.clocks import FAR_OFF, CorrectedClock, Instant, LamportClock, State
-from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.core.clocks import STEP_THRESHOLD_SECONDS, CorrectedClock, Instant, LamportClock, SyncState
+from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.reference.registration import Record
-from bulletin.core.server.bootstrap import Formation
-from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.reference.registration import ReferenceRecord
+from bulletin.core.server.bootstrap import Bootstrap
+from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.envelope import Dialect
-from bulletin.core.wire.reference import Addressed, Adjustment, Probe, ProbeAnswer, ReferenceRequest
-from bulletin.simulation.command_line import Parser, carry_out, seed_range, whole
+from bulletin.core.wire.reference import Adjustment, Probe, ProbeAnswer, ReferenceMessage, ReferenceRequest
+from bulletin.simulation.command_line import Parser, integer, run_main, seed_range
 from bulletin.simulation.time import SimulatedTime
 
 PROGRAM = "python -m bulletin.simulation.clocks"
@@ -107,8 +107,8 @@ class ClockServer:
         self.clock = CorrectedClock(now)
         self.lamport = LamportClock()
         notices = Notices()
-        self.timekeeping = Timekeeping(self.name, self.clock, notices, now)
-        self.bootstrap = Formation(
+        self.timekeeping = ClockSync(self.name, self.clock, notices, now)
+        self.bootstrap = Bootstrap(
             self.name, f"tcp://{self.name}:1", self.member, 3, self.cluster.document, notices
         )
         self.adjusted_at = 0.0
@@ -124,21 +124,21 @@ class ClockServer:
             now = self.machine.now
             request = self.bootstrap.tick(now)
             if request is not None:
-                self.send(self.bootstrap.address(request, self.lamport.tick(), self.clock.read(now)))
+                self.send(self.bootstrap.wrap(request, self.lamport.tick(), self.clock.read(now)))
             sync_request = self.timekeeping.tick(
-                now, heard_at=self.bootstrap.heard_at, beats=self.bootstrap.beats
+                now, heard_at=self.bootstrap.heard_at, is_recognized=self.bootstrap.is_recognized
             )
             if sync_request is not None:
                 self.ask(sync_request)
-            if self.timekeeping.settled:
-                self.clock.fix()
+            if self.timekeeping.is_settled:
+                self.clock.mark_in_use()
         time.after(SERVER_TICK_SECONDS, lambda: self.tick(incarnation))
 
     def ask(self, request: ReferenceRequest) -> None:
         now = self.machine.now
-        self.send(Addressed(request, Dialect.SERVICE, self.lamport.tick(), self.clock.read(now)))
+        self.send(ReferenceMessage(request, Dialect.SERVICE, self.lamport.tick(), self.clock.read(now)))
 
-    def send(self, request: Addressed) -> None:
+    def send(self, request: ReferenceMessage) -> None:
         self.cluster.to_reference(self, wire.encode(request))
 
     def receive(self, frame: bytes, incarnation: int) -> None:
@@ -151,7 +151,7 @@ class ClockServer:
         reply = wire.decode_reply(frame)
         match reply.body:
             case Probe():
-                self.ask(self.answer(self.timekeeping.probed(reply.body, self.machine.now)))
+                self.ask(self.answer(self.timekeeping.answer_probe(reply.body, self.machine.now)))
             case Adjustment():
                 self.adjust(reply.body)
             case _:
@@ -164,9 +164,11 @@ class ClockServer:
     def adjust(self, adjustment: Adjustment) -> None:
         now = self.machine.now
         before = self.clock.read(now)
-        self.timekeeping.adjusted(adjustment, now)
+        self.timekeeping.apply_adjustment(adjustment, now)
         jump = self.clock.read(now) - before
-        assert self.last_timestamp is None or jump == 0.0 or jump > FAR_OFF, f"{self.name} jumped by {jump} s"
+        assert self.last_timestamp is None or jump == 0.0 or jump > STEP_THRESHOLD_SECONDS, (
+            f"{self.name} jumped by {jump} s"
+        )
         self.adjusted_at = self.cluster.time.now
 
     def stamp(self, incarnation: int) -> None:
@@ -174,7 +176,7 @@ class ClockServer:
         if incarnation != self.incarnation:
             return
         cluster = self.cluster
-        if cluster.time.now >= self.paused_until and self.timekeeping.settled:
+        if cluster.time.now >= self.paused_until and self.timekeeping.is_settled:
             cluster.exchange(self)
             self.check_timestamp()
         cluster.time.after(
@@ -184,7 +186,7 @@ class ClockServer:
     def check_timestamp(self) -> None:
         """Check the clock against the true time."""
         cluster, now = self.cluster, self.machine.now
-        time, bound = self.clock.read(now), self.clock.bound(now)
+        time, bound = self.clock.read(now), self.clock.error_bound(now)
         assert self.last_timestamp is None or time >= self.last_timestamp, (
             f"the clock of {self.name} ran backwards"
         )
@@ -215,7 +217,7 @@ class LyingServer(ClockServer):
     def answer(self, answer: ProbeAnswer) -> ProbeAnswer:
         """Replace the answer with a wrong time and a zero error bound."""
         time = self.machine.now.wall + self.lie
-        return attrs.evolve(answer, time=time, bound=0.0, state=State.IN_STEP, machine=time)
+        return attrs.evolve(answer, time=time, bound=0.0, state=SyncState.IN_STEP, machine=time)
 
     def check_timestamp(self) -> None:
         """Skip the check, since a lying server's timestamps are not expected to be right."""
@@ -259,12 +261,12 @@ class ClockCluster:
             ntp=rng.random() < 0.5,
         )
         self.machine = self._machine()
-        self.record = Record()
+        self.record = ReferenceRecord()
         good = rng.choice([3, 3, 4])
         total = good + len(self.options.lies) + self.options.slow
-        self.document = FoundingDocument(
+        self.document = BootstrapDocument(
             b"c" * 16,
-            tuple(Seat(bytes([n]) * 16, f"s{n}", f"tcp://s{n}:1", n) for n in range(1, total + 1)),
+            tuple(Member(bytes([n]) * 16, f"s{n}", f"tcp://s{n}:1", n) for n in range(1, total + 1)),
         )
         self.coordinator: Coordinator | None = None
         self.board: CorrectedClock | None = None
@@ -371,7 +373,9 @@ class ClockCluster:
         if coordinator is self.coordinator and clock.steps and self.board is not clock:
             self.board = clock
             settled = {
-                row.name for row in coordinator.rounds.rows(self.machine.now) if row.state is not State.NEVER
+                row.name
+                for row in coordinator.rounds.rows(self.machine.now)
+                if row.state is not SyncState.NEVER
             }
             if sum(server.honest and server.name in settled for server in self.servers) < 2:
                 # From now on, the board's time may follow a single machine, whose clock may be set wrong.
@@ -380,11 +384,11 @@ class ClockCluster:
 
     def board_time(self) -> float | None:
         """Return the reference's corrected time, which keeps running while the reference is down."""
-        return None if self.board is None else self.board.goal(self.machine.now)
+        return None if self.board is None else self.board.target(self.machine.now)
 
     def exchange(self, server: ClockServer) -> None:
         """Count the two messages of a post."""
-        server.timekeeping.exchanged(2)
+        server.timekeeping.count_messages(2)
 
     # Agreement
 
@@ -400,8 +404,8 @@ class ClockCluster:
             if server.honest
             and server.link.to_server < SLOW_DELAY_SECONDS
             and max(server.started_at, server.paused_until) < quiet
-            and server.clock.state(server.machine.now) is State.IN_STEP
-            and abs(server.clock.left(server.machine.now)) < ROUNDING_SECONDS
+            and server.clock.state(server.machine.now) is SyncState.IN_STEP
+            and abs(server.clock.remaining_correction(server.machine.now)) < ROUNDING_SECONDS
         ]
         if len(readings) > 1:
             self.counts["compared"] += 1
@@ -449,7 +453,7 @@ def main(argv: list[str] | None = None) -> int:
         "--seeds", type=seed_range, default=range(20), metavar="FIRST:AFTER", help="range of seeds (0:20)"
     )
     parser.add_argument(
-        "--minutes", type=whole(1, MINUTES_MAX), default=10, help="simulated minutes per run (10)"
+        "--minutes", type=integer(1, MINUTES_MAX), default=10, help="simulated minutes per run (10)"
     )
     arguments = parser.parse_args(argv)
     if not __debug__:
@@ -476,4 +480,4 @@ def main(argv: list[str] | None = None) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(carry_out(main))
+    sys.exit(run_main(main))

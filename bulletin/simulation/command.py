@@ -12,7 +12,7 @@ import attrs
 
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.simulation.campaign import Outcome, Plan, run
-from bulletin.simulation.command_line import INTERRUPTED, Parser, above_zero, whole
+from bulletin.simulation.command_line import INTERRUPTED, Parser, integer, positive_number
 from bulletin.simulation.shrinker import Shrinker
 from bulletin.simulation.tiers import TIERS, Tier
 
@@ -78,12 +78,14 @@ def _make_parser(program: str, tiers: Mapping[str, Tier]) -> Parser:
         program,
         f"Search for invariant violations: {program} --minutes 10 --jobs 2\nReproduce one seed: {program} --seed 17",
     )
-    parser.add_argument("--minutes", type=above_zero(), help="keep starting new runs for this many minutes")
-    parser.add_argument("--jobs", type=whole(1), default=1, help="number of processes (1)")
     parser.add_argument(
-        "--seed", type=whole(0), help="the first seed (random); without --seeds or --minutes, the only one"
+        "--minutes", type=positive_number(), help="keep starting new runs for this many minutes"
     )
-    parser.add_argument("--seeds", type=whole(1), help="number of seeds")
+    parser.add_argument("--jobs", type=integer(1), default=1, help="number of processes (1)")
+    parser.add_argument(
+        "--seed", type=integer(0), help="the first seed (random); without --seeds or --minutes, the only one"
+    )
+    parser.add_argument("--seeds", type=integer(1), help="number of seeds")
     parser.add_argument("--tier", choices=[*tiers, "all"], default="all", help="what to simulate (all)")
     parser.add_argument(
         "--every",
@@ -94,9 +96,9 @@ def _make_parser(program: str, tiers: Mapping[str, Tier]) -> Parser:
     parser.add_argument("--trace", action="store_true", help="print a hash of each run's events")
     parser.add_argument("--no-shrinking", action="store_true", help="do not shrink failing runs")
     changes = parser.add_argument_group("override the options derived from the seed")
-    changes.add_argument("--servers", type=whole(1, MEMBERS_MAX))
-    changes.add_argument("--clients", type=whole(1))
-    changes.add_argument("--seconds", type=above_zero(), help="simulated seconds with faults")
+    changes.add_argument("--servers", type=integer(1, MEMBERS_MAX))
+    changes.add_argument("--clients", type=integer(1))
+    changes.add_argument("--seconds", type=positive_number(), help="simulated seconds with faults")
     changes.add_argument(
         "--faults",
         type=_parse_faults,
@@ -233,7 +235,7 @@ def reproduction_command(tier: Tier, outcome: Outcome, program: str = PROGRAM) -
 
 
 def _parse_numbers(text: str) -> frozenset[int]:
-    return frozenset(whole(0)(part) for part in text.split(","))
+    return frozenset(integer(0)(part) for part in text.split(","))
 
 
 def _parse_faults(text: str) -> tuple[tuple[str, float], ...]:
@@ -244,5 +246,5 @@ def _parse_faults(text: str) -> tuple[tuple[str, float], ...]:
         kind, slash, mean = part.partition("/")
         if not slash:
             raise argparse.ArgumentTypeError(f"{part!r} is not KIND/SECONDS")
-        pairs.append((kind, above_zero()(mean)))
+        pairs.append((kind, positive_number()(mean)))
     return tuple(pairs)

@@ -33,7 +33,7 @@ class Parser(argparse.ArgumentParser):
         self.exit(2, f"{self.prog}: {message}.\n")
 
 
-def whole(least: int, most: int | None = None) -> Callable[[str], int]:
+def integer(least: int, most: int | None = None) -> Callable[[str], int]:
     """Return an argparse type that accepts an integer from ``least`` to ``most``."""
     bounds = f"of at least {least}" if most is None else f"from {least} to {most}"
 
@@ -46,7 +46,7 @@ def whole(least: int, most: int | None = None) -> Callable[[str], int]:
     return parse
 
 
-def above_zero(most: float | None = None) -> Callable[[str], float]:
+def positive_number(most: float | None = None) -> Callable[[str], float]:
     """Return an argparse type that accepts a positive number up to ``most``."""
     bounds = "above 0" if most is None else f"above 0 and up to {most:g}"
 
@@ -68,7 +68,7 @@ def seed_range(text: str) -> range:
     :raises argparse.ArgumentTypeError: the range is malformed or empty.
     """
     first, colon, after = text.partition(":")
-    number = whole(0)
+    number = integer(0)
     try:
         seeds = range(number(first), number(after))
     except argparse.ArgumentTypeError:
@@ -78,7 +78,7 @@ def seed_range(text: str) -> range:
     return seeds
 
 
-def new_folder(text: str) -> Path:
+def new_directory(text: str) -> Path:
     """Parse the path of a directory that must not exist yet.
 
     :raises argparse.ArgumentTypeError: the path already exists.
@@ -89,7 +89,7 @@ def new_folder(text: str) -> Path:
     return folder
 
 
-def carry_out(command: Callable[[], int]) -> int:
+def run_main(command: Callable[[], int]) -> int:
     """Run a command and return its exit status, or :data:`INTERRUPTED`.
 
     On Ctrl-C or SIGTERM, the command's ``finally`` blocks run, and "interrupted" is printed instead of a

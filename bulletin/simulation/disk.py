@@ -109,13 +109,13 @@ class SimulatedFiles:
                 content[start : start + _SECTOR_BYTES] = data[: max(0, len(content) - start)]
             self.is_corrupt = True
 
-    def after_power_cut(self) -> "SimulatedFiles":
+    def after_power_loss(self) -> "SimulatedFiles":
         """Return a copy with only the synced data, which is the least that survives a power loss."""
         survivor = SimulatedFiles(self.later, self.file_bytes)
         survivor._files = {number: bytearray(content) for number, content in self._synced.items()}
         return survivor
 
-    def be_like(self, other: "SimulatedFiles") -> None:
+    def copy_from(self, other: "SimulatedFiles") -> None:
         """Replace the files with a fully synced copy of another disk's files."""
         self._files, self._synced = (
             {number: bytearray(content) for number, content in other._files.items()} for _ in range(2)
@@ -154,7 +154,7 @@ class SimulatedFiles:
         for number, content in files.items():
             if number not in sizes and rng.random() < 0.3:  # the size of a new file is not synced either
                 del content[rng.randint(0, len(content) // _SECTOR_BYTES) * _SECTOR_BYTES :]
-        self._files, self._writes = self.after_power_cut()._files, []
+        self._files, self._writes = self.after_power_loss()._files, []
 
 
 def _apply(write: _Write, files: dict[int, bytearray]) -> None:

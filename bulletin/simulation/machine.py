@@ -25,7 +25,7 @@ class Machine(ABC):
 
     def __init__(self, cluster: FaultTarget, number: int, rng: Random) -> None:
         self.number: Final = number
-        self.runs = False
+        self.is_running = False
         self.paused_until = self.stalled_until = 0.0
         self.sync_seconds = SYNC_SECONDS
         self._deferred: list[Callable[[], object]] = []
@@ -39,9 +39,9 @@ class Machine(ABC):
 
     def start(self) -> None:
         """Start the process unless it is running."""
-        if not self.runs:
+        if not self.is_running:
             self.incarnation += 1
-            self.runs = True
+            self.is_running = True
             self._begin()
 
     def crash(self, *, power: bool) -> None:
@@ -49,7 +49,7 @@ class Machine(ABC):
 
         :param power: whether the machine also loses power, and with it all unsynced data.
         """
-        self.runs = False
+        self.is_running = False
         self.incarnation += 1
         self._ended()
         if power:
@@ -121,7 +121,7 @@ class ServerMachine(Machine):
     def _notify_peers(self, peers: Iterable[Self], *, is_up: bool) -> None:
         if is_up or self._rng.random() < 0.7:  # a machine that loses power closes no connection
             for peer in peers:
-                if peer is not self and peer.runs:
+                if peer is not self and peer.is_running:
                     peer.later(
                         CLOSE_DELAY_MAX_SECONDS * (is_up + self._rng.random()), peer.link_changed, self, is_up
                     )

@@ -83,7 +83,7 @@ class MachineFaults(NetworkFaults[int]):
     def _flap(self) -> None:
         """Close a server's connection to a peer, and reopen it shortly after."""
         server, peer = self._rng.choice(self.machines()), self._victim()
-        if server.runs and server is not peer:
+        if server.is_running and server is not peer:
             server.later(0, server.link_changed, peer, False)
             server.later(0.2 * self._rng.random(), server.link_changed, peer, True)
 

@@ -15,8 +15,8 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.board import state_machine
-from bulletin.core.board.dedup import Remembered
-from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.dedup import DedupWindow
+from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.holds import Holds
 from bulletin.core.raft import journal as journals
@@ -28,7 +28,7 @@ from bulletin.core.raft.state import RaftState
 from bulletin.core.server.reads import Reads
 from bulletin.core.server.steps import Read, Request
 from bulletin.simulation.campaign import process_pool, run_seed
-from bulletin.simulation.command_line import Parser, carry_out, sigint_blocked, whole
+from bulletin.simulation.command_line import Parser, integer, run_main, sigint_blocked
 from bulletin.simulation.tiers import TIERS, Tier
 
 DEFAULT_SEEDS: Final = 300
@@ -74,7 +74,7 @@ def _send_before_sync(
     kinds: str, original: Callable[..., None], node: Node, receiver: bytes, kind: str, *fields: Any
 ) -> None:
     if f"{kind} to {'itself' if receiver == node.member else 'others'}" in kinds:
-        node.say(receiver, kind, node.term, *fields)
+        node.send(receiver, kind, node.term, *fields)
     else:
         original(node, receiver, kind, *fields)
 
@@ -105,27 +105,27 @@ def _count_pre_vote_as_vote(original: Callable[..., None], node: Node, sender: b
 def _commit_by_counting(appended: Callable[..., None], leader: Leader, *fields: Any) -> None:
     appended(leader, *fields)
     matches = sorted((each.match for each in leader._voters), reverse=True)
-    leader._node.learn(min(leader._own.match, matches[len(matches) // 2]))
+    leader._node.advance_commit(min(leader._own.match, matches[len(matches) // 2]))
 
 
 def _drop_tail(append: Callable[..., None], node: Node, sender: bytes, *fields: Any) -> None:
     journal = node.journal
     for record in fields[-1]:
-        index, term = journals.check(record)
+        index, term = journals.verify_record(record)
         if journal.first <= index <= journal.last and journal.term_of(index) == term:
-            node.add(record)
+            node.append_record(record)
     append(node, sender, *fields)
 
 
 def _commit_unverified(learn: Callable[..., None], node: Node, committed: int) -> None:
-    node._stored = node.journal.last
+    node._synced_match = node.journal.last
     learn(node, committed)
 
 
 def _keep_stored(enter: Callable[..., None], node: Node, *fields: Any) -> None:
-    stored = node._stored
+    stored = node._synced_match
     enter(node, *fields)
-    node._stored = stored
+    node._synced_match = stored
 
 
 def _without_checksum(_: object, record: bytes) -> tuple[int, int]:
@@ -136,7 +136,7 @@ def _without_checksum(_: object, record: bytes) -> tuple[int, int]:
 
 
 def _forget_membership(original: Callable[..., None], node: Node, *fields: Any) -> None:
-    if node._patience:  # zero only during startup
+    if node._election_timeout:  # zero only during startup
         original(node, *fields)
 
 
@@ -149,9 +149,9 @@ def _as_if_committed_in_term(function: Callable[..., Any], leader: Leader, *fiel
 
 
 def _keep_truncated_membership(_: object, node: Node, record: bytes) -> None:
-    index, _term = journals.check(record)
+    index, _term = journals.verify_record(record)
     node.journal.append(record)
-    node._note_roster(index, journals.data_in(record))
+    node._track_membership(index, journals.record_data(record))
 
 
 def _count_learners(configure: Callable[..., None], leader: Leader) -> None:
@@ -192,18 +192,18 @@ def _keep_votes(vote: Callable[..., None], node: Node, sender: bytes) -> None:
 
 
 def _no_vote_during_snapshot(candidate: Callable[..., None], node: Node, *fields: Any) -> None:
-    if node.source is None:
+    if node.snapshot_source is None:
         candidate(node, *fields)
 
 
 def _renumber_retries(ask: Callable[..., None], node: Node) -> None:
-    node._question += 1
+    node._read_request_id += 1
     ask(node)
 
 
 def _forget_loss(load: Callable[..., bool], journal: Journal) -> bool:
     is_appendable = load(journal)
-    journal.has_lost = False
+    journal.has_lost_entries = False
     return is_appendable
 
 
@@ -222,32 +222,32 @@ LOG_BUGS: Final = (
         "1",
         "a vote is sent before its fsync",
         RaftState,
-        "vouch",
+        "send_after_sync",
         partial(_send_before_sync, "vote to others"),
     ),
     Bug("2", "a server forgets its vote on restart", Node, "__init__", _forget_vote),
     Bug("3", "a server votes twice in a term", Elector, "_on_candidate", _vote_again),
-    Bug("4", "logs are compared by index before term", Elector, "_lacks_nothing", _compare_by_index),
+    Bug("4", "logs are compared by index before term", Elector, "_is_up_to_date", _compare_by_index),
     Bug("5", "a granted pre-vote counts as a vote", Elector, "_on_support", _count_pre_vote_as_vote),
     Bug(
         "6",
         "an entry of an earlier term is committed by counting replicas",
         Leader,
-        "appended",
+        "handle_ack",
         _commit_by_counting,
     ),
     Bug(
         "7",
         "a leader counts its own entry before its fsync",
         RaftState,
-        "vouch",
+        "send_after_sync",
         partial(_send_before_sync, "appended to itself"),
     ),
     Bug(
         "8",
         "a follower acknowledges before its fsync",
         RaftState,
-        "vouch",
+        "send_after_sync",
         partial(_send_before_sync, "appended to others"),
     ),
     Bug("9", "a follower truncates its log on every append", Node, "_on_append", _drop_tail),
@@ -255,7 +255,7 @@ LOG_BUGS: Final = (
         "10",
         "a follower commits entries without matching them to the leader's log",
         RaftState,
-        "learn",
+        "advance_commit",
         _commit_unverified,
     ),
     Bug(
@@ -265,49 +265,49 @@ LOG_BUGS: Final = (
         "_enter_term",
         _keep_stored,
     ),
-    Bug("13", "a torn record is accepted as intact", journals, "check", _without_checksum),
+    Bug("13", "a torn record is accepted as intact", journals, "verify_record", _without_checksum),
     Bug(
         "15",
         "a server forgets the latest membership on restart",
         RaftState,
-        "_note_roster",
+        "_track_membership",
         _forget_membership,
     ),
     Bug(
         "17",
         "a leader changes the membership before committing in its term",
         Leader,
-        "seat",
+        "change_membership",
         _as_if_committed_in_term,
     ),
     Bug(
         "18",
         "a membership stays in effect after its entry is truncated",
         RaftState,
-        "add",
+        "append_record",
         _keep_truncated_membership,
     ),
-    Bug("19", "learners count towards the quorum", Leader, "_configure", _count_learners),
+    Bug("19", "learners count towards the quorum", Leader, "_adopt_membership", _count_learners),
     Bug(
         "20",
         "a leader serves a read before committing in its term",
         Leader,
-        "_answer_questions",
+        "_answer_read_requests",
         _as_if_committed_in_term,
     ),
-    Bug("21", "a deposed leader serves a read", Leader, "asked", _answer_unconfirmed),
+    Bug("21", "a deposed leader serves a read", Leader, "handle_read_request", _answer_unconfirmed),
     Bug(
         "22",
         "a delayed read request confirms leadership for other servers' reads",
         Leader,
-        "asked",
+        "handle_read_request",
         _confirm_by_read_request,
     ),
     Bug("23", "votes from before a restart elect a server", Elector, "_on_vote", _count_old_votes),
     Bug(
         "24", "a server restored from a stale backup rejoins", Node, "_on_append", _ignore_acknowledged_index
     ),
-    Bug("25", "a learner that is down is promoted to voter", Leader, "_is_there", lambda *_: True),
+    Bug("25", "a learner that is down is promoted to voter", Leader, "_is_reachable", lambda *_: True),
     Bug(
         "26",
         "a hole in synced data is mistaken for a torn write",
@@ -323,7 +323,7 @@ LOG_BUGS: Final = (
         "_on_candidate",
         _no_vote_during_snapshot,
     ),
-    Bug("29", "retrying a read discards the reply in flight", Node, "_ask", _renumber_retries),
+    Bug("29", "retrying a read discards the reply in flight", Node, "_request_read_index", _renumber_retries),
     Bug("30", "a server forgets on restart that its data is stale", Journal, "_load", _forget_loss),
     Bug("31", "the watermark is raised before the fsync", Journal, "sync", _raise_watermark_early),
     Bug(
@@ -340,7 +340,7 @@ LOG_BUGS: Final = (
 # Bugs in the state machine, reads and clients
 
 
-def _skip_deduplication(find: Callable[..., Any], window: Remembered, key: bytes, id_: str) -> Any:
+def _skip_deduplication(find: Callable[..., Any], window: DedupWindow, key: bytes, id_: str) -> Any:
     return None if ":" in id_ else find(window, key, id_)
 
 
@@ -359,19 +359,19 @@ def _deliver_again(
 
 
 def _without_settings(
-    begin: Callable[..., None], settings: Settings, _setting_rows: object, rows: Any
+    begin: Callable[..., None], settings: SettingsStore, _setting_rows: object, rows: Any
 ) -> None:
     begin(settings, (), rows)
 
 
 BOARD_BUGS: Final = (
-    Bug("B2", "a retried request is applied twice", Remembered, "find", _skip_deduplication, "board"),
+    Bug("B2", "a retried request is applied twice", DedupWindow, "find", _skip_deduplication, "board"),
     Bug("B11", "a reader delivers some posts twice", Reader, "_deliver", _deliver_again, "board"),
     Bug(
         "B13",
         "any user may edit or delete other users' posts",
         state_machine,
-        "may_amend",
+        "may_edit",
         lambda *_, **__: True,
         "board",
     ),
@@ -383,7 +383,14 @@ BOARD_BUGS: Final = (
         _read_without_waiting,
         "board",
     ),
-    Bug("B23", "a server forgets all settings on restart", Settings, "__init__", _without_settings, "board"),
+    Bug(
+        "B23",
+        "a server forgets all settings on restart",
+        SettingsStore,
+        "__init__",
+        _without_settings,
+        "board",
+    ),
 )
 
 BUGS: Final = {bug.number: bug for bug in (*LOG_BUGS, *BOARD_BUGS)}
@@ -406,11 +413,11 @@ def _parse_arguments(argv: list[str] | None) -> argparse.Namespace:
     parser.add_argument("--only", nargs="+", metavar="NUMBER", help="plant only the bugs with these numbers")
     parser.add_argument(
         "--seeds",
-        type=whole(1),
+        type=integer(1),
         default=DEFAULT_SEEDS,
         help=f"maximum number of seeds per bug ({DEFAULT_SEEDS})",
     )
-    parser.add_argument("--jobs", type=whole(1), default=1, help="number of processes (1)")
+    parser.add_argument("--jobs", type=integer(1), default=1, help="number of processes (1)")
     arguments = parser.parse_args(argv)
     unknown = [number for number in arguments.only or () if number not in BUGS]
     if unknown:
@@ -451,4 +458,4 @@ def main(argv: list[str] | None = None) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(carry_out(main))
+    sys.exit(run_main(main))

@@ -3,19 +3,19 @@
 from collections.abc import Collection, Iterable
 from random import Random
 
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 
 
-def has_quorum(members: Collection[bytes], memberships: Iterable[Roster]) -> bool:
+def has_quorum(members: Collection[bytes], memberships: Iterable[Membership]) -> bool:
     """Return whether the members are a majority of the voters in every given membership."""
     return all(
-        sum(voter.member in members for voter in membership.voters) > len(membership.voters) // 2
+        sum(voter.id in members for voter in membership.voters) > len(membership.voters) // 2
         for membership in memberships
     )
 
 
 def minimal_quorum(
-    running: Collection[bytes], stopped: Collection[bytes], memberships: Collection[Roster], rng: Random
+    running: Collection[bytes], stopped: Collection[bytes], memberships: Collection[Membership], rng: Random
 ) -> list[bytes] | None:
     """Return a random quorum from which no server can be removed, or None if there is no quorum.
 

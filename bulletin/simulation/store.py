@@ -9,16 +9,16 @@ from typing import Final
 import apsw
 import attrs
 
-from bulletin.core.board.history import Page, PageQuery, conversation_sides, page_of
+from bulletin.core.board.history import HistoryPage, PageQuery, build_search_page, conversation_sides
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.rows import Applied, StreamRow
-from bulletin.core.board.search import SearchQuery, finds, may_read, phrases_of
-from bulletin.core.limits import OPERATIONS_REMEMBERED
-from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.board.rows import StreamRow, WriteBatch
+from bulletin.core.board.search import SearchQuery, is_in_search_scope, parse_phrases, text_matches
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.errors import StoreError
-from bulletin.core.store.interface import Opened
-from bulletin.core.store.snapshots import ID_BYTES, PIECE_BYTES, Incoming, Piece
+from bulletin.core.store.interface import OpenedStore
+from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage import tables
 from bulletin.storage.history import read_page
@@ -30,13 +30,13 @@ class SimulatedDisk:
     :param member: the member id that the server gets at its first start.
     """
 
-    def __init__(self, member: bytes, window: int = OPERATIONS_REMEMBERED) -> None:
+    def __init__(self, member: bytes, window: int = DEDUP_WINDOW_OPERATIONS) -> None:
         self.member = member
         self.window = window
         self.later: Callable[[Callable[[], object]], object] = lambda done: done()
         self.files = SimulatedFiles(self._later)
         self.database = apsw.Connection(":memory:")
-        for statement in tables.CREATE:
+        for statement in tables.SCHEMA:
             self.database.execute(statement)
         self.synced = b""
         """The serialized database as of the last sync."""
@@ -53,7 +53,7 @@ class SimulatedDisk:
         other = SimulatedDisk(self.member, self.window)
         other.synced = self.database.serialize("main")
         other.database.deserialize("main", other.synced)
-        other.files.be_like(self.files)
+        other.files.copy_from(self.files)
         return other
 
     def lose_power(self, rng: Random) -> None:
@@ -79,54 +79,54 @@ class SimulatedStore:
         self._has_journal: Final = has_journal
         self._numbers: dict[str, int] = {}
         self._journal: Journal | None = None
-        self._snapshot: Piece | None = None
+        self._snapshot: SnapshotChunk | None = None
         """The snapshot that is served to other servers."""
         self._received = bytearray()
         """The chunks of another server's snapshot that were received so far."""
-        self._incoming: Final = Incoming(self._write_chunk)
+        self._incoming: Final = SnapshotAssembler(self._write_chunk)
         disk.later = self._call
 
-    def open(self) -> Opened:
+    def open(self) -> OpenedStore:
         disk, database = self.disk, self.disk.database
-        document = tables.read_document(database)
+        document = tables.read_bootstrap_document(database)
         if document is None:
-            return Opened(disk.member)
-        index, term = tables.read_last(database)
-        board = tables.read_board(database, document, tables.read_marks(database), disk.window)
+            return OpenedStore(disk.member)
+        index, term = tables.read_last_applied(database)
+        board = tables.read_board(database, document, tables.read_applied_state(database), disk.window)
         self._numbers = {stream.name: stream.number for stream in board.streams}
         journal = None
         if self._has_journal:
             journal = self._journal = Journal(disk.files)
-            if not tables.goes_on(journal, index, term):
-                if not tables.is_anew(database):
+            if not tables.log_continues_from(journal, index, term):
+                if not tables.needs_new_journal(database):
                     raise StoreError("the log lacks what the tables have")
-                journal.begin(index, term)
-        if tables.is_anew(database):
-            tables.set_anew(database, anew=False)
+                journal.reset(index, term)
+        if tables.needs_new_journal(database):
+            tables.set_needs_new_journal(database, needed=False)
             disk.sync()
-        return Opened(disk.member, document, board, journal, term)
+        return OpenedStore(disk.member, document, board, journal, term)
 
-    def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
-        tables.found(self.disk.database, document)
+    def bootstrap(self, document: BootstrapDocument, done: Callable[[OpenedStore], object]) -> None:
+        tables.write_bootstrap(self.disk.database, document)
         self._reopen(done)
 
-    def install(self, done: Callable[[Opened], object]) -> None:
+    def install_snapshot(self, done: Callable[[OpenedStore], object]) -> None:
         if self._journal is not None:
             self._journal.close()
         self._snapshot = None
         self.disk.database.deserialize("main", bytes(self._received))
-        tables.set_anew(self.disk.database, anew=True)
+        tables.set_needs_new_journal(self.disk.database, needed=True)
         self._reopen(done)
 
-    def _reopen(self, done: Callable[[Opened], object]) -> None:
+    def _reopen(self, done: Callable[[OpenedStore], object]) -> None:
         self.disk.sync()
         self._call(lambda: done(self.open()))
 
-    def write(self, applied: Applied, term: int, done: Callable[[], object]) -> None:
+    def write(self, applied: WriteBatch, term: int, done: Callable[[], object]) -> None:
         for row in applied.rows:
             if isinstance(row, StreamRow):
                 self._numbers[row.name] = row.number
-        tables.write(self.disk.database, [applied], term, self.disk.window)
+        tables.write_rows(self.disk.database, [applied], term, self.disk.window)
         self._call(done)
 
     def sync(self, done: Callable[[int], object]) -> None:
@@ -136,46 +136,50 @@ class SimulatedStore:
     @property
     def written(self) -> int:
         """The index of the last log entry that is in the tables."""
-        return tables.read_marks(self.disk.database).applied
+        return tables.read_applied_state(self.disk.database).applied
 
-    def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
+    def page(self, query: PageQuery, done: Callable[[HistoryPage], object]) -> None:
         names = (
             [query.stream] if query.partner is None else [side.inbox for side in conversation_sides(query)]
         )
         numbers = {name: self._numbers[name] for name in names if name in self._numbers}
         self._call(done, read_page(self.disk.database, query, numbers))
 
-    def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
-        phrases = phrases_of(query.text)
+    def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
+        phrases = parse_phrases(query.text)
         keys = [key for (key,) in self.disk.database.execute("SELECT key FROM posts")]
         posts = [
             post
             for _, post in tables.read_posts(self.disk.database, keys)
             if post.kind is not StreamKind.FILE
             and (query.before is None or post.clock < query.before)
-            and may_read(query, post)
-            and finds(phrases, tables.read_searchable_text(self.disk.database, post))
+            and is_in_search_scope(query, post)
+            and text_matches(phrases, tables.read_searchable_text(self.disk.database, post))
         ]
         posts.sort(key=attrgetter("clock"), reverse=True)
-        self._call(done, page_of(iter(posts), query))
+        self._call(done, build_search_page(iter(posts), query))
 
-    def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
+    def read_snapshot_chunk(
+        self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0
+    ) -> None:
         if self._snapshot is None or self._snapshot.index < min_index:
             content = self.disk.database.serialize("main")
             hash_ = hashlib.sha256(content).digest()
-            applied = tables.read_marks(self.disk.database).applied
-            self._snapshot = Piece(hash_[:ID_BYTES], applied, len(content), hash_, 0, content)
+            applied = tables.read_applied_state(self.disk.database).applied
+            self._snapshot = SnapshotChunk(hash_[:ID_BYTES], applied, len(content), hash_, 0, content)
         offset = offset if offset < self._snapshot.size else 0
-        data = self._snapshot.data[offset : offset + PIECE_BYTES]
+        data = self._snapshot.data[offset : offset + CHUNK_BYTES]
         self._call(done, attrs.evolve(self._snapshot, offset=offset, data=data))
 
     def _write_chunk(self, data: bytes, offset: int) -> None:
         self._received[offset:] = data
 
-    def take(self, chunk: Piece | None, done: Callable[[int | None], object]) -> None:
-        self._call(done, self._incoming.take(chunk))
+    def accept_snapshot_chunk(
+        self, chunk: SnapshotChunk | None, done: Callable[[int | None], object]
+    ) -> None:
+        self._call(done, self._incoming.accept(chunk))
 
-    def distrust(self, why: str) -> None:
+    def mark_damaged(self, why: str) -> None:
         self.distrusted = why
 
     def close(self, done: Callable[[], object]) -> None:

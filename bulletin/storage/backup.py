@@ -11,16 +11,16 @@ from typing import Final
 
 from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreBusy
-from bulletin.core.store.records import Damaged
-from bulletin.language import Complaint
+from bulletin.core.store.records import RowDamaged
+from bulletin.language import UserError
 from bulletin.storage import database
 from bulletin.storage.directory import (
     lock_file,
     sync,
     sync_parent,
 )
-from bulletin.storage.log_replay import Contents
-from bulletin.storage.offline_copy import Progress, copy_and_verify
+from bulletin.storage.log_replay import PostSummary
+from bulletin.storage.offline_copy import ProgressCallback, copy_and_verify
 from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline_reader import open_offline_data
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES
@@ -29,12 +29,12 @@ PARTIAL_SUFFIX: Final = ".part"
 """A backup's file name has this suffix until the backup is complete."""
 
 
-def back_up(directory: Path, file: Path, progress: Progress) -> Contents:
+def back_up(directory: Path, file: Path, progress: ProgressCallback) -> PostSummary:
     """Write a backup of a server's data to a file.
 
     :param directory: the server's data directory. The server may be running.
     :param file: the file to create. It must not exist yet.
-    :raises Complaint: the backup failed. No file is left behind.
+    :raises UserError: the backup failed. No file is left behind.
     """
     with (
         report_io_errors(file),
@@ -42,8 +42,8 @@ def back_up(directory: Path, file: Path, progress: Progress) -> Contents:
         _atomic_backup_file(file) as draft,
     ):
         with open_offline_data(directory) as offline_data:
-            if offline_data.lacks:
-                raise Damaged("the end of the log")
+            if offline_data.unreadable_entries:
+                raise RowDamaged("the end of the log")
             connection, contents = copy_and_verify(offline_data, draft, progress)
         with database.close_on_failure(connection):
             connection.pragma("application_id", database.BACKUP_APPLICATION_ID)
@@ -59,7 +59,7 @@ def _atomic_backup_file(file: Path) -> Iterator[Path]:
     try:
         descriptor = lock_file(draft)
     except StoreBusy as error:
-        raise Complaint(N_("Another backup is writing {file}. Choose another name."), file=file) from error
+        raise UserError(N_("Another backup is writing {file}. Choose another name."), file=file) from error
     try:
         _remove_journals(draft)  # left behind by a backup that was killed
         os.ftruncate(descriptor, 0)
@@ -79,9 +79,9 @@ def _atomic_backup_file(file: Path) -> Iterator[Path]:
 
 def _require_absent(file: Path) -> None:
     if file.is_dir():
-        raise Complaint(N_("{file} is a directory. Add the name of a file."), file=file)
+        raise UserError(N_("{file} is a directory. Add the name of a file."), file=file)
     if file.exists():
-        raise Complaint(N_("{file} exists already. Choose another name, or delete it first."), file=file)
+        raise UserError(N_("{file} exists already. Choose another name, or delete it first."), file=file)
 
 
 def _remove_journals(draft: Path) -> None:

@@ -28,19 +28,19 @@ import apsw
 import attrs
 
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.storage.database import DAMAGE, open_reader
+from bulletin.storage.database import DAMAGE_ERRORS, open_reader
 from bulletin.storage.directory import (
-    LOCK_NAME,
+    LOCK_FILE,
     DirectoryLock,
     lock_file,
     make_directory,
     missing_directories,
 )
 from bulletin.storage.filesystem import SYSTEM_FILES
-from bulletin.storage.server_directory import DATABASE
-from bulletin.storage.tables import read_document
+from bulletin.storage.server_directory import DATABASE_FILE
+from bulletin.storage.tables import read_bootstrap_document
 
-PREFIX: Final = "servidor-"
+DIRECTORY_PREFIX: Final = "servidor-"
 
 DIRECTORIES_MAX: Final = 1024
 """A pool holds at most this many directories, because the reference cannot rank more servers."""
@@ -48,11 +48,11 @@ DIRECTORIES_MAX: Final = 1024
 CLAIM_TIME_STEP_NANOSECONDS: Final = 1_000_000
 """The lock files' modification times record the order of claims, and differ by at least this much."""
 
-_DIRECTORY_NAME: Final = re.compile(re.escape(PREFIX) + r"([1-9][0-9]{0,3})\Z")
+_DIRECTORY_NAME: Final = re.compile(re.escape(DIRECTORY_PREFIX) + r"([1-9][0-9]{0,3})\Z")
 
 
 @attrs.frozen
-class Place:
+class PoolSlot:
     """Holds this process's claim on one directory of a pool.
 
     :param directory: the server's data directory.
@@ -72,7 +72,7 @@ class Place:
         os.close(self.lock)
 
 
-def take_place(pool: Path) -> Place:
+def claim_slot(pool: Path) -> PoolSlot:
     """Claim a free directory of the pool. Two processes never get the same one.
 
     :param pool: the pool's directory, created if necessary.
@@ -81,7 +81,7 @@ def take_place(pool: Path) -> Place:
     try:
         for directory in missing_directories(pool):
             make_directory(directory)
-        pool_lock = lock_file(pool / LOCK_NAME, wait=True)
+        pool_lock = lock_file(pool / LOCK_FILE, wait=True)
         try:
             return _choose(pool)
         finally:
@@ -90,7 +90,7 @@ def take_place(pool: Path) -> Place:
         raise StoreError(f"{pool} cannot be used for data: {error.strerror}.") from error
 
 
-def _choose(pool: Path) -> Place:
+def _choose(pool: Path) -> PoolSlot:
     existing = {int(match[1]): path for path in pool.iterdir() if (match := _DIRECTORY_NAME.match(path.name))}
     known = [path for _, path in sorted(existing.items()) if path.is_dir()]
     # The new timestamp must be the latest, even within one clock tick or after the clock was set back.
@@ -111,7 +111,7 @@ def _choose(pool: Path) -> Place:
     for number in range(1, DIRECTORIES_MAX + 1):
         if number in existing:
             continue
-        slot = _try_claim(pool / f"{PREFIX}{number}", claim_time)
+        slot = _try_claim(pool / f"{DIRECTORY_PREFIX}{number}", claim_time)
         if slot is not None:
             make_directory(slot.directory, 0o700)
             return slot
@@ -120,7 +120,7 @@ def _choose(pool: Path) -> Place:
     )
 
 
-def _try_claim(directory: Path, claim_time: int) -> Place | None:
+def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
     """Claim a directory, or return None if another process holds it, through the pool or ``--data``."""
     try:
         descriptor = lock_file(_lock_path(directory))
@@ -131,7 +131,7 @@ def _try_claim(directory: Path, claim_time: int) -> Place | None:
         # first.
         os.utime(descriptor, ns=(claim_time, claim_time))
         if not directory.exists() or _is_free(directory):
-            return Place(directory, descriptor)
+            return PoolSlot(directory, descriptor)
     except BaseException:
         os.close(descriptor)
         raise
@@ -151,12 +151,12 @@ def _is_free(directory: Path) -> bool:
 
 def _priority(directory: Path) -> int:
     """Return 0 for a member's or a damaged directory, 1 for a server waiting to join, and 2 for an empty one."""
-    if not (directory / DATABASE).exists():
+    if not (directory / DATABASE_FILE).exists():
         return 2
     try:
-        with closing(open_reader(directory / DATABASE, SYSTEM_FILES)) as connection:
-            return 1 if read_document(connection) is None else 0
-    except (*DAMAGE, apsw.Error):
+        with closing(open_reader(directory / DATABASE_FILE, SYSTEM_FILES)) as connection:
+            return 1 if read_bootstrap_document(connection) is None else 0
+    except (*DAMAGE_ERRORS, apsw.Error):
         return 0
 
 

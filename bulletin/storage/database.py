@@ -17,12 +17,12 @@ from bulletin.core.limits import MIB
 from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import (
-    Damaged,
-    seal,
+    RowDamaged,
+    encode_row,
 )
 from bulletin.storage.filesystem import SYSTEM_FILES, Files, atomic_write
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES, is_disk_full
-from bulletin.storage.tables import COMPATIBLE, CREATE, VERSION, transaction
+from bulletin.storage.tables import COMPATIBLE_VERSION, SCHEMA, SCHEMA_VERSION, transaction
 
 APPLICATION_ID: Final = 0x42756C42
 """This application id (``BulB``) distinguishes a server's database from other SQLite files."""
@@ -67,28 +67,28 @@ def create(path: Path, member: bytes, name: str, files: Files) -> None:
             connection.pragma("synchronous", "full")
             with transaction(connection):
                 connection.pragma("application_id", APPLICATION_ID)
-                connection.pragma("user_version", VERSION)
-                for table in CREATE:
+                connection.pragma("user_version", SCHEMA_VERSION)
+                for table in SCHEMA:
                     connection.execute(table)
                 connection.executemany(
-                    "INSERT INTO meta VALUES (?, ?)", (("compatible", COMPATIBLE), ("name", name))
+                    "INSERT INTO meta VALUES (?, ?)", (("compatible", COMPATIBLE_VERSION), ("name", name))
                 )
-                connection.execute("INSERT INTO state VALUES ('member', ?)", (seal_member(member),))
+                connection.execute("INSERT INTO state VALUES ('member', ?)", (encode_member(member),))
             # Closing also checkpoints, but would not report a failure.
             if connection.wal_checkpoint(mode=apsw.SQLITE_CHECKPOINT_TRUNCATE) != (0, 0):
                 raise StoreError(f"The file system of {path} cannot hold the database. Use a local disk.")
         connection.close()  # removes the WAL
 
 
-def seal_member(member: bytes) -> bytes:
+def encode_member(member: bytes) -> bytes:
     """Encode the ``state`` row that holds the server's id."""
-    return seal("state", "member", (member,))
+    return encode_row("state", "member", (member,))
 
 
 def set_identity(connection: apsw.Connection, member: bytes, name: str) -> None:
     """Replace the server's id and name in a copy of another server's database."""
     connection.execute("UPDATE meta SET value = ? WHERE key = 'name'", (name,))
-    connection.execute("UPDATE state SET body = ? WHERE key = 'member'", (seal_member(member),))
+    connection.execute("UPDATE state SET body = ? WHERE key = 'member'", (encode_member(member),))
 
 
 def open_writer(path: Path, files: Files = SYSTEM_FILES) -> apsw.Connection:
@@ -134,8 +134,8 @@ def close_on_failure(connection: apsw.Connection) -> Iterator[None]:
         raise
 
 
-DAMAGE: Final = (
-    Damaged,
+DAMAGE_ERRORS: Final = (
+    RowDamaged,
     apsw.CorruptError,
     apsw.NotADBError,
     apsw.SQLError,  # the schema is damaged
@@ -165,12 +165,12 @@ def check_structure(connection: apsw.Connection) -> None:
 
     The largest of them, ``operations``, is skipped: its rows are numbered, so a gap is detected anyway.
 
-    :raises Damaged: a table is damaged.
+    :raises RowDamaged: a table is damaged.
     """
     for table in ("meta", "state", "streams", "heads", "sessions", "settings"):
         result = connection.execute(f"PRAGMA quick_check({table})").get
         if result != "ok":
-            raise Damaged(f"table {table}: {result}")
+            raise RowDamaged(f"table {table}: {result}")
 
 
 def _configure(connection: apsw.Connection, cache_kib: int) -> None:
@@ -186,7 +186,7 @@ def check_header(path: Path, files: Files) -> None:
     """Check the file's header before SQLite opens it, because opening could modify another application's file.
 
     :raises StoreError: the file belongs to another application.
-    :raises Damaged: the file is not a database, or its header is damaged.
+    :raises RowDamaged: the file is not a database, or its header is damaged.
     """
     file = files.open(path, os.O_RDONLY)
     try:
@@ -194,7 +194,7 @@ def check_header(path: Path, files: Files) -> None:
     finally:
         file.close()
     if len(header) < _HEADER_BYTES or not header.startswith(_HEADER_MAGIC):
-        raise Damaged(f"{path.name} is not a database, or its header is damaged")
+        raise RowDamaged(f"{path.name} is not a database, or its header is damaged")
     application = struct.unpack_from(">I", header, _APPLICATION_ID_OFFSET)[0]
     flipped_bits = (application ^ APPLICATION_ID).bit_count()
     if flipped_bits > 1:
@@ -203,27 +203,27 @@ def check_header(path: Path, files: Files) -> None:
         flipped_bits
         or header[_FORMAT_FIELDS_OFFSET : _FORMAT_FIELDS_OFFSET + len(_FORMAT_FIELDS)] != _FORMAT_FIELDS
     ):
-        raise Damaged(f"the header of {path.name}")
+        raise RowDamaged(f"the header of {path.name}")
 
 
 def check_version(connection: apsw.Connection, path: Path) -> int:
     """Return a database's schema version, after checking that it is supported.
 
     :raises StoreError: the version is too new or too old.
-    :raises Damaged: the version is missing.
+    :raises RowDamaged: the version is missing.
     """
     version = connection.pragma("user_version")
     compatible = connection.execute("SELECT value FROM meta WHERE key = 'compatible'").get
     if not isinstance(version, int) or not isinstance(compatible, int):
-        raise Damaged(f"{path.name} has no version number")
+        raise RowDamaged(f"{path.name} has no version number")
     if version < OLDEST_VERSION:
         raise StoreError(
-            f"{path} is from before the first release (format {version}; this version reads {OLDEST_VERSION} to {VERSION}). Choose another"
+            f"{path} is from before the first release (format {version}; this version reads {OLDEST_VERSION} to {SCHEMA_VERSION}). Choose another"
             " --data."
         )
-    if compatible > VERSION:
+    if compatible > SCHEMA_VERSION:
         raise StoreError(
-            f"{path} was written by a newer version of the server (format {version}; this version reads up to {VERSION}). Start"
+            f"{path} was written by a newer version of the server (format {version}; this version reads up to {SCHEMA_VERSION}). Start"
             " the newer version."
         )
     return version

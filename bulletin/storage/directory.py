@@ -10,7 +10,7 @@ from typing import Final
 
 from bulletin.core.store.errors import StoreBusy, StoreError
 
-LOCK_NAME: Final = "lock"
+LOCK_FILE: Final = "lock"
 
 LOCK_ATTEMPTS_MAX: Final = 10
 """Locking is retried because another process may remove the parent directory at the same moment."""
@@ -124,7 +124,7 @@ class DirectoryLock:
 
     def _try_lock(self) -> bool:
         """Open and lock the lock file. Return False if another process removed it in between."""
-        path = self._directory / LOCK_NAME
+        path = self._directory / LOCK_FILE
         try:
             self._create_directories()
             descriptor = lock_file(path)
@@ -145,7 +145,7 @@ class DirectoryLock:
         if self._descriptor is None:
             return
         with contextlib.suppress(OSError):  # a directory that cannot be read or changed is left as it is
-            lock = self._directory / LOCK_NAME
+            lock = self._directory / LOCK_FILE
             # The directory may have been replaced by one that another process has locked.
             is_own = os.path.samestat(lock.stat(), os.fstat(self._descriptor))
             if is_own and [*self._directory.iterdir()] == [lock]:

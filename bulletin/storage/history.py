@@ -8,17 +8,17 @@ import apsw
 import attrs
 
 from bulletin.core.board.history import (
-    Page,
+    ConversationSide,
+    HistoryPage,
     PageQuery,
-    Side,
+    build_page,
     conversation_sides,
     merge_conversation,
     seq_range,
-    trim_page,
 )
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.store.records import SEQ_BITS, Damaged, decode_post, decode_posts, post_key
+from bulletin.core.store.records import SEQ_BITS, RowDamaged, decode_post, decode_posts, post_key
 from bulletin.storage.tables import read_removed, read_stream, transaction
 
 _SELECT_POSTS: Final = "SELECT key, body FROM posts WHERE key BETWEEN ? AND ? ORDER BY key"
@@ -28,11 +28,11 @@ _SELECT_SIDE: Final = f"""
 _BACKWARD: Final = " DESC"
 
 
-def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[str, int]) -> Page:
+def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[str, int]) -> HistoryPage:
     """Read one page of a stream's or a conversation's history.
 
     :param numbers: maps the names of the streams to read to their numbers.
-    :raises Damaged: a row is missing or damaged.
+    :raises RowDamaged: a row is missing or damaged.
     """
     with transaction(connection), ExitStack() as cursors:
         if query.partner is not None:
@@ -45,7 +45,7 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
         number = numbers.get(query.stream)
         stream = None if number is None else read_stream(connection, number)
         if stream is None:
-            return Page((), more=False)
+            return HistoryPage((), more=False)
         removed, _ = read_removed(connection, stream.number)
         span = seq_range(attrs.evolve(query, gone=max(query.gone, removed)), stream.seq)
         keys = post_key(stream.number, span.first), post_key(stream.number, span.last)
@@ -53,7 +53,7 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
         cursors.enter_context(closing(rows))
         posts = decode_posts(query.kind, query.stream, rows)
         expected = range(span.first, span.last + 1)
-        return trim_page(
+        return build_page(
             _check_sequence(posts, expected if query.forward else expected[::-1]), query, more=span.more
         )
 
@@ -61,17 +61,17 @@ def read_page(connection: apsw.Connection, query: PageQuery, numbers: Mapping[st
 def _check_sequence(posts: Iterator[Post], expected: range) -> Iterator[Post]:
     """Yield the posts, checking that their sequence numbers are exactly the expected ones.
 
-    :raises Damaged: a post is missing.
+    :raises RowDamaged: a post is missing.
     """
     for seq in expected:
         post = next(posts, None)
         if post is None or post.seq != seq:
-            raise Damaged(f"a post {seq} in table posts")
+            raise RowDamaged(f"a post {seq} in table posts")
         yield post
 
 
 def _read_side(
-    connection: apsw.Connection, cursors: ExitStack, side: Side, number: int, query: PageQuery
+    connection: apsw.Connection, cursors: ExitStack, side: ConversationSide, number: int, query: PageQuery
 ) -> Iterator[Post]:
     """Read the messages that one user sent in a conversation, in the query's order."""
     last = CLOCK_MAX if side.last is None else min(side.last, CLOCK_MAX)
@@ -81,9 +81,9 @@ def _read_side(
     return _decode_private_messages(rows, side)
 
 
-def _decode_private_messages(rows: Any, side: Side) -> Iterator[Post]:
+def _decode_private_messages(rows: Any, side: ConversationSide) -> Iterator[Post]:
     for clock, key, body in rows:
         post = decode_post(StreamKind.INBOX, side.inbox, key, body)
         if (post.user, post.clock) != (side.sender, clock):
-            raise Damaged(f"row {key} of table posts contradicts table conversations")
+            raise RowDamaged(f"row {key} of table posts contradicts table conversations")
         yield post

@@ -13,12 +13,12 @@ from bulletin.core.store.errors import StoreError
 from bulletin.storage.directory import sync
 from bulletin.storage.server_directory import ServerDirectory
 
-NAME: Final = "log."
+LOG_FILE_PREFIX: Final = "log."
 
 
 def log_paths(directory: Path) -> dict[int, Path]:
     """Return the log files in a directory, keyed by number."""
-    paths = {path.name.removeprefix(NAME): path for path in directory.glob(f"{NAME}*")}
+    paths = {path.name.removeprefix(LOG_FILE_PREFIX): path for path in directory.glob(f"{LOG_FILE_PREFIX}*")}
     return {int(number): path for number, path in paths.items() if number.isdecimal()}
 
 
@@ -53,7 +53,7 @@ class SystemLogFiles:
         self.seconds = 0.0
 
     def _path(self, number: int) -> Path:
-        return self._directory.path / f"{NAME}{number}"
+        return self._directory.path / f"{LOG_FILE_PREFIX}{number}"
 
     def numbers(self) -> list[int]:
         return sorted(log_paths(self._directory.path))

@@ -13,7 +13,7 @@ def read_log(directory: Path) -> Journal:
     return Journal(cast("LogFiles", _ReadOnlyFiles(directory)), read_only=True)
 
 
-def entry_of(log: Journal, index: int) -> Entry:
+def read_entry(log: Journal, index: int) -> Entry:
     """Read and decode the log entry at an index."""
     return decode_entry(index, log.term_of(index), log.data(index))
 

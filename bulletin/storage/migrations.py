@@ -24,23 +24,23 @@ import attrs
 import msgpack
 
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.board.settings import FILE, GONE
+from bulletin.core.board.settings import FILE, PURGED
 from bulletin.core.limits import MIB
-from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM
-from bulletin.core.raft.journal import Journal, pack
+from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM
+from bulletin.core.raft.journal import Journal, pack_record
 from bulletin.core.store.records import (
-    Damaged,
-    amend_post,
+    RowDamaged,
+    decode_applied_state,
     decode_head,
-    decode_last,
-    decode_marks,
+    decode_last_entry,
+    decode_row,
     decode_setting,
-    encode_last,
-    encode_marks,
+    encode_applied_state,
+    encode_last_entry,
     post_key,
-    unseal,
+    replace_post_text,
 )
-from bulletin.storage.database import OLDEST_VERSION, seal_member
+from bulletin.storage.database import OLDEST_VERSION, encode_member
 from bulletin.storage.legacy_log import (
     HARD_STATE_FILE,
     LegacyLog,
@@ -50,9 +50,9 @@ from bulletin.storage.legacy_log import (
 )
 from bulletin.storage.server_directory import ServerDirectory
 from bulletin.storage.tables import (
-    COMPATIBLE,
-    CREATE,
-    VERSION,
+    COMPATIBLE_VERSION,
+    SCHEMA,
+    SCHEMA_VERSION,
     read_member,
     remove_posts,
     transaction,
@@ -71,10 +71,10 @@ def load_legacy_log(
     """Load the log that an earlier version stored, or return None if there is none.
 
     :param salvage: whether to return the readable part of a truncated log instead of raising.
-    :raises Damaged: the log is damaged or truncated.
+    :raises RowDamaged: the log is damaged or truncated.
     """
     if connection.pragma("user_version") == OLDEST_VERSION:
-        log = decode_hard_state(*unseal("state", "hard", _read_state(connection, "hard")))
+        log = decode_hard_state(*decode_row("state", "hard", _read_state(connection, "hard")))
         log.entries = {
             index: decode_legacy_entry(row) for index, row in connection.execute("SELECT idx, body FROM log")
         }
@@ -95,23 +95,23 @@ def load_legacy_log(
 
     log = read_legacy_log(read, names)
     if not (log.is_complete or salvage):
-        raise Damaged("the end of the log")
+        raise RowDamaged("the end of the log")
     return log
 
 
 def import_legacy_log(log: LegacyLog, connection: apsw.Connection, journal: Journal) -> None:
     """Copy a legacy log's term, vote and unapplied entries to the journal.
 
-    :raises Damaged: an entry is missing.
+    :raises RowDamaged: an entry is missing.
     """
     index, term = last_entry(connection)
-    journal.begin(index, term)
+    journal.reset(index, term)
     journal.save_vote(log.term, log.vote)
     while index < log.last:
         index += 1
         if index not in log.entries:
-            raise Damaged(f"entry {index} of the log")
-        journal.append(pack(index, *log.entries[index]))
+            raise RowDamaged(f"entry {index} of the log")
+        journal.append(pack_record(index, *log.entries[index]))
 
 
 def remove_legacy_log(directory: ServerDirectory) -> None:
@@ -127,11 +127,11 @@ def remove_legacy_log(directory: ServerDirectory) -> None:
 
 def last_entry(connection: apsw.Connection) -> tuple[int, int]:
     """Return the index and term of the last entry applied to the tables, in any schema version."""
-    applied = decode_marks(_read_state(connection, "board")).applied
+    applied = decode_applied_state(_read_state(connection, "board")).applied
     if not applied:
-        return FOUNDING_INDEX, FOUNDING_TERM
+        return BOOTSTRAP_INDEX, BOOTSTRAP_TERM
     body = _read_state(connection, "anchor")
-    index, term = (0, 0) if body is None else decode_last(body)
+    index, term = (0, 0) if body is None else decode_last_entry(body)
     if index != applied:  # in version 4, the anchor marked the start of the log
         term, _ = decode_legacy_entry(
             connection.execute("SELECT body FROM log WHERE idx = ?", (applied,)).get
@@ -143,40 +143,40 @@ def read_member_of_any_version(connection: apsw.Connection) -> bytes:
     """Return the server's id from a database of any schema version."""
     if connection.pragma("user_version") != OLDEST_VERSION:
         return read_member(connection)
-    (hard,) = unseal("state", "hard", _read_state(connection, "hard"))
+    (hard,) = decode_row("state", "hard", _read_state(connection, "hard"))
     return bytes(msgpack.unpackb(hard)[0])
 
 
 def upgrade(connection: apsw.Connection) -> None:
     """Migrate a database, or a backup of one, to the current schema version.
 
-    :raises Damaged: a row is damaged.
+    :raises RowDamaged: a row is damaged.
     """
     version: Any = connection.pragma("user_version")
-    if version == VERSION:
+    if version == SCHEMA_VERSION:
         return
     with transaction(connection):
         if _read_state(connection, "founding") is not None:
             index, term = last_entry(connection)
-            marks = attrs.evolve(decode_marks(_read_state(connection, "board")), applied=index)
-            rows = ("anchor", encode_last(index, term)), ("board", encode_marks(marks))
+            marks = attrs.evolve(decode_applied_state(_read_state(connection, "board")), applied=index)
+            rows = ("anchor", encode_last_entry(index, term)), ("board", encode_applied_state(marks))
             connection.executemany("INSERT OR REPLACE INTO state VALUES (?, ?)", rows)
         if version == OLDEST_VERSION:
-            member = seal_member(read_member_of_any_version(connection))
+            member = encode_member(read_member_of_any_version(connection))
             connection.execute("INSERT INTO state VALUES ('member', ?)", (member,))
             connection.execute("DELETE FROM state WHERE key = 'hard'")
             for table in ("log", "terms", "incarnations"):
                 connection.execute(f"DROP TABLE {table}")
         missing = {table for since, tables in _NEW_TABLES.items() if version < since for table in tables}
-        for statement in CREATE:
+        for statement in SCHEMA:
             if statement.split()[2] in missing:
                 connection.execute(statement)
         if version < 8:
             _migrate_to_in_place_edits(connection, has_edits=version >= min(_NEW_TABLES))
         if version < 10:
             write_attachments(connection, _read_settings(connection, FILE))
-        connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (COMPATIBLE,))
-        connection.pragma("user_version", VERSION)
+        connection.execute("UPDATE meta SET value = ? WHERE key = 'compatible'", (COMPATIBLE_VERSION,))
+        connection.pragma("user_version", SCHEMA_VERSION)
 
 
 def _read_state(connection: apsw.Connection, key: str) -> Any:
@@ -195,16 +195,16 @@ def _migrate_to_in_place_edits(connection: apsw.Connection, *, has_edits: bool) 
     """
     _drop_partial_transfer(connection)
     if has_edits:
-        for setting in _read_settings(connection, GONE):
+        for setting in _read_settings(connection, PURGED):
             remove_posts(connection, *setting.value)
         # The original text is already erased, and its hash has replaced the salt.
         rows: Any = connection.execute(
             "SELECT posts.key, posts.body, amendments.body FROM amendments JOIN posts USING (key)"
         )
         for key, body, edit in rows.fetchall():
-            message, _, time = unseal("amendments", key, edit)
+            message, _, time = decode_row("amendments", key, edit)
             connection.execute(
-                "UPDATE posts SET body = ? WHERE key = ?", (amend_post(key, body, message, time), key)
+                "UPDATE posts SET body = ? WHERE key = ?", (replace_post_text(key, body, message, time), key)
             )
             connection.execute("INSERT INTO changed VALUES (?)", (key,))
         connection.execute("DROP TABLE amendments")

@@ -8,47 +8,49 @@ from typing import Final
 import apsw
 
 from bulletin.core.errors import N_
-from bulletin.core.limits import OPERATIONS_REMEMBERED
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.storage import database
 from bulletin.storage.filesystem import SYSTEM_FILES
-from bulletin.storage.log_replay import Contents, replay, summarise_posts
+from bulletin.storage.log_replay import PostSummary, replay, summarise_posts
 from bulletin.storage.migrations import upgrade
 from bulletin.storage.offline_errors import FREE_BYTES_MIN, disk_full_error
 from bulletin.storage.offline_reader import OfflineData
 from bulletin.storage.snapshots import copy_tables
 from bulletin.storage.tables import (
-    check,
+    verify_tables,
 )
 
-COPYING: Final = N_("Copying")
+COPYING_STEP: Final = N_("Copying")
 
-CHECKING: Final = N_("Checking")
+CHECKING_STEP: Final = N_("Checking")
 
-Progress = Callable[[str, int, int], object]
+ProgressCallback = Callable[[str, int, int], object]
 """A progress callback receives the name of the current step, the amount done and the total."""
 
 
 def copy_and_verify(
-    offline_data: OfflineData, draft: Path, progress: Progress
-) -> tuple[apsw.Connection, Contents]:
+    offline_data: OfflineData, draft: Path, progress: ProgressCallback
+) -> tuple[apsw.Connection, PostSummary]:
     """Copy the tables to a file, replay the log entries that they lack, and verify the result.
 
     :param draft: the empty file to write to.
     :returns: an open connection to the copy, and a summary of its posts.
-    :raises Complaint: the disk has too little free space.
+    :raises UserError: the disk has too little free space.
     """
     source = offline_data.connection
     size = source.pragma("page_count") * source.pragma("page_size")
     missing_bytes = size + FREE_BYTES_MIN - SYSTEM_FILES.free(draft.parent)
     if missing_bytes > 0:
         raise disk_full_error(draft, missing_bytes)
-    copy_tables(source, draft, SYSTEM_FILES, partial(progress, COPYING))
+    copy_tables(source, draft, SYSTEM_FILES, partial(progress, COPYING_STEP))
     connection = apsw.Connection(str(draft))
     with database.close_on_failure(connection):
         connection.pragma("synchronous", "off")  # the caller syncs the finished file
         connection.pragma("secure_delete", True)
         upgrade(connection)
         contents = summarise_posts(replay(connection, offline_data.entries))
-        progress(CHECKING, 0, contents.posts)
-        check(connection, OPERATIONS_REMEMBERED, lambda posts: progress(CHECKING, posts, contents.posts))
+        progress(CHECKING_STEP, 0, contents.posts)
+        verify_tables(
+            connection, DEDUP_WINDOW_OPERATIONS, lambda posts: progress(CHECKING_STEP, posts, contents.posts)
+        )
     return connection, contents

@@ -7,11 +7,11 @@ from typing import Final
 
 import apsw
 
-from bulletin.core.board.state_machine import CannotApply
+from bulletin.core.board.state_machine import UnknownCommandError
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.store.errors import StoreError
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.storage import database
 from bulletin.storage.server_directory import is_disk_full
 
@@ -28,7 +28,7 @@ DAMAGED_BACKUP_MESSAGE: Final = N_(
 )
 
 
-def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> Complaint:
+def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> UserError:
     """Return the error for a full disk.
 
     :param place: a directory on the disk, or a new file in such a directory.
@@ -36,13 +36,13 @@ def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> Complai
     """
     directory = place if place.is_dir() else place.parent
     message = N_("The disk of {directory} is full. Free {number} MiB there, or use another disk.")
-    return Complaint(message, directory=directory, number=-(-missing_bytes // MIB))
+    return UserError(message, directory=directory, number=-(-missing_bytes // MIB))
 
 
-def nothing_in(*directories: Path) -> Complaint:
+def no_data_error(*directories: Path) -> UserError:
     """Return the error for directories in which no server's data was found, possibly for lack of permissions."""
     message = N_("There is no server's data in {directories}. Choose another --data, or use sudo.")
-    return Complaint(message, directories=", ".join(map(str, directories)))
+    return UserError(message, directories=", ".join(map(str, directories)))
 
 
 @contextmanager
@@ -50,27 +50,27 @@ def report_damage(place: Path, message: str) -> Iterator[None]:
     """Convert errors that indicate damaged data into an error for the user.
 
     :param message: the error's text, with the placeholders ``place`` and ``why``.
-    :raises Complaint: the data is damaged.
+    :raises UserError: the data is damaged.
     """
     try:
         yield
-    except database.DAMAGE as error:
-        raise Complaint(message, place=place, why=error) from error
+    except database.DAMAGE_ERRORS as error:
+        raise UserError(message, place=place, why=error) from error
 
 
 @contextmanager
 def report_io_errors(place: Path) -> Iterator[None]:
     """Convert I/O and store errors into an error for the user.
 
-    :raises Complaint: the path cannot be read or written.
+    :raises UserError: the path cannot be read or written.
     """
     try:
         yield
-    except (StoreError, CannotApply, OSError, apsw.Error) as error:
+    except (StoreError, UnknownCommandError, OSError, apsw.Error) as error:
         if is_disk_full(error):
             raise disk_full_error(place) from error
-        if isinstance(error, StoreError | CannotApply):
-            raise Complaint(str(error)) from error
+        if isinstance(error, StoreError | UnknownCommandError):
+            raise UserError(str(error)) from error
         why = (isinstance(error, OSError) and error.strerror) or str(error)
         message = N_("{place} cannot be used: {why}. Check the path, its owner and the disk.")
-        raise Complaint(message, place=place, why=why) from error
+        raise UserError(message, place=place, why=why) from error

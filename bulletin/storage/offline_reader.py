@@ -20,23 +20,23 @@ import attrs
 
 from bulletin.core.errors import N_
 from bulletin.core.log.interface import Entry
-from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.storage import database
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.legacy_log import LegacyLog
-from bulletin.storage.log_reader import decode_entry, entry_of, read_log
+from bulletin.storage.log_reader import decode_entry, read_entry, read_log
 from bulletin.storage.migrations import last_entry, load_legacy_log
 from bulletin.storage.offline_errors import (
     DAMAGED_SERVER_MESSAGE,
-    nothing_in,
+    no_data_error,
     report_damage,
     report_io_errors,
 )
-from bulletin.storage.server_directory import DAMAGED, DATABASE, ServerDirectory
-from bulletin.storage.tables import goes_on, read_document
+from bulletin.storage.server_directory import DATABASE_FILE, QUARANTINE_DIRECTORY, ServerDirectory
+from bulletin.storage.tables import log_continues_from, read_bootstrap_document
 
 CATCH_UP_TIMEOUT_SECONDS: Final = 2.0
 """The wait for a running server's tables needs a timeout: without a leader, they never catch up."""
@@ -57,22 +57,24 @@ class OfflineData:
     :param document: the bootstrap document.
     :param last: the index and term of the last entry applied to the tables.
     :param entries: the log entries after that one. They are read only if the server is stopped.
-    :param lacks: a lower bound on the number of unreadable entries after ``entries``.
+    :param unreadable_entries: a lower bound on the number of unreadable entries after ``entries``.
     :param is_running: whether the server is running.
     """
 
     connection: apsw.Connection
-    document: FoundingDocument
+    document: BootstrapDocument
     last: tuple[int, int]
     entries: Sequence[Entry] = ()
-    lacks: int = 0
+    unreadable_entries: int = 0
     is_running: bool = False
 
 
-def servers_in(directory: Path) -> list[Path]:
+def find_server_directories(directory: Path) -> list[Path]:
     """Find the servers' data directories at or below a directory, skipping those that were moved aside."""
-    found = [path.parent for depth in ("", "*/", "*/*/") for path in sorted(directory.glob(depth + DATABASE))]
-    skipped_suffixes = (RETIRED_SUFFIX, DAMAGED)
+    found = [
+        path.parent for depth in ("", "*/", "*/*/") for path in sorted(directory.glob(depth + DATABASE_FILE))
+    ]
+    skipped_suffixes = (RETIRED_SUFFIX, QUARANTINE_DIRECTORY)
     return [
         path
         for path in found
@@ -80,22 +82,24 @@ def servers_in(directory: Path) -> list[Path]:
     ]
 
 
-def newest_server(directory: Path) -> Path:
+def find_newest_server(directory: Path) -> Path:
     """Return the directory of the most up-to-date server: the latest term wins, then the longest log.
 
-    :raises Complaint: the directory holds no server's data.
+    :raises UserError: the directory holds no server's data.
     """
     found = []
-    for server in servers_in(directory):
+    for server in find_server_directories(directory):
         with report_io_errors(server), report_damage(server, DAMAGED_SERVER_MESSAGE):
-            connection = database.open_reader(server / DATABASE, SYSTEM_FILES)
+            connection = database.open_reader(server / DATABASE_FILE, SYSTEM_FILES)
             with closing(connection):
                 connection.set_busy_timeout(_BUSY_TIMEOUT_MILLISECONDS)
-                database.check_version(connection, server / DATABASE)
-                index, term = (0, 0) if read_document(connection) is None else last_entry(connection)
+                database.check_version(connection, server / DATABASE_FILE)
+                index, term = (
+                    (0, 0) if read_bootstrap_document(connection) is None else last_entry(connection)
+                )
                 found.append((max((term, index), _log_end(server, connection)), server))
     if not found:
-        raise nothing_in(directory)
+        raise no_data_error(directory)
     return max(found)[1]
 
 
@@ -104,7 +108,7 @@ def open_offline_data(directory: Path) -> Iterator[OfflineData]:
     """Open a server's data for reading.
 
     :param directory: the server's data directory, which may be on a read-only disk.
-    :raises Complaint: the directory has no data, or cannot be read.
+    :raises UserError: the directory has no data, or cannot be read.
     """
     lock = DirectoryLock(directory)
     with report_io_errors(directory), report_damage(directory, DAMAGED_SERVER_MESSAGE):
@@ -132,19 +136,19 @@ def _try_lock(lock: DirectoryLock) -> bool:
 
 
 def _open_data(directory: Path, *, is_running: bool) -> OfflineData:
-    path = directory / DATABASE
+    path = directory / DATABASE_FILE
     database.check_header(path, SYSTEM_FILES)
     connection = database.open_reader(path, SYSTEM_FILES)
     with database.close_on_failure(connection):
         connection.set_busy_timeout(_BUSY_TIMEOUT_MILLISECONDS)
         database.check_version(connection, path)
-        if is_running and read_document(connection) is not None:
+        if is_running and read_bootstrap_document(connection) is not None:
             _wait_for_catch_up(directory, connection)
         connection.execute("BEGIN")
-        document = read_document(connection)
+        document = read_bootstrap_document(connection)
         if document is None:
             message = N_("The server in {directory} has no data yet. Choose another --data.")
-            raise Complaint(message, directory=directory)
+            raise UserError(message, directory=directory)
         offline_data = OfflineData(connection, document, last_entry(connection), is_running=is_running)
         return offline_data if is_running else _with_unapplied_entries(directory, offline_data)
 
@@ -171,13 +175,13 @@ def _with_unapplied_entries(directory: Path, offline_data: OfflineData) -> Offli
         indexes = takewhile(old.entries.__contains__, range(applied + 1, old.last + 1))
         entries = [decode_entry(index, *old.entries[index]) for index in indexes]
         lacks = max(old.last - applied - len(entries), int(not old.is_complete))
-        return attrs.evolve(offline_data, entries=entries, lacks=lacks)
+        return attrs.evolve(offline_data, entries=entries, unreadable_entries=lacks)
     log = read_log(directory)
-    if not goes_on(log, applied, term):
-        lacks = max(1, log.last + log.unreadable - applied) if log.unreadable else 0
-        return attrs.evolve(offline_data, lacks=lacks)
-    entries = [entry_of(log, index) for index in range(applied + 1, log.last + 1)]
-    return attrs.evolve(offline_data, entries=entries, lacks=log.unreadable)
+    if not log_continues_from(log, applied, term):
+        lacks = max(1, log.last + log.unreadable_entries - applied) if log.unreadable_entries else 0
+        return attrs.evolve(offline_data, unreadable_entries=lacks)
+    entries = [read_entry(log, index) for index in range(applied + 1, log.last + 1)]
+    return attrs.evolve(offline_data, entries=entries, unreadable_entries=log.unreadable_entries)
 
 
 def _wait_for_catch_up(directory: Path, connection: apsw.Connection) -> None:

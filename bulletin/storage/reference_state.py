@@ -11,7 +11,7 @@ import hashlib
 from pathlib import Path
 from typing import Final
 
-from bulletin.core.reference.registration import RECORD_BYTES_MAX, Record
+from bulletin.core.reference.registration import RECORD_BYTES_MAX, ReferenceRecord
 from bulletin.core.store.errors import StoreError
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import replace_durably
@@ -24,7 +24,7 @@ _CHECKSUM_BYTES: Final = 32
 _FILE_BYTES_MAX: Final = len(_MAGIC) + _CHECKSUM_BYTES + RECORD_BYTES_MAX
 
 
-class RankStore:
+class ReferenceStore:
     """Reads and writes the reference's state in its data directory.
 
     Every method blocks. Any thread may call them, but only one at a time.
@@ -36,7 +36,7 @@ class RankStore:
         self._path = directory / FILE_NAME
         self._lock = DirectoryLock(directory)
 
-    def open(self) -> Record:
+    def open(self) -> ReferenceRecord:
         """Lock the directory and return its record, which is empty if the directory is new.
 
         :raises StoreError: the data is in use, damaged, unreadable or from a newer version. The message says
@@ -49,7 +49,7 @@ class RankStore:
             self._lock.release()
             raise
 
-    def write(self, record: Record) -> None:
+    def write(self, record: ReferenceRecord) -> None:
         """Write a record, and sync it.
 
         :raises StoreError: the record may or may not be on the disk; the process has to end.
@@ -67,12 +67,12 @@ class RankStore:
         """Release the directory."""
         self._lock.release()
 
-    def _read(self) -> Record:
+    def _read(self) -> ReferenceRecord:
         try:
             with self._path.open("rb") as file:
                 data = file.read(_FILE_BYTES_MAX + 1)
         except FileNotFoundError:
-            return Record()
+            return ReferenceRecord()
         except OSError as error:
             raise StoreError(f"{self._path} cannot be read: {error.strerror}.") from error
         if (
@@ -87,7 +87,7 @@ class RankStore:
         is_intact = data.startswith(_MAGIC + hashlib.sha256(body).digest())
         try:
             if is_intact:
-                return Record.decode(body)
+                return ReferenceRecord.decode(body)
         except ValueError:
             is_intact = False
         raise StoreError(

@@ -7,18 +7,18 @@ from typing import Final
 import attrs
 
 from bulletin.core.errors import N_
-from bulletin.core.log.membership import FoundingDocument, Roster
+from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.store.errors import StoreBusy
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.storage.directory import (
     DirectoryLock,
     sync_parent,
 )
-from bulletin.storage.log_replay import Contents, apply, load_state_machine, summarise_posts
+from bulletin.storage.log_replay import PostSummary, apply_entry, load_state_machine, summarise_posts
 from bulletin.storage.migrations import read_member_of_any_version
-from bulletin.storage.offline_copy import Progress
+from bulletin.storage.offline_copy import ProgressCallback
 from bulletin.storage.offline_errors import DAMAGED_SERVER_MESSAGE, report_damage, report_io_errors
-from bulletin.storage.offline_reader import RETIRED_SUFFIX, open_offline_data, servers_in
+from bulletin.storage.offline_reader import RETIRED_SUFFIX, find_server_directories, open_offline_data
 from bulletin.storage.reference_state import FILE_NAME as REFERENCE_FILE
 from bulletin.storage.restore import bootstrap_from, change_owner
 
@@ -27,37 +27,37 @@ REFERENCE_DIRECTORY: Final = "reference"
 
 
 @attrs.frozen
-class Disk:
+class SurvivingData:
     """Describes the data that survives in a stopped server's directory.
 
     :param name: the server's name.
     :param document: the board's bootstrap document.
     :param end: the term and index of the last entry in the server's log.
     :param contents: a summary of the board's posts after the whole log is applied.
-    :param lacks: a lower bound on the number of unreadable entries at the end of the log.
+    :param unreadable_entries: a lower bound on the number of unreadable entries at the end of the log.
     :param member: the server's id.
-    :param roster: the cluster's membership as this server last knew it.
+    :param membership: the cluster's membership as this server last knew it.
     """
 
     directory: Path
     name: str
-    document: FoundingDocument
+    document: BootstrapDocument
     end: tuple[int, int]
-    contents: Contents
-    lacks: int
+    contents: PostSummary
+    unreadable_entries: int
     member: bytes
-    roster: Roster
+    membership: Membership
 
 
-class InUse(Complaint):
+class DirectoryInUse(UserError):
     """The directory is locked by a running server or reference."""
 
 
-def look(directory: Path) -> Disk:
+def inspect_server(directory: Path) -> SurvivingData:
     """Inspect a stopped server's data without changing it.
 
-    :raises InUse: the server is running.
-    :raises Complaint: the data can't be read.
+    :raises DirectoryInUse: the server is running.
+    :raises UserError: the data can't be read.
     """
     with (
         open_offline_data(directory) as offline_data,
@@ -68,34 +68,34 @@ def look(directory: Path) -> Disk:
             raise _in_use_error(directory)
         board = load_state_machine(offline_data.connection)
         for entry in offline_data.entries:
-            apply(board, entry)
+            apply_entry(board, entry)
         index, term = offline_data.last
         if offline_data.entries:
             index, term = offline_data.entries[-1].index, offline_data.entries[-1].term
         name = offline_data.connection.execute("SELECT value FROM meta WHERE key = 'name'").get
-        return Disk(
+        return SurvivingData(
             directory,
             str(name),
             offline_data.document,
             (term, index),
             summarise_posts(board),
-            offline_data.lacks,
+            offline_data.unreadable_entries,
             read_member_of_any_version(offline_data.connection),
-            Roster.at(offline_data.document, board.marks().roster),
+            Membership.from_stored(offline_data.document, board.applied_state().membership),
         )
 
 
-def best_of(disks: Sequence[Disk]) -> Disk:
+def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:
     """Return the most up-to-date data, which includes every acknowledged post that any of the servers has.
 
     As in a Raft election, the latest term of the last entry wins, then the longest log.
 
-    :raises Complaint: the servers belong to different boards.
+    :raises UserError: the servers belong to different boards.
     """
     first = disks[0]
     for disk in disks:
         if disk.document.cluster != first.document.cluster:
-            raise Complaint(
+            raise UserError(
                 N_("{one} and {other} belong to two boards. Name the directories of one board only."),
                 one=first.directory,
                 other=disk.directory,
@@ -103,7 +103,7 @@ def best_of(disks: Sequence[Disk]) -> Disk:
     return max(disks, key=lambda disk: disk.end)
 
 
-def rescue(best: Disk, place: Path, name: str, data: Path, progress: Progress) -> list[Path]:
+def rescue(best: SurvivingData, place: Path, name: str, data: Path, progress: ProgressCallback) -> list[Path]:
     """Create a new single-server board from surviving data.
 
     The old directories stay untouched until the new one is complete.
@@ -114,9 +114,12 @@ def rescue(best: Disk, place: Path, name: str, data: Path, progress: Progress) -
     :param data: this machine's data directory. The other servers' and the reference's directories in it are
         moved aside too.
     :returns: the new paths of the directories that were moved aside.
-    :raises Complaint: the rescue failed.
+    :raises UserError: the rescue failed.
     """
-    old = [*servers_in(data), *(path.parent for path in data.glob(f"{REFERENCE_DIRECTORY}/{REFERENCE_FILE}"))]
+    old = [
+        *find_server_directories(data),
+        *(path.parent for path in data.glob(f"{REFERENCE_DIRECTORY}/{REFERENCE_FILE}")),
+    ]
     for path in old:
         _require_stopped(path)
     draft = place.with_name(place.name + ".new")
@@ -138,15 +141,15 @@ def _require_stopped(directory: Path) -> None:
     try:
         with report_io_errors(directory):
             lock.acquire()
-    except Complaint as error:
+    except UserError as error:
         if isinstance(error.__cause__, StoreBusy):
             raise _in_use_error(directory) from error
         raise
     lock.release()
 
 
-def _in_use_error(directory: Path) -> InUse:
-    return InUse(N_("{directory} is in use. Stop the whole board first."), directory=directory)
+def _in_use_error(directory: Path) -> DirectoryInUse:
+    return DirectoryInUse(N_("{directory} is in use. Stop the whole board first."), directory=directory)
 
 
 def _move_aside(path: Path) -> Path:

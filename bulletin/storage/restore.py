@@ -15,25 +15,25 @@ import apsw
 import attrs
 
 from bulletin.core.errors import N_
-from bulletin.core.log.membership import ID_BYTES, FoundingDocument, Seat
-from bulletin.core.store.records import Damaged, encode_founding, encode_marks
-from bulletin.language import Complaint
+from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Member
+from bulletin.core.store.records import RowDamaged, encode_applied_state, encode_bootstrap
+from bulletin.language import UserError
 from bulletin.storage import database
 from bulletin.storage.directory import (
-    LOCK_NAME,
+    LOCK_FILE,
     missing_directories,
 )
 from bulletin.storage.filesystem import SYSTEM_FILES, atomic_write
-from bulletin.storage.log_replay import Contents
+from bulletin.storage.log_replay import PostSummary
 from bulletin.storage.migrations import last_entry
-from bulletin.storage.offline_copy import Progress, copy_and_verify
+from bulletin.storage.offline_copy import ProgressCallback, copy_and_verify
 from bulletin.storage.offline_errors import DAMAGED_BACKUP_MESSAGE, report_damage, report_io_errors
 from bulletin.storage.offline_reader import OfflineData
-from bulletin.storage.server_directory import DATABASE, ServerDirectory
+from bulletin.storage.server_directory import DATABASE_FILE, ServerDirectory
 from bulletin.storage.tables import (
-    read_document,
-    read_marks,
-    set_anew,
+    read_applied_state,
+    read_bootstrap_document,
+    set_needs_new_journal,
     transaction,
 )
 
@@ -41,12 +41,12 @@ _HEADER: Final = struct.Struct(">16sH10xI36xI")
 """The fields are SQLite's magic string, page size (1 means 65,536 bytes), page count and application id."""
 
 
-def restore(file: Path, directory: Path, name: str, progress: Progress) -> Contents:
+def restore(file: Path, directory: Path, name: str, progress: ProgressCallback) -> PostSummary:
     """Create a new single-server board from a backup.
 
     :param directory: the new server's data directory, which must be empty or missing.
     :param name: the new server's name.
-    :raises Complaint: the restore failed. The directory is unchanged.
+    :raises UserError: the restore failed. The directory is unchanged.
     """
     with (
         report_io_errors(directory),
@@ -60,10 +60,10 @@ def restore(file: Path, directory: Path, name: str, progress: Progress) -> Conte
 def _open_backup(file: Path) -> Iterator[OfflineData]:
     """Open a backup for reading.
 
-    :raises Complaint: the file is not a backup, or is truncated.
+    :raises UserError: the file is not a backup, or is truncated.
     """
     if file.is_dir():
-        raise Complaint(N_("{file} is a directory. Name the file of the backup."), file=file)
+        raise UserError(N_("{file} is a directory. Name the file of the backup."), file=file)
     with report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
         _check_header(file)
         uri = f"file:{quote(str(file))}?immutable=1"  # immutable: SQLite creates no journal files
@@ -71,9 +71,9 @@ def _open_backup(file: Path) -> Iterator[OfflineData]:
         with database.close_on_failure(connection):
             database.check_version(connection, file)
             connection.execute("BEGIN")
-            document = read_document(connection)
+            document = read_bootstrap_document(connection)
             if document is None:
-                raise Damaged("the founding document")
+                raise RowDamaged("the founding document")
             offline_data = OfflineData(connection, document, last_entry(connection))
     with closing(connection):
         yield offline_data
@@ -85,14 +85,16 @@ def _check_header(file: Path) -> None:
     magic, page_size, page_count, application = _HEADER.unpack(head.ljust(_HEADER.size, b"\0"))
     if magic != b"SQLite format 3\0" or application != database.BACKUP_APPLICATION_ID:
         message = N_("{file} is not a backup of a board. If it is packed, unpack it first.")
-        raise Complaint(message, file=file)
+        raise UserError(message, file=file)
     size, expected_size = file.stat().st_size, page_count * (page_size if page_size > 1 else 1 << 16)
     if size < expected_size:
         message = N_("{file} is not complete: {size} of {whole} bytes are there. Copy it again.")
-        raise Complaint(message, file=file, size=size, whole=expected_size)
+        raise UserError(message, file=file, size=size, whole=expected_size)
 
 
-def bootstrap_from(offline_data: OfflineData, directory: Path, name: str, progress: Progress) -> Contents:
+def bootstrap_from(
+    offline_data: OfflineData, directory: Path, name: str, progress: ProgressCallback
+) -> PostSummary:
     """Bootstrap a new single-server board from existing data.
 
     The database is renamed into place last, so a server never starts with an incomplete one.
@@ -100,14 +102,14 @@ def bootstrap_from(offline_data: OfflineData, directory: Path, name: str, progre
     :param offline_data: the new board's initial data.
     :param directory: the server's data directory, created if necessary. It must be empty.
     :param name: the server's name.
-    :raises Complaint: the directory is not empty, or the disk has too little free space.
+    :raises UserError: the directory is not empty, or the disk has too little free space.
     """
     created = missing_directories(directory)
     owner = (created[0].parent if created else directory).stat()
     server_directory = ServerDirectory(directory, SYSTEM_FILES)
     server_directory.acquire()
     try:
-        refuse_data(directory)
+        require_empty_directory(directory)
         try:
             with atomic_write(server_directory.database, SYSTEM_FILES) as draft:
                 SYSTEM_FILES.open(draft, os.O_CREAT).close()  # SQLite would create it world-readable
@@ -127,38 +129,38 @@ def bootstrap_from(offline_data: OfflineData, directory: Path, name: str, progre
     return contents
 
 
-def refuse_data(directory: Path) -> None:
+def require_empty_directory(directory: Path) -> None:
     """Check that a directory holds no files that a new server might overwrite.
 
-    :raises Complaint: the directory is not empty.
+    :raises UserError: the directory is not empty.
     """
-    ignored_prefixes = (LOCK_NAME, DATABASE + ".new", "lost+found")
+    ignored_prefixes = (LOCK_FILE, DATABASE_FILE + ".new", "lost+found")
     if any(not path.name.startswith(ignored_prefixes) for path in directory.iterdir()):
-        raise Complaint(
+        raise UserError(
             N_("{directory} is not empty. Choose a new directory, or move this one away."),
             directory=directory,
         )
 
 
-def _new_document(old: FoundingDocument, name: str) -> FoundingDocument:
-    member = Seat(os.urandom(ID_BYTES), name, "", 1)
-    return FoundingDocument(os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max)
+def _new_document(old: BootstrapDocument, name: str) -> BootstrapDocument:
+    member = Member(os.urandom(ID_BYTES), name, "", 1)
+    return BootstrapDocument(os.urandom(ID_BYTES), (member,), old.users_max, old.channels_max)
 
 
-def _write_identity(connection: apsw.Connection, document: FoundingDocument) -> None:
+def _write_identity(connection: apsw.Connection, document: BootstrapDocument) -> None:
     """Write the new board's identity into the tables."""
     (member,) = document.members
-    marks = attrs.evolve(read_marks(connection), roster=b"")
+    marks = attrs.evolve(read_applied_state(connection), membership=b"")
     with transaction(connection):
-        database.set_identity(connection, member.member, member.name)
+        database.set_identity(connection, member.id, member.name)
         connection.executemany(
             "UPDATE state SET body = ? WHERE key = ?",
             (
-                (encode_founding(document), "founding"),
-                (encode_marks(marks), "board"),
+                (encode_bootstrap(document), "founding"),
+                (encode_applied_state(marks), "board"),
             ),
         )
-        set_anew(connection, anew=True)  # the first start creates the log
+        set_needs_new_journal(connection, needed=True)  # the first start creates the log
 
 
 def change_owner(paths: Iterable[Path], owner: os.stat_result) -> None:
@@ -171,6 +173,6 @@ def change_owner(paths: Iterable[Path], owner: os.stat_result) -> None:
 def _remove_all(directory: Path) -> None:
     """Remove all files in a directory except its lock file."""
     for path in directory.iterdir():
-        if path.name != LOCK_NAME:
+        if path.name != LOCK_FILE:
             with suppress(OSError):
                 path.unlink()

@@ -23,25 +23,25 @@ from typing import Any, Final
 
 import apsw
 
-from bulletin.core.board.history import Page, page_of
+from bulletin.core.board.history import HistoryPage, build_search_page
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.rows import AmendmentRow, Applied, GoneRow, PostRow
+from bulletin.core.board.rows import EditRow, PostRow, PurgeRow, WriteBatch
 from bulletin.core.board.search import (
     Phrase,
     SearchQuery,
-    expression,
-    finds,
-    may_read,
-    phrases_of,
-    places_of,
-    words_of,
+    fts_expression,
+    is_in_search_scope,
+    parse_phrases,
+    scope_terms,
+    split_words,
+    text_matches,
 )
 from bulletin.core.limits import CLOCK_MAX, MIB
 from bulletin.core.store.records import SEQ_BITS, post_key
 from bulletin.storage.database import close_on_failure
 from bulletin.storage.environment import CallFromThread, StoreEnvironment
 from bulletin.storage.filesystem import Files
-from bulletin.storage.server_directory import JOURNAL_SUFFIXES, SEARCH, ServerDirectory
+from bulletin.storage.server_directory import JOURNAL_SUFFIXES, SEARCH_INDEX_FILE, ServerDirectory
 from bulletin.storage.tables import read_posts, read_removed, read_searchable_text, read_stream, transaction
 from bulletin.storage.worker import Worker
 
@@ -141,7 +141,9 @@ class SearchIndex:
         :param last_indexed: maps stream numbers to the sequence number that is now indexed last.
         :raises IndexUnusable: the index is damaged, or the disk is full.
         """
-        rows = [(post.clock, key, places_of(post), " ".join(words_of(text))) for key, post, text in posts]
+        rows = [
+            (post.clock, key, scope_terms(post), " ".join(split_words(text))) for key, post, text in posts
+        ]
         rows.sort()  # FTS5 writes a separate segment for each row that is out of order
         with _translate_errors(), transaction(self._connection):
             self._connection.executemany(
@@ -227,7 +229,7 @@ class Searcher:
     ) -> None:
         self._tables: Final = tables
         self._directory: Final = directory
-        self._path: Final = directory.path / SEARCH
+        self._path: Final = directory.path / SEARCH_INDEX_FILE
         self._monotonic: Final = environment.monotonic
         self._call_from_thread: Final = call_from_thread
         self._notify: Final = notify
@@ -248,7 +250,7 @@ class Searcher:
         """These streams may have posts to index or remove."""
         self._changed_keys: Final[set[int]] = set()
         """These keys belong to edited or deleted posts that need reindexing."""
-        self._new_rows: Final[deque[Applied]] = deque()
+        self._new_rows: Final[deque[WriteBatch]] = deque()
         """These rows were written to the tables and have not been examined yet."""
         self._indexed = 0
         """This counts the posts indexed since the index was last up to date."""
@@ -260,11 +262,13 @@ class Searcher:
         """Start indexing a board's tables. An outdated index of the same board is brought up to date."""
         self.worker.submit(partial(self._begin, board))
 
-    def on_rows_written(self, applied: Applied) -> None:
+    def on_rows_written(self, applied: WriteBatch) -> None:
         """Queue newly written rows for indexing."""
         self._new_rows.append(applied)
 
-    def search(self, query: SearchQuery, hidden: Iterable[int], done: Callable[[Page], object]) -> None:
+    def search(
+        self, query: SearchQuery, hidden: Iterable[int], done: Callable[[HistoryPage], object]
+    ) -> None:
         """Find posts, newest first.
 
         :param hidden: the numbers of the query's hidden channels.
@@ -324,11 +328,11 @@ class Searcher:
     def _drain_new_rows(self) -> None:
         while self._new_rows:
             for row in self._new_rows.popleft().rows:
-                if isinstance(row, GoneRow) or (
+                if isinstance(row, PurgeRow) or (
                     isinstance(row, PostRow) and row.post.kind is not StreamKind.FILE
                 ):
                     self._dirty_streams.add(row.number)
-                elif isinstance(row, AmendmentRow):
+                elif isinstance(row, EditRow):
                     self._changed_keys.add(post_key(row.number, row.seq))
 
     def _open_index(self) -> SearchIndex | None:
@@ -411,33 +415,33 @@ class Searcher:
             self._active_notice = notice
             self._call_from_thread(self._notify, notice)
 
-    def _search(self, query: SearchQuery, hidden: frozenset[int]) -> Page:
-        phrases = phrases_of(query.text)
+    def _search(self, query: SearchQuery, hidden: frozenset[int]) -> HistoryPage:
+        phrases = parse_phrases(query.text)
         if not phrases or not self._board:
-            return Page((), more=False)
+            return HistoryPage((), more=False)
         deadline = self._monotonic() + CATCH_UP_TIMEOUT_SECONDS
         while self._index_batch() and self._monotonic() < deadline:
             pass
         if self._index is None:
-            return Page((), more=False)
+            return HistoryPage((), more=False)
         try:
-            return page_of(self._matching_posts(self._index, query, phrases, hidden), query)
+            return build_search_page(self._matching_posts(self._index, query, phrases, hidden), query)
         except IndexUnusable as error:
             self._discard_index(error)
-            return Page((), more=False)
+            return HistoryPage((), more=False)
 
     def _matching_posts(
         self, index: SearchIndex, query: SearchQuery, phrases: tuple[Phrase, ...], hidden: frozenset[int]
     ) -> Iterator[Post]:
         """Yield all matching posts, newest first."""
-        fts_query = expression(query, phrases)
+        fts_query = fts_expression(query, phrases)
         before = CLOCK_MAX + 1 if query.before is None else min(query.before, CLOCK_MAX + 1)
         while True:
             candidates = index.find(fts_query, before, hidden, query.limit + 1)
             for start in range(0, len(candidates), BATCH_POSTS_MAX):
                 keys = [key for _, key in candidates[start : start + BATCH_POSTS_MAX]]
                 for _, post, text in self._read(keys):
-                    if may_read(query, post) and finds(phrases, text):
+                    if is_in_search_scope(query, post) and text_matches(phrases, text):
                         yield post
             if len(candidates) <= query.limit:
                 return

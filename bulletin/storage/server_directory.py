@@ -24,18 +24,18 @@ import apsw
 from bulletin.core import invocation
 from bulletin.core.limits import MIB
 from bulletin.core.store.errors import StoreError, StoreFull
-from bulletin.storage.directory import LOCK_NAME, sync_parent
+from bulletin.storage.directory import LOCK_FILE, sync_parent
 from bulletin.storage.filesystem import Files, replace_durably
 
-DATABASE: Final = "board.sqlite"
-SEARCH: Final = "search.sqlite"
+DATABASE_FILE: Final = "board.sqlite"
+SEARCH_INDEX_FILE: Final = "search.sqlite"
 DAMAGE_MARKER: Final = "damage"
-DAMAGED: Final = "damaged"
+QUARANTINE_DIRECTORY: Final = "damaged"
 _QUARANTINE_IN_PROGRESS: Final = "damaged.new"
 """The quarantine directory has this name until all files have been moved into it."""
-WAL: Final = "-wal"
-SHM: Final = "-shm"
-JOURNAL_SUFFIXES: Final = (WAL, SHM)
+WAL_SUFFIX: Final = "-wal"
+SHM_SUFFIX: Final = "-shm"
+JOURNAL_SUFFIXES: Final = (WAL_SUFFIX, SHM_SUFFIX)
 """SQLite keeps the write-ahead log and its index in files with these suffixes."""
 _OBSOLETE_FILES: Final = ("ballast", "founding")
 """Only earlier versions used these files."""
@@ -69,7 +69,7 @@ class ServerDirectory:
     def __init__(self, path: Path, files: Files, reserve: int = 0) -> None:
         self.files: Final = files
         self.path: Final = path
-        self.database: Final = path / DATABASE
+        self.database: Final = path / DATABASE_FILE
         self._reserve: Final = reserve
         self._lock: Final = files.lock(path)
         self._identity: object = None
@@ -124,7 +124,7 @@ class ServerDirectory:
 
         :raises OSError: the reason cannot be read.
         """
-        for name in (DAMAGE_MARKER, DAMAGED):  # earlier versions named the marker file "damaged"
+        for name in (DAMAGE_MARKER, QUARANTINE_DIRECTORY):  # earlier versions named the marker file "damaged"
             with contextlib.suppress(FileNotFoundError, IsADirectoryError):
                 file = self.files.open(self.path / name, os.O_RDONLY)
                 try:
@@ -147,7 +147,7 @@ class ServerDirectory:
         :raises StoreError: that directory already exists.
         :raises OSError: some files may not have been moved. The next start moves the rest.
         """
-        target = self.path / DAMAGED
+        target = self.path / QUARANTINE_DIRECTORY
         if self.files.exists(target):
             raise StoreError(
                 f"The data in {self.path} is damaged ({reason}), like that in {target} before. The disk may be failing: check it. To"
@@ -170,10 +170,10 @@ class ServerDirectory:
         if not files.exists(moving):
             return
         for name in files.names(self.path):
-            if name not in {LOCK_NAME, _QUARANTINE_IN_PROGRESS}:
+            if name not in {LOCK_FILE, _QUARANTINE_IN_PROGRESS}:
                 files.rename(self.path / name, moving / name)
         files.sync(moving)
-        files.rename(moving, self.path / DAMAGED)
+        files.rename(moving, self.path / QUARANTINE_DIRECTORY)
         files.sync(self.path)
 
     # Checks while the server runs

@@ -14,13 +14,13 @@ import apsw
 import attrs
 
 from bulletin.core.limits import MIB
-from bulletin.core.store.records import Damaged
-from bulletin.core.store.snapshots import ID_BYTES, PIECE_BYTES, Incoming, Piece
+from bulletin.core.store.records import RowDamaged
+from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk
 from bulletin.storage import database
 from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import Files, OpenFile
 from bulletin.storage.server_directory import JOURNAL_SUFFIXES, ServerDirectory
-from bulletin.storage.tables import check, read_marks, set_anew, transaction
+from bulletin.storage.tables import read_applied_state, set_needs_new_journal, transaction, verify_tables
 
 OUTGOING_FILE: Final = "copy.sqlite"
 INCOMING_FILE: Final = "incoming.sqlite"
@@ -82,13 +82,13 @@ class SnapshotSource:
         self._used_at = 0.0
         self._was_sent = False
         self._file: OpenFile | None = None
-        self._metadata = Piece(b"", 0, 0, b"", 0, b"")
+        self._metadata = SnapshotChunk(b"", 0, 0, b"", 0, b"")
         """This chunk has no data; it carries the snapshot's id, index, size and hash."""
 
-    def read_chunk(self, offset: int, min_index: int) -> Piece | None:
-        """Read one chunk, as described in :meth:`bulletin.core.store.interface.Store.copy`.
+    def read_chunk(self, offset: int, min_index: int) -> SnapshotChunk | None:
+        """Read one chunk, as described in :meth:`bulletin.core.store.interface.Store.read_snapshot_chunk`.
 
-        :raises Damaged: the tables are damaged.
+        :raises RowDamaged: the tables are damaged.
         """
         if self._file is None or self._metadata.index < min_index or (offset == 0 and self._is_corrupted()):
             self.close()
@@ -97,8 +97,8 @@ class SnapshotSource:
         assert self._file is not None
         self._used_at = self._environment.monotonic()
         offset = offset if offset < self._metadata.size else 0
-        self._was_sent = self._was_sent or offset + PIECE_BYTES >= self._metadata.size
-        return attrs.evolve(self._metadata, offset=offset, data=self._file.read(PIECE_BYTES, offset))
+        self._was_sent = self._was_sent or offset + CHUNK_BYTES >= self._metadata.size
+        return attrs.evolve(self._metadata, offset=offset, data=self._file.read(CHUNK_BYTES, offset))
 
     def _is_corrupted(self) -> bool:
         """Return whether the snapshot file was corrupted on disk since it was created.
@@ -122,16 +122,16 @@ class SnapshotSource:
         files = self._environment.files
         source = database.open_reader(self._directory.database, files)
         with contextlib.closing(source), transaction(source):
-            index = read_marks(source).applied
+            index = read_applied_state(source).applied
             size = source.pragma("page_count") * source.pragma("page_size")
             if not self._directory.has_free_space(size + self._spare_bytes):
                 return False
             files.open(self._path, os.O_RDWR | os.O_CREAT).close()  # SQLite would create it world-readable
             copy_tables(source, self._path, files)
         with contextlib.closing(database.open_reader(self._path, files)) as snapshot:
-            check(snapshot, self._window)
+            verify_tables(snapshot, self._window)
         self._file = files.open(self._path, os.O_RDONLY)
-        self._metadata = Piece(
+        self._metadata = SnapshotChunk(
             self._environment.random_bytes(ID_BYTES), index, *self._size_and_hash(), 0, b""
         )
         return True
@@ -193,13 +193,13 @@ class SnapshotReceiver:
     def __init__(self, directory: ServerDirectory) -> None:
         self._path: Final = directory.path / INCOMING_FILE
         self._files: Final = directory.files
-        self._incoming: Final = Incoming(self._write)
+        self._incoming: Final = SnapshotAssembler(self._write)
 
-    def accept_chunk(self, chunk: Piece | None) -> int | None:
-        """Accept one chunk, as described in :meth:`bulletin.core.store.snapshots.Incoming.take`."""
+    def accept_chunk(self, chunk: SnapshotChunk | None) -> int | None:
+        """Accept one chunk, as described in :meth:`bulletin.core.store.snapshots.SnapshotAssembler.accept`."""
         if chunk is None:
             _remove(self._path, self._files)
-        next_offset = self._incoming.take(chunk)
+        next_offset = self._incoming.accept(chunk)
         if next_offset is None and chunk is not None and not self._has_applied_index(chunk.index):
             return 0
         return next_offset
@@ -209,8 +209,8 @@ class SnapshotReceiver:
         try:
             snapshot = database.open_reader(self._path, self._files)
             with contextlib.closing(snapshot):
-                return read_marks(snapshot).applied == index
-        except (apsw.Error, Damaged):
+                return read_applied_state(snapshot).applied == index
+        except (apsw.Error, RowDamaged):
             return False
 
     def _write(self, data: bytes, offset: int) -> None:
@@ -231,7 +231,7 @@ class SnapshotReceiver:
         with database.close_on_failure(connection):
             with transaction(connection):
                 database.set_identity(connection, member, name)
-                set_anew(connection, anew=True)
+                set_needs_new_journal(connection, needed=True)
             connection.pragma("journal_mode", "wal")
         connection.close()
         files.sync(self._path)

@@ -8,7 +8,7 @@
                snapshot ──▶ snapshot thread ──▶ copy.sqlite    for another server; started on demand
 
 A power loss may undo the last transactions. Their entries are still in the log, which is trimmed only after
-:meth:`Store.sync`.
+:meth:`SqliteStore.sync`.
 """
 
 import contextlib
@@ -22,23 +22,23 @@ import apsw
 import attrs
 
 from bulletin.core import invocation
-from bulletin.core.board.history import Page, PageQuery, conversation_sides
-from bulletin.core.board.rows import Applied, PostRow, StreamRow
+from bulletin.core.board.history import HistoryPage, PageQuery, conversation_sides
+from bulletin.core.board.rows import PostRow, StreamRow, WriteBatch
 from bulletin.core.board.search import SearchQuery
-from bulletin.core.limits import BALLAST_BYTES, OPERATIONS_REMEMBERED
-from bulletin.core.log.membership import ID_BYTES, FoundingDocument, Roster
+from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS
+from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Membership
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
-from bulletin.core.store.interface import Opened
-from bulletin.core.store.records import Damaged
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.store.interface import OpenedStore
+from bulletin.core.store.records import RowDamaged
+from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.storage import database
 from bulletin.storage.environment import CallFromThread, ClosingLogFiles, StoreEnvironment
 from bulletin.storage.history import read_page
 from bulletin.storage.log_reader import read_log
 from bulletin.storage.migrations import import_legacy_log, load_legacy_log, remove_legacy_log, upgrade
 from bulletin.storage.search import Searcher
-from bulletin.storage.server_directory import WAL, ServerDirectory, is_disk_full
+from bulletin.storage.server_directory import WAL_SUFFIX, ServerDirectory, is_disk_full
 from bulletin.storage.snapshots import (
     SnapshotReceiver,
     SnapshotSource,
@@ -46,16 +46,16 @@ from bulletin.storage.snapshots import (
     remove_stale_snapshots,
 )
 from bulletin.storage.tables import (
-    found,
-    goes_on,
-    is_anew,
+    log_continues_from,
+    needs_new_journal,
+    read_applied_state,
     read_board,
-    read_document,
-    read_last,
-    read_marks,
+    read_bootstrap_document,
+    read_last_applied,
     read_member,
-    set_anew,
-    write,
+    set_needs_new_journal,
+    write_bootstrap,
+    write_rows,
 )
 from bulletin.storage.worker import Worker
 
@@ -69,12 +69,12 @@ ROW_OVERHEAD_BYTES: Final = 512
 """A queued row counts as this many bytes of backlog, in addition to a post's text."""
 
 
-_Write = tuple[Applied, int, int, Callable[[], object]]
+_Write = tuple[WriteBatch, int, int, Callable[[], object]]
 """A queued write holds the rows, their last entry's term, their size and the completion callback."""
 
 
 @attrs.frozen
-class Tuning:
+class StoreTuning:
     """Holds the settings that tests and benchmarks override.
 
     :param window: the size of the deduplication window, in operations.
@@ -82,18 +82,18 @@ class Tuning:
     :param search: whether to keep a full-text index. Without it, searches return nothing.
     """
 
-    window: int = OPERATIONS_REMEMBERED
+    window: int = DEDUP_WINDOW_OPERATIONS
     reserve: int = 2 * BALLAST_BYTES
     search: bool = True
 
 
-class Store:
+class SqliteStore:
     """Implements :class:`bulletin.core.store.interface.Store`, which documents the public methods, on SQLite.
 
     :param directory: the server's own data directory, created if necessary.
     :param name: the server's name, as shown to operators.
     :param failed: called in the reactor thread with an error after which the server must exit.
-    :param tell: called in the reactor thread with notices for the operator.
+    :param notify: called in the reactor thread with notices for the operator.
     :param has_journal: False if the log is kept in etcd.
     """
 
@@ -104,18 +104,18 @@ class Store:
         *,
         call_from_thread: CallFromThread,
         failed: Callable[[StoreError], object],
-        tell: Callable[[str], object] = lambda _: None,
-        tuning: Tuning | None = None,
+        notify: Callable[[str], object] = lambda _: None,
+        tuning: StoreTuning | None = None,
         environment: StoreEnvironment | None = None,
         has_journal: bool = True,
     ) -> None:
-        self._tuning: Final = tuning or Tuning()
+        self._tuning: Final = tuning or StoreTuning()
         self._environment: Final = environment or StoreEnvironment()
         self._directory: Final = ServerDirectory(directory, self._environment.files, self._tuning.reserve)
         self._name: Final = name
         self._call_from_thread: Final = call_from_thread
         self._failed: Final = failed
-        self._notify: Final = tell
+        self._notify: Final = notify
         self._has_journal: Final = has_journal
         self._journal: Journal | None = None
         self._log_files: ClosingLogFiles | None = None
@@ -139,7 +139,7 @@ class Store:
 
     # Opening
 
-    def open(self) -> Opened:
+    def open(self) -> OpenedStore:
         directory = self._directory
         directory.acquire(partial(remove_stale_snapshots, directory))
         try:
@@ -150,7 +150,7 @@ class Store:
             if reason is None:
                 try:
                     return self._open()
-                except database.DAMAGE as error:
+                except database.DAMAGE_ERRORS as error:
                     reason = str(error)
             self._refuse_if_only_voter(reason)
             self._notes.append(directory.quarantine(reason))
@@ -167,22 +167,22 @@ class Store:
             connection = database.open_reader(self._directory.database, self._directory.files)
         except apsw.Error:
             return
-        with contextlib.closing(connection), contextlib.suppress(*database.DAMAGE, apsw.Error):
-            document = read_document(connection)
+        with contextlib.closing(connection), contextlib.suppress(*database.DAMAGE_ERRORS, apsw.Error):
+            document = read_bootstrap_document(connection)
             if document is not None:
-                roster = Roster.at(document, read_marks(connection).roster)
+                roster = Membership.from_stored(document, read_applied_state(connection).membership)
                 if len(roster.voters) == 1:
                     raise StoreError(
                         f"The data in {self._directory.path} is damaged ({reason}), and no other server has a vote. If others have a copy,"
                         f" go on from it: {invocation.command(invocation.ADMIN, 'rescue', '--help', data=self._directory.path)}. Otherwise, restore a backup."
                     )
 
-    def _open(self) -> Opened:
+    def _open(self) -> OpenedStore:
         directory, files, environment = self._directory, self._directory.files, self._environment
         if not files.exists(directory.database):
             # SQLite would apply a leftover write-ahead log to the new database.
-            if files.exists(directory.path / (directory.database.name + WAL)):
-                raise Damaged("the database is missing")
+            if files.exists(directory.path / (directory.database.name + WAL_SUFFIX)):
+                raise RowDamaged("the database is missing")
             database.create(directory.database, environment.random_bytes(ID_BYTES), self._name, files)
         database.check_header(directory.database, files)
         with contextlib.ExitStack() as on_failure:
@@ -226,12 +226,12 @@ class Store:
         self._on_opened(opened)
         return opened
 
-    def _refuse_unapplied_entries(self, opened: Opened) -> None:
+    def _refuse_unapplied_entries(self, opened: OpenedStore) -> None:
         """Refuse to switch to etcd while the local log has entries that the tables lack."""
         if opened.document is None or opened.board is None:
             return
-        marks = opened.board.marks
-        if Roster.at(opened.document, marks.roster).voters:
+        marks = opened.board.applied_state
+        if Membership.from_stored(opened.document, marks.membership).voters:
             log = read_log(self._directory.path)
             if log.last > marks.applied:
                 raise StoreError(
@@ -242,45 +242,45 @@ class Store:
     def _open_journal(self, connection: apsw.Connection, files: ClosingLogFiles) -> Journal:
         """Open the log, and check that it continues where the tables end.
 
-        :raises Damaged: the log and the tables do not match.
+        :raises RowDamaged: the log and the tables do not match.
         """
         journal, old = Journal(files), load_legacy_log(connection, self._directory)
-        if read_document(connection) is None:
+        if read_bootstrap_document(connection) is None:
             if journal.last > 0 or (old is not None and old.last):
-                raise Damaged("the tables lack what the log has")
+                raise RowDamaged("the tables lack what the log has")
             return journal
         if old is not None:
             import_legacy_log(old, connection, journal)
             journal.sync_now()
             return journal
-        index, term = read_last(connection)
-        if not goes_on(journal, index, term):
-            if not is_anew(connection):
-                raise Damaged("the log lacks what the tables have")
-            journal.begin(index, term)
-        if is_anew(connection):
+        index, term = read_last_applied(connection)
+        if not log_continues_from(journal, index, term):
+            if not needs_new_journal(connection):
+                raise RowDamaged("the log lacks what the tables have")
+            journal.reset(index, term)
+        if needs_new_journal(connection):
             self._mark_journal_created(connection)
         return journal
 
     def _mark_journal_created(self, connection: apsw.Connection) -> None:
         """Record that the journal exists, so that losing it counts as damage from now on."""
-        set_anew(connection, anew=False)
+        set_needs_new_journal(connection, needed=False)
         self._sync()
 
     def _start_worker(self, name: str, idle: Callable[[], float | None]) -> Worker:
         return Worker(name, self._environment, self._call_from_thread, self._report_failure, idle)
 
-    def _read(self, connection: apsw.Connection) -> Opened:
+    def _read(self, connection: apsw.Connection) -> OpenedStore:
         """Load the server's id, the bootstrap document and the board's state from the tables."""
-        opened = Opened(read_member(connection), notes=tuple(self._notes))
-        document = read_document(connection)
+        opened = OpenedStore(read_member(connection), notes=tuple(self._notes))
+        document = read_bootstrap_document(connection)
         if document is None:
             return opened
-        _, term = read_last(connection)
-        board = read_board(connection, document, read_marks(connection), self._tuning.window)
+        _, term = read_last_applied(connection)
+        board = read_board(connection, document, read_applied_state(connection), self._tuning.window)
         return attrs.evolve(opened, document=document, board=board, term=term, journal=self._journal)
 
-    def _on_opened(self, opened: Opened) -> None:
+    def _on_opened(self, opened: OpenedStore) -> None:
         if opened.board is not None and opened.document is not None:
             self._stream_numbers.clear()
             self._stream_numbers.update((stream.name, stream.number) for stream in opened.board.streams)
@@ -293,7 +293,7 @@ class Store:
         path = self._directory.path
         if isinstance(error, StoreError):
             return error
-        if isinstance(error, database.DAMAGE):
+        if isinstance(error, database.DAMAGE_ERRORS):
             return StoreDamaged(
                 f"The data in {path} is damaged ({error}). Start the server again: it copies everything from the others."
                 f" Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor', data=path)}"
@@ -312,8 +312,8 @@ class Store:
 
     def _report_failure(self, error: Exception) -> None:
         """Report a worker's failure to the reactor. This runs in the worker's thread."""
-        if isinstance(error, database.DAMAGE):
-            self.distrust(str(error))
+        if isinstance(error, database.DAMAGE_ERRORS):
+            self.mark_damaged(str(error))
         store_error = self._to_store_error(error)
         if isinstance(
             store_error, StoreFull
@@ -321,7 +321,7 @@ class Store:
             store_error = StoreError(str(store_error))
         self._call_from_thread(self._failed, store_error)
 
-    def distrust(self, why: str) -> None:
+    def mark_damaged(self, why: str) -> None:
         with contextlib.suppress(
             OSError
         ):  # if the marker cannot be written, the next start has to detect the damage itself
@@ -329,24 +329,24 @@ class Store:
 
     # Writing
 
-    def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
-        def run() -> Opened:
+    def bootstrap(self, document: BootstrapDocument, done: Callable[[OpenedStore], object]) -> None:
+        def run() -> OpenedStore:
             # If the power fails before the journal exists, the ``anew`` flag in the tables makes the next
             # start create it.
-            found(self._connection, document)
+            write_bootstrap(self._connection, document)
             self._sync()
             if self._journal is not None:
-                self._journal.begin(*read_last(self._connection))
+                self._journal.reset(*read_last_applied(self._connection))
             self._mark_journal_created(self._connection)
             return self._read(self._connection)
 
-        def bootstrapped(opened: Opened) -> None:
+        def bootstrapped(opened: OpenedStore) -> None:
             self._on_opened(opened)
             done(opened)
 
         self._writer.submit(run, bootstrapped)
 
-    def write(self, applied: Applied, term: int, done: Callable[[], object]) -> None:
+    def write(self, applied: WriteBatch, term: int, done: Callable[[], object]) -> None:
         size = ROW_OVERHEAD_BYTES * len(applied.rows)
         for row in applied.rows:
             if isinstance(row, PostRow):
@@ -364,8 +364,8 @@ class Store:
             writes.append(self._queued_writes.popleft())
         if not writes:
             return writes
-        write(self._connection, [applied for applied, *_ in writes], writes[-1][1], self._tuning.window)
-        before, self._erased = self._erased, writes[-1][0].marks.erased
+        write_rows(self._connection, [applied for applied, *_ in writes], writes[-1][1], self._tuning.window)
+        before, self._erased = self._erased, writes[-1][0].applied_state.erased_index
         if self._erase_at is None and self._erased != before:
             self._erase_at = self._environment.monotonic() + ERASE_DELAY_SECONDS
         return writes
@@ -395,26 +395,26 @@ class Store:
 
         def run() -> int:
             self._sync()
-            return read_marks(self._connection).applied
+            return read_applied_state(self._connection).applied
 
         self._writer.submit(run, done)
 
     def _sync(self) -> None:
         directory = self._directory
-        directory.files.sync(directory.path / (directory.database.name + WAL))
+        directory.files.sync(directory.path / (directory.database.name + WAL_SUFFIX))
 
     # Reading
 
-    def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
+    def page(self, query: PageQuery, done: Callable[[HistoryPage], object]) -> None:
         names = (
             [query.stream] if query.partner is None else [side.inbox for side in conversation_sides(query)]
         )
         numbers = {name: self._stream_numbers[name] for name in names if name in self._stream_numbers}
         self._reader.submit(lambda: read_page(self._read_connection, query, numbers), done)
 
-    def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
+    def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
         if self._searcher is None:
-            self._call_from_thread(done, Page((), more=False))
+            self._call_from_thread(done, HistoryPage((), more=False))
             return
         hidden = [self._stream_numbers[name] for name in query.hidden if name in self._stream_numbers]
         self._searcher.search(query, hidden, done)
@@ -431,7 +431,9 @@ class Store:
 
     # Snapshots
 
-    def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
+    def read_snapshot_chunk(
+        self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0
+    ) -> None:
         if self._snapshot_source is None:
             spare = 4 * self._tuning.reserve  # with less free space, the server would refuse writes
             self._snapshot_source = SnapshotSource(
@@ -441,17 +443,19 @@ class Store:
             self._threads.append((self._snapshot_worker, self._snapshot_source.close))
         self._snapshot_worker.submit(partial(self._snapshot_source.read_chunk, offset, min_index), done)
 
-    def take(self, chunk: Piece | None, done: Callable[[int | None], object]) -> None:
+    def accept_snapshot_chunk(
+        self, chunk: SnapshotChunk | None, done: Callable[[int | None], object]
+    ) -> None:
         self._writer.submit(lambda: self._incoming.accept_chunk(chunk), done)
 
-    def install(self, done: Callable[[Opened], object]) -> None:
+    def install_snapshot(self, done: Callable[[OpenedStore], object]) -> None:
         """Stop all threads, replace the database file with the snapshot, and reopen the store. No rows are copied."""
         self._is_installing = True
         if self._journal is not None:
             self._journal.close()
-        results: list[Opened] = []
+        results: list[OpenedStore] = []
 
-        def reopen() -> Opened:
+        def reopen() -> OpenedStore:
             self._incoming.stage(self._member, self._name)
             finish_install(self._directory)
             return self._open()

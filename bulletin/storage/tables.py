@@ -34,45 +34,45 @@ from typing import Any, Final
 import apsw
 import attrs
 
-from bulletin.core.board.attachments import Stored
-from bulletin.core.board.dedup import block_of, blocks_forgotten, check_blocks, pack_operations
+from bulletin.core.board.attachments import StoredFile
+from bulletin.core.board.dedup import block_of, check_blocks, last_evicted_block, pack_operations
 from bulletin.core.board.hash_chain import chain_after, chain_start
-from bulletin.core.board.model import Post, StreamKind, StreamState
+from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.rows import (
-    AmendmentRow,
-    Applied,
-    GoneRow,
-    Marks,
+    AppliedState,
+    EditRow,
     OperationRow,
     PostRow,
-    RestoredBoard,
+    PurgeRow,
     SessionsRow,
     SettingRow,
+    StoredState,
     StreamRow,
+    WriteBatch,
 )
 from bulletin.core.board.search import searchable_text
 from bulletin.core.board.settings import FILE
-from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, FoundingDocument
+from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, BootstrapDocument
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.records import (
     SEQ_BITS,
     SEQ_MAX,
-    Damaged,
-    amend_post,
-    decode_founding,
-    decode_last,
-    decode_marks,
+    RowDamaged,
+    decode_applied_state,
+    decode_bootstrap,
+    decode_last_entry,
     decode_operations,
     decode_post,
     decode_posts,
     decode_removed,
+    decode_row,
     decode_sessions,
     decode_setting,
     decode_stream,
-    encode_founding,
+    encode_applied_state,
+    encode_bootstrap,
     encode_head,
-    encode_last,
-    encode_marks,
+    encode_last_entry,
     encode_operations,
     encode_post,
     encode_removed,
@@ -80,21 +80,21 @@ from bulletin.core.store.records import (
     encode_setting,
     encode_stream,
     post_key,
+    replace_post_text,
     sessions_key,
     setting_key,
-    unseal,
 )
 
-VERSION: Final = 10
+SCHEMA_VERSION: Final = 10
 """The schema version is stored in the file's header (``user_version``).
 
 Increase it with every change to the tables or the log, and add a step to :mod:`bulletin.storage.migrations`.
 """
 
-COMPATIBLE: Final = 10
+COMPATIBLE_VERSION: Final = 10
 """Software needs at least this schema version to read these tables."""
 
-CREATE: Final = (
+SCHEMA: Final = (
     "CREATE TABLE meta (key TEXT PRIMARY KEY, value ANY NOT NULL) STRICT, WITHOUT ROWID",
     "CREATE TABLE state (key TEXT PRIMARY KEY, body BLOB NOT NULL) STRICT, WITHOUT ROWID",
     "CREATE TABLE streams (number INTEGER PRIMARY KEY, body BLOB NOT NULL) STRICT",
@@ -134,38 +134,38 @@ def transaction(connection: apsw.Connection) -> Iterator[None]:
 # Writing
 
 
-def found(connection: apsw.Connection, document: FoundingDocument) -> None:
+def write_bootstrap(connection: apsw.Connection, document: BootstrapDocument) -> None:
     """Store the bootstrap document in one transaction. It counts as log entry 1."""
     marks = attrs.evolve(
-        RestoredBoard.empty(document.users_max, document.channels_max).marks, applied=FOUNDING_INDEX
+        StoredState.empty(document.users_max, document.channels_max).applied_state, applied=BOOTSTRAP_INDEX
     )
     rows = (
-        ("founding", encode_founding(document)),
-        ("board", encode_marks(marks)),
-        ("anchor", encode_last(FOUNDING_INDEX, FOUNDING_TERM)),
+        ("founding", encode_bootstrap(document)),
+        ("board", encode_applied_state(marks)),
+        ("anchor", encode_last_entry(BOOTSTRAP_INDEX, BOOTSTRAP_TERM)),
     )
     with transaction(connection):
         connection.executemany("INSERT OR REPLACE INTO state VALUES (?, ?)", rows)
-        set_anew(connection, anew=True)
+        set_needs_new_journal(connection, needed=True)
 
 
-def write(connection: apsw.Connection, writes: Sequence[Applied], term: int, window: int) -> None:
+def write_rows(connection: apsw.Connection, writes: Sequence[WriteBatch], term: int, window: int) -> None:
     """Store rows, and the applied state after the last of them, in one transaction.
 
     :param term: the term of the last log entry that the rows come from.
     :param window: the size of the deduplication window, in operations.
-    :raises Damaged: a row to be updated is damaged.
+    :raises RowDamaged: a row to be updated is damaged.
     """
     rows = _RowBatch()
     for applied in writes:
         for row in applied.rows:
             rows.add(row)
-    marks = writes[-1].marks
-    rows.state = [("board", encode_marks(marks)), ("anchor", encode_last(marks.applied, term))]
+    marks = writes[-1].applied_state
+    rows.state = [("board", encode_applied_state(marks)), ("anchor", encode_last_entry(marks.applied, term))]
     with transaction(connection):
         rows.write(connection)
         connection.execute(
-            "DELETE FROM operations WHERE number <= ?", (blocks_forgotten(marks.ordinal, window),)
+            "DELETE FROM operations WHERE number <= ?", (last_evicted_block(marks.ordinal, window),)
         )
 
 
@@ -182,7 +182,7 @@ class _RowBatch:
         self._settings: Final[dict[str, bytes]] = {}
         self._files: Final[list[SettingRow]] = []
         self._operations: Final[list[OperationRow]] = []
-        self._changes: Final[list[AmendmentRow | GoneRow]] = []
+        self._changes: Final[list[EditRow | PurgeRow]] = []
 
     def add(self, row: object) -> None:
         match row:
@@ -201,7 +201,7 @@ class _RowBatch:
                 self._settings[setting_key(row)] = encode_setting(row)
                 if row.what == FILE:
                     self._files.append(row)
-            case AmendmentRow() | GoneRow():
+            case EditRow() | PurgeRow():
                 self._changes.append(row)
 
     def write(self, connection: apsw.Connection) -> None:
@@ -211,7 +211,7 @@ class _RowBatch:
         if self._conversations:
             connection.executemany("INSERT INTO conversations VALUES (?, ?, ?, ?)", self._conversations)
         for change in self._changes:
-            if isinstance(change, AmendmentRow):
+            if isinstance(change, EditRow):
                 _edit_post(connection, change)
             else:
                 remove_posts(connection, change.number, change.seq)
@@ -244,16 +244,16 @@ def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) 
     for row in files:
         if row.value is None:
             connection.execute("DELETE FROM attachments WHERE id = ?", (row.whose,))
-        elif (stored := Stored(*row.value)).stream:
+        elif (stored := StoredFile(*row.value)).stream:
             connection.execute(
                 "INSERT OR REPLACE INTO attachments VALUES (?, ?, ?)", (row.whose, stored.stream, stored.seq)
             )
 
 
-def _edit_post(connection: apsw.Connection, row: AmendmentRow) -> None:
+def _edit_post(connection: apsw.Connection, row: EditRow) -> None:
     key = post_key(row.number, row.seq)
     body = connection.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
-    body = amend_post(key, body, row.message, row.time)
+    body = replace_post_text(key, body, row.message, row.time)
     connection.execute("UPDATE posts SET body = ? WHERE key = ?", (body, key))
     connection.execute("INSERT OR IGNORE INTO changed VALUES (?)", (key,))
 
@@ -274,20 +274,20 @@ def remove_posts(connection: apsw.Connection, number: int, seq: int) -> None:
 # Matching the log to the tables
 
 
-def set_anew(connection: apsw.Connection, *, anew: bool) -> None:
+def set_needs_new_journal(connection: apsw.Connection, *, needed: bool) -> None:
     """Record whether a new journal must still be created for these tables."""
-    if anew:
+    if needed:
         connection.execute("INSERT OR REPLACE INTO state VALUES ('anew', x'')")
     else:
         connection.execute("DELETE FROM state WHERE key = 'anew'")
 
 
-def is_anew(connection: apsw.Connection) -> bool:
+def needs_new_journal(connection: apsw.Connection) -> bool:
     """Return whether a new journal must still be created for these tables."""
     return _read_state(connection, "anew") is not None
 
 
-def goes_on(journal: Journal, index: int, term: int) -> bool:
+def log_continues_from(journal: Journal, index: int, term: int) -> bool:
     """Return whether a journal contains the entry with this index and term, or starts right after it."""
     return journal.first - 1 <= index <= journal.last and journal.term_of(index) == term
 
@@ -302,68 +302,68 @@ def _read_state(connection: apsw.Connection, key: str) -> Any:
 def read_member(connection: apsw.Connection) -> bytes:
     """Return the id of the server that owns the tables.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
-    (member,) = unseal("state", "member", _read_state(connection, "member"))
+    (member,) = decode_row("state", "member", _read_state(connection, "member"))
     assert isinstance(member, bytes)
     return member
 
 
-def read_marks(connection: apsw.Connection) -> Marks:
+def read_applied_state(connection: apsw.Connection) -> AppliedState:
     """Return the board's applied state.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
-    return decode_marks(_read_state(connection, "board"))
+    return decode_applied_state(_read_state(connection, "board"))
 
 
-def read_document(connection: apsw.Connection) -> FoundingDocument | None:
+def read_bootstrap_document(connection: apsw.Connection) -> BootstrapDocument | None:
     """Return the bootstrap document, or None if the server has no data yet.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
     body = _read_state(connection, "founding")
-    return None if body is None else decode_founding(body)
+    return None if body is None else decode_bootstrap(body)
 
 
-def read_last(connection: apsw.Connection) -> tuple[int, int]:
+def read_last_applied(connection: apsw.Connection) -> tuple[int, int]:
     """Return the index and term of the last log entry applied to the tables.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
-    index, term = decode_last(_read_state(connection, "anchor"))
-    if index != read_marks(connection).applied:
-        raise Damaged("row anchor of table state contradicts row board")
+    index, term = decode_last_entry(_read_state(connection, "anchor"))
+    if index != read_applied_state(connection).applied:
+        raise RowDamaged("row anchor of table state contradicts row board")
     return index, term
 
 
 def read_board(
-    connection: apsw.Connection, document: FoundingDocument, marks: Marks, window: int
-) -> RestoredBoard:
+    connection: apsw.Connection, document: BootstrapDocument, marks: AppliedState, window: int
+) -> StoredState:
     """Read everything that is needed to rebuild the state machine.
 
     :param window: the size of the deduplication window, in operations.
-    :raises Damaged: a row is damaged or missing.
+    :raises RowDamaged: a row is damaged or missing.
     """
     heads = dict(_rows(connection, "heads"))
     streams = tuple(
         decode_stream(number, body, heads.pop(number, None)) for number, body in _rows(connection, "streams")
     )
     if heads or [stream.number for stream in streams] != list(range(1, len(streams) + 1)):
-        raise Damaged("the rows of table streams")
-    evicted = blocks_forgotten(marks.ordinal, window)
+        raise RowDamaged("the rows of table streams")
+    evicted = last_evicted_block(marks.ordinal, window)
     blocks = _rows(connection, "operations")
     operations = tuple(decode_operations(number, body) for number, body in blocks if number > evicted)
     try:
         check_blocks(operations, marks.ordinal, evicted)
     except ValueError:
-        raise Damaged("the rows of table operations") from None
+        raise RowDamaged("the rows of table operations") from None
     sessions = tuple(decode_sessions(key, body) for key, body in _rows(connection, "sessions"))
     has_settings = (
         connection.pragma("user_version") != 4
     )  # offline commands read old formats without migrating them
     settings = tuple(decode_setting(*row) for row in _rows(connection, "settings")) if has_settings else ()
-    return RestoredBoard(
+    return StoredState(
         marks, document.users_max, document.channels_max, streams, operations, sessions, settings
     )
 
@@ -375,10 +375,10 @@ def _rows(connection: apsw.Connection, table: str) -> Any:
 # Reading posts
 
 
-def read_stream(connection: apsw.Connection, number: int) -> StreamState | None:
+def read_stream(connection: apsw.Connection, number: int) -> StreamHead | None:
     """Return the state of the stream with this number, or None if it does not exist.
 
-    :raises Damaged: a row is damaged.
+    :raises RowDamaged: a row is damaged.
     """
     row: Any = connection.execute(
         "SELECT streams.body, heads.body FROM streams LEFT JOIN heads USING (number) WHERE number = ?",
@@ -390,7 +390,7 @@ def read_stream(connection: apsw.Connection, number: int) -> StreamState | None:
 def read_removed(connection: apsw.Connection, number: int) -> tuple[int, bytes]:
     """Return the ``seq`` and ``chain`` of the newest post removed from a stream, or ``(0, b"")`` if there is none.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
     body = connection.execute("SELECT body FROM removed WHERE number = ?", (number,)).get
     return decode_removed(number, body)
@@ -399,9 +399,9 @@ def read_removed(connection: apsw.Connection, number: int) -> tuple[int, bytes]:
 def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[int, Post]]:
     """Return the key and post for each of the keys, in order, skipping removed posts.
 
-    :raises Damaged: a row is damaged.
+    :raises RowDamaged: a row is damaged.
     """
-    streams: dict[int, StreamState | None] = {}
+    streams: dict[int, StreamHead | None] = {}
     posts = []
     for key in keys:
         body = connection.execute("SELECT body FROM posts WHERE key = ?", (key,)).get
@@ -412,7 +412,7 @@ def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[i
             streams[number] = read_stream(connection, number)
         stream = streams[number]
         if stream is None:
-            raise Damaged(f"row {number} of table streams")
+            raise RowDamaged(f"row {number} of table streams")
         posts.append((key, decode_post(stream.kind, stream.name, key, body)))
     return posts
 
@@ -420,7 +420,7 @@ def read_posts(connection: apsw.Connection, keys: Iterable[int]) -> list[tuple[i
 def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
     """Return the text that search matches for a post, including the names of its attachments.
 
-    :raises Damaged: a row is damaged.
+    :raises RowDamaged: a row is damaged.
     """
     rows: Any = connection.execute(
         """SELECT key, body FROM attachments JOIN settings ON key = ? || char(10) || id || char(10)
@@ -428,26 +428,26 @@ def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
         (FILE, post.stream, post.seq),
     )
     files = [decode_setting(key, body) for key, body in rows]
-    return searchable_text(post.message, [(file.whose, Stored(*file.value).name) for file in files])
+    return searchable_text(post.message, [(file.whose, StoredFile(*file.value).name) for file in files])
 
 
-def check(
+def verify_tables(
     connection: apsw.Connection, window: int, progress: Callable[[int], object] = lambda _posts: None
 ) -> None:
     """Verify SQLite's file structure, every row's checksum and every stream's hash chain.
 
     :param window: the size of the deduplication window, in operations.
     :param progress: called periodically with the number of posts verified so far.
-    :raises Damaged: data is damaged or missing.
+    :raises RowDamaged: data is damaged or missing.
     """
     result = connection.execute("PRAGMA quick_check").get
     if result != "ok":
-        raise Damaged(str(result))
-    document, marks = read_document(connection), read_marks(connection)
+        raise RowDamaged(str(result))
+    document, marks = read_bootstrap_document(connection), read_applied_state(connection)
     if document is None:
-        raise Damaged("the founding document")
+        raise RowDamaged("the founding document")
     read_member(connection)
-    read_last(connection)
+    read_last_applied(connection)
     posts = private = 0
     for stream in read_board(connection, document, marks, window).streams:
         seq, chain = read_removed(connection, stream.number)
@@ -460,12 +460,12 @@ def check(
             seq += 1
             chain = chain_after(chain, post)
             if post.seq != seq or post.chain != chain:
-                raise Damaged(f"post {post.seq} of {stream.name} contradicts those before it")
+                raise RowDamaged(f"post {post.seq} of {stream.name} contradicts those before it")
             posts += stream.kind is not StreamKind.FILE
             private += stream.kind is StreamKind.INBOX
             if not posts % 10_000:
                 progress(posts)
         if (seq, chain) != (stream.seq, stream.chain):
-            raise Damaged(f"the last post of {stream.name}")
+            raise RowDamaged(f"the last post of {stream.name}")
     if connection.execute("SELECT count(*) FROM conversations").get != private:
-        raise Damaged("the rows of table conversations")
+        raise RowDamaged("the rows of table conversations")

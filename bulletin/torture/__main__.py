@@ -2,7 +2,7 @@
 
 import sys
 
-from bulletin.simulation.command_line import carry_out
+from bulletin.simulation.command_line import run_main
 
 
 def main() -> int:
@@ -13,4 +13,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(carry_out(main))
+    sys.exit(run_main(main))

@@ -31,7 +31,7 @@ def reconnecting_socket(
     return socket
 
 
-class Caller:
+class RawClient:
     """A blocking client that sends one request at a time, matches the reply by id, and can retry.
 
     :param endpoint: the broker's client endpoint.

@@ -14,20 +14,20 @@ from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import final_checks, registrar
 from bulletin.torture.abilities import Capabilities, compile_library, mount, unmount
-from bulletin.torture.cluster import Board, NotReadyError
-from bulletin.torture.etcd import EtcdMembers
+from bulletin.torture.cluster import NotReadyError, ProcessCluster
+from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.faults import KINDS
 from bulletin.torture.faults.base import FaultContext, copy_directory
 from bulletin.torture.faults.processes import SHORT_RETAIN_SECONDS
 from bulletin.torture.faults.reconfiguration import CLOCK_DRIFTS_PPM, CLOCK_OFFSETS_SECONDS, set_option
 from bulletin.torture.final_checks import Spans
-from bulletin.torture.load import JOIN_TIMEOUT_SECONDS, Load, LoadError
+from bulletin.torture.load import JOIN_TIMEOUT_SECONDS, Workload, WorkloadError
 from bulletin.torture.machine_lag import StallDetector
 from bulletin.torture.nemesis import Nemesis
-from bulletin.torture.network import Network
-from bulletin.torture.reader import UnreadableError, read_full_listing, whole_history
+from bulletin.torture.network import NamespaceNetwork
+from bulletin.torture.reader import UnreadableError, read_full_history, read_full_listing
 from bulletin.torture.recording import Recording
-from bulletin.torture.waiting import InVainError, until
+from bulletin.torture.waiting import WaitTimeoutError, until
 from bulletin.torture.watch import Monitor, check_logs
 
 STEP_SECONDS: Final = 0.1
@@ -91,9 +91,9 @@ class Campaign:
         self._on_log = on_log
         self._started = monotonic()
         self._log = (plan.folder / "campaign.log").open("w")
-        self.network = Network() if plan.capabilities.network is None else None
-        log = EtcdMembers(plan.folder, self.network) if plan.etcd else None
-        self.board = Board(plan.folder, plan.servers, hosts=self.network, log=log)
+        self.network = NamespaceNetwork() if plan.capabilities.network is None else None
+        log = EtcdCluster(plan.folder, self.network) if plan.etcd else None
+        self.board = ProcessCluster(plan.folder, plan.servers, hosts=self.network, log=log)
         retained = rng.choice(RETAIN_CHOICES) if plan.retain is None else plan.retain
         self.retained = retained
         self.context = FaultContext(self.board, plan.capabilities, self.network, self.log_event)
@@ -102,7 +102,7 @@ class Campaign:
         self.monitor = Monitor(self.board)
         self.stall_detector = StallDetector(plan.folder / "pulse")
         self._writers, self._rate = rng.randint(3, 8), rng.choice((3.0, 10.0, 30.0))
-        self.workload: Load | None = None
+        self.workload: Workload | None = None
         self._names: dict[StreamKind, list[str]] = {}
         """The final listings of users and channels."""
         self._disks_read = 0
@@ -138,7 +138,7 @@ class Campaign:
         """Run the campaign and check its results."""
         try:
             stored = self._run_phases()
-        except (NotReadyError, InVainError, LoadError, UnreadableError, TimeoutExpired) as error:
+        except (NotReadyError, WaitTimeoutError, WorkloadError, UnreadableError, TimeoutExpired) as error:
             self.context.violations.append(str(error))
             stored = []
         check_started = monotonic()
@@ -157,7 +157,7 @@ class Campaign:
         )
         self.monitor.start()
         self.stall_detector.start()
-        self.workload = workload = Load(
+        self.workload = workload = Workload(
             board,
             writers=self._writers,
             owners=2,
@@ -165,7 +165,7 @@ class Campaign:
             registrars=2,
             subscribers=2,
             resend_after=1.5,
-            patience=8.0,
+            timeout=8.0,
             rate=self._rate,
         )
         workload.start()
@@ -178,7 +178,7 @@ class Campaign:
         if nemesis.has_violation:
             return []
         board.wait_ready()
-        stored = whole_history(workload.setup, workload.streams, 30.0)
+        stored = read_full_history(workload.setup, workload.streams, 30.0)
         self._names = {
             operations.kind: read_full_listing(workload.setup, operations, 30.0)
             for operations in (registrar.USERS, registrar.CHANNELS)

@@ -18,12 +18,12 @@ from bulletin.torture.forked import Forked
 _RUN: Final = "import ctypes; ctypes.CDLL(None).prctl(1, 15); from twisted.scripts.twistd import run; run()"
 
 TWISTD: Final = [sys.executable, "-c", _RUN, "-n", "--pidfile="]
-PORTS: Final = 40
+PORTS_PER_CLUSTER: Final = 40
 """The number of consecutive ports reserved for one cluster."""
 
 LOOPBACK: Final = "127.0.0.1"
 
-STOP_SECONDS: Final = 30.0
+STOP_TIMEOUT_SECONDS: Final = 30.0
 """How long a role may take to exit after SIGTERM on a busy machine. The documented limit is 5 seconds."""
 
 
@@ -66,13 +66,13 @@ def free_base_port() -> int:
 
     :raises OSError: no block is free.
     """
-    blocks = list(range(10_000, 32_000, PORTS))
+    blocks = list(range(10_000, 32_000, PORTS_PER_CLUSTER))
     Random(os.getpid()).shuffle(blocks)
     for base in blocks:
         reservation = socket.socket(type=socket.SOCK_DGRAM)
         try:
             reservation.bind((LOOPBACK, base))
-            for port in range(base, base + PORTS):
+            for port in range(base, base + PORTS_PER_CLUSTER):
                 with socket.socket() as probe:
                     probe.bind((LOOPBACK, port))
         except OSError:
@@ -83,8 +83,8 @@ def free_base_port() -> int:
     raise OSError("no free ports")
 
 
-class Log(Protocol):
-    """An external service that stores the replicated log, such as :class:`bulletin.torture.etcd.EtcdMembers`."""
+class ExternalLog(Protocol):
+    """An external service that stores the replicated log, such as :class:`bulletin.torture.etcd.EtcdCluster`."""
 
     @property
     def address(self) -> str:
@@ -169,10 +169,10 @@ class RoleProcess:
     def stop(self) -> int:
         """Send SIGTERM, and return the exit status.
 
-        :raises subprocess.TimeoutExpired: the process did not exit within ``STOP_SECONDS``.
+        :raises subprocess.TimeoutExpired: the process did not exit within ``STOP_TIMEOUT_SECONDS``.
         """
         self.running.terminate()
-        return self.running.wait(STOP_SECONDS)
+        return self.running.wait(STOP_TIMEOUT_SECONDS)
 
     def get(self, path: str, timeout: float = 1.0) -> tuple[int, str]:
         """Return the HTTP status and body of a path. The status is 0 if the request fails."""
@@ -204,7 +204,7 @@ class RoleProcess:
             time.sleep(0.02)
 
 
-class Board:
+class ProcessCluster:
     """A broker, a proxy, a reference and several servers, each in its own process.
 
     :param folder: the directory for logs and data.
@@ -221,7 +221,7 @@ class Board:
         *,
         two_brokers: bool = False,
         hosts: Hosts | None = None,
-        log: Log | None = None,
+        log: ExternalLog | None = None,
     ) -> None:
         self.folder = folder
         folder.mkdir(parents=True, exist_ok=True)
@@ -343,12 +343,12 @@ class Board:
     def stop(self) -> dict[str, int]:
         """Send SIGTERM to all roles, then stop etcd if it is used. Return the roles' exit statuses.
 
-        :raises subprocess.TimeoutExpired: a role did not exit within ``STOP_SECONDS``.
+        :raises subprocess.TimeoutExpired: a role did not exit within ``STOP_TIMEOUT_SECONDS``.
         """
         started = [role for role in self.roles if role.process is not None and role not in self.log_members]
         for role in started:
             role.running.terminate()
-        statuses = {role.name: role.running.wait(STOP_SECONDS) for role in started}
+        statuses = {role.name: role.running.wait(STOP_TIMEOUT_SECONDS) for role in started}
         for member in self.log_members:
             member.stop()
         return statuses
@@ -361,7 +361,7 @@ class Board:
                 role.kill()
 
 
-def values_of(page: str) -> dict[str, float]:
+def parse_metrics(page: str) -> dict[str, float]:
     """Parse a metrics page into a mapping from each sample's name and labels to its value."""
     lines = (line.rpartition(" ") for line in page.splitlines() if line and line[0] != "#")
     return {name: float(value) for name, _, value in lines}

@@ -11,10 +11,10 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from bulletin.simulation.command_line import Parser, above_zero, new_folder, whole
+from bulletin.simulation.command_line import Parser, integer, new_directory, positive_number
 from bulletin.torture.abilities import detect_capabilities, enter_namespaces, has_netem
 from bulletin.torture.campaign import Campaign, Outcome, Plan
-from bulletin.torture.etcd import WITHOUT, installed
+from bulletin.torture.etcd import ETCD_MISSING, is_etcd_installed
 from bulletin.torture.faults import KINDS
 from bulletin.torture.faults.base import Conditions
 from bulletin.torture.faults.reconfiguration import SERVERS_MAX
@@ -44,7 +44,7 @@ def parser() -> Parser:
     length = argument_parser.add_mutually_exclusive_group()
     length.add_argument(
         "--minutes",
-        type=lambda text: 60 * above_zero(SECONDS_MAX / 60)(text),
+        type=lambda text: 60 * positive_number(SECONDS_MAX / 60)(text),
         dest="seconds",
         metavar="N",
         default=SECONDS,
@@ -52,20 +52,20 @@ def parser() -> Parser:
     )
     length.add_argument(
         "--seconds",
-        type=above_zero(SECONDS_MAX),
+        type=positive_number(SECONDS_MAX),
         metavar="N",
         default=SECONDS,
         help="how many seconds to inject faults (120)",
     )
     argument_parser.add_argument(
         "--seed",
-        type=whole(0, 2**63),
+        type=integer(0, 2**63),
         metavar="N",
         help="repeat the faults of this seed (random)",
     )
     argument_parser.add_argument(
         "--servers",
-        type=whole(1, SERVERS_MAX),
+        type=integer(1, SERVERS_MAX),
         metavar="N",
         default=3,
         help="number of servers (3)",
@@ -84,13 +84,13 @@ def parser() -> Parser:
     )
     argument_parser.add_argument(
         "--retain",
-        type=whole(1, 2**31),
+        type=integer(1, 2**31),
         metavar="N",
         help="log entries that each server keeps (derived from the seed)",
     )
     argument_parser.add_argument(
         "--keep",
-        type=new_folder,
+        type=new_directory,
         metavar="DIRECTORY",
         help="write data, logs and results to this new directory, and keep them",
     )
@@ -113,8 +113,8 @@ def _run(options: argparse.Namespace) -> int:
     available = detect_capabilities()
     seed = secrets.randbelow(10**6) if options.seed is None else options.seed
     etcd = options.log == "etcd"
-    if etcd and not installed():
-        print(f"{PROGRAM}: {WITHOUT}.", file=sys.stderr)
+    if etcd and not is_etcd_installed():
+        print(f"{PROGRAM}: {ETCD_MISSING}.", file=sys.stderr)
         return 2
     conditions = Conditions(available, options.servers, etcd)
     wanted = options.faults or tuple(kind for kind in KINDS if KINDS[kind].etcd in {None, etcd})
@@ -130,7 +130,7 @@ def _run(options: argparse.Namespace) -> int:
         return 2
     if impossible:
         print(f"This machine cannot run: {impossible}.", file=sys.stderr)
-    if not options.quiet and "slow" in kinds and not has_netem():
+    if not options.rate_limited_log and "slow" in kinds and not has_netem():
         print("This kernel has no tc netem, so a program simulates slow links.", file=sys.stderr)
     folder = Path(tempfile.mkdtemp(prefix="bulletin-torture-")) if options.keep is None else options.keep
     plan = Plan(
@@ -158,7 +158,7 @@ def _set_up(plan: Plan, options: argparse.Namespace) -> Campaign | None:
     """Create the campaign. If that fails, print the reason and return None."""
     try:
         plan.folder.mkdir(parents=True, exist_ok=True)
-        return Campaign(plan, lambda line: None if options.quiet else print(line, file=sys.stderr))
+        return Campaign(plan, lambda line: None if options.rate_limited_log else print(line, file=sys.stderr))
     except (OSError, subprocess.CalledProcessError) as error:
         print(f"{PROGRAM}: cannot start: {error}.", file=sys.stderr)
         _remove(plan, options)

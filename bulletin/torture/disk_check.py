@@ -8,23 +8,30 @@ import apsw
 import attrs
 
 from bulletin.core.board.commands import decode as decode_command
-from bulletin.core.board.dedup import Remembered
-from bulletin.core.board.model import StreamState
+from bulletin.core.board.dedup import DedupWindow
+from bulletin.core.board.model import StreamHead
 from bulletin.core.board.rows import SettingRow
-from bulletin.core.limits import OPERATIONS_REMEMBERED
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import EntryKind, decode_batch, index_of, position_of
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import (
     SEQ_MAX,
-    Damaged,
+    RowDamaged,
     decode_posts,
     post_key,
     setting_key,
 )
-from bulletin.storage.database import DAMAGE
-from bulletin.storage.log_reader import entry_of, read_log
-from bulletin.storage.tables import check, goes_on, read_board, read_document, read_last, read_marks
+from bulletin.storage.database import DAMAGE_ERRORS
+from bulletin.storage.log_reader import read_entry, read_log
+from bulletin.storage.tables import (
+    log_continues_from,
+    read_applied_state,
+    read_board,
+    read_bootstrap_document,
+    read_last_applied,
+    verify_tables,
+)
 
 Place = tuple[str, int]
 """A stream name and a sequence number."""
@@ -64,7 +71,7 @@ class DiskContents:
 
     name: str
     applied: int
-    remembered: Remembered
+    remembered: DedupWindow
     has_evicted: bool
     posts: dict[Place, DiskPost] = attrs.Factory(dict)
     changed: dict[Place, str] = attrs.Factory(dict)
@@ -82,26 +89,28 @@ def read_disk(directory: Path, name: str) -> DiskContents:
     """Read the data directory of a stopped server.
 
     :param name: the server's name, for reports.
-    :raises Damaged: the data is damaged.
+    :raises RowDamaged: the data is damaged.
     """
     connection = apsw.Connection(str(directory / "board.sqlite"))
     connection.config(apsw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
     try:
         log = read_log(directory)
-        marks, document = read_marks(connection), read_document(connection)
+        marks, document = read_applied_state(connection), read_bootstrap_document(connection)
         if document is None:
-            raise Damaged("row founding of table state")
-        board = read_board(connection, document, marks, OPERATIONS_REMEMBERED)
-        remembered = Remembered(OPERATIONS_REMEMBERED, marks.ordinal, board.operations)
-        disk = DiskContents(name, marks.applied, remembered, marks.ordinal > OPERATIONS_REMEMBERED)
+            raise RowDamaged("row founding of table state")
+        board = read_board(connection, document, marks, DEDUP_WINDOW_OPERATIONS)
+        remembered = DedupWindow(DEDUP_WINDOW_OPERATIONS, marks.ordinal, board.operations)
+        disk = DiskContents(name, marks.applied, remembered, marks.ordinal > DEDUP_WINDOW_OPERATIONS)
         disk.settings = {setting_key(row): row for row in board.settings}
         _read_posts(connection, board.streams, disk)
-        if log.unreadable or not (log.last < log.first or goes_on(log, *read_last(connection))):
-            raise Damaged("the log")
+        if log.unreadable_entries or not (
+            log.last < log.first or log_continues_from(log, *read_last_applied(connection))
+        ):
+            raise RowDamaged("the log")
         _check_log(log, disk)
         _check_integrity(connection, disk)
-    except (Damaged, StoreError) as error:
-        raise Damaged(f"{error} of {name}") from error
+    except (RowDamaged, StoreError) as error:
+        raise RowDamaged(f"{error} of {name}") from error
     finally:
         connection.close()
     return disk
@@ -110,12 +119,12 @@ def read_disk(directory: Path, name: str) -> DiskContents:
 def _check_integrity(connection: apsw.Connection, disk: DiskContents) -> None:
     """Check the integrity of the SQLite file and of every row."""
     try:
-        check(connection, OPERATIONS_REMEMBERED)
-    except DAMAGE as error:
+        verify_tables(connection, DEDUP_WINDOW_OPERATIONS)
+    except DAMAGE_ERRORS as error:
         disk.violations.append(f"the database of {disk.name} is damaged: {error}")
 
 
-def _read_posts(connection: apsw.Connection, streams: Iterable[StreamState], disk: DiskContents) -> None:
+def _read_posts(connection: apsw.Connection, streams: Iterable[StreamHead], disk: DiskContents) -> None:
     for stream in streams:
         keys = post_key(stream.number, 0), post_key(stream.number, SEQ_MAX)
         rows: Any = connection.execute("SELECT key, body FROM posts WHERE key BETWEEN ? AND ?", keys)
@@ -133,7 +142,7 @@ def _check_log(log: Journal, disk: DiskContents) -> None:
         disk.entries[index] = log.record(index)
         if not disk.terms or disk.terms[-1][1] != log.term_of(index):
             disk.terms += ((index, log.term_of(index)),)
-        entry = entry_of(log, index)
+        entry = read_entry(log, index)
         if entry.kind is EntryKind.OPERATIONS:
             for offset, command in enumerate(decode_batch(entry.body), 1):
                 logged[position_of(index, offset)] = decode_command(command).id

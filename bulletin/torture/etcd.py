@@ -11,7 +11,7 @@ from bulletin.torture.cluster import Hosts, OneHost, RoleProcess, free_base_port
 
 PROGRAM: Final = "etcd"
 
-WITHOUT: Final = "etcd is not installed (Debian: apt install etcd-server)"
+ETCD_MISSING: Final = "etcd is not installed (Debian: apt install etcd-server)"
 """The reason for skipping tests that need etcd."""
 
 MEMBERS: Final = 3
@@ -24,7 +24,7 @@ exec "$@"
 """A shell wrapper that runs a program, and kills it when the other end of its standard input closes."""
 
 
-def installed() -> bool:
+def is_etcd_installed() -> bool:
     return shutil.which(PROGRAM) is not None
 
 
@@ -60,7 +60,7 @@ class EtcdMember(RoleProcess):
         """Fetch a path, mapping ``/readyz`` to etcd's ``/health``."""
         return super().get("/health" if path == "/readyz" else path, timeout)
 
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         """Return whether this member is etcd's leader."""
         connection = http.client.HTTPConnection(self.address.strip("[]"), self.http_port, timeout=1.0)
         try:
@@ -73,7 +73,7 @@ class EtcdMember(RoleProcess):
         return bool(status.get("leader") == status.get("header", {}).get("member_id"))
 
 
-class EtcdMembers:
+class EtcdCluster:
     """A cluster of etcd members.
 
     :param folder: the directory for logs and data.
@@ -93,4 +93,4 @@ class EtcdMembers:
 
     def leader(self) -> EtcdMember | None:
         """Return the member that is leader, if any."""
-        return next((member for member in self.members if member.alive and member.leads()), None)
+        return next((member for member in self.members if member.alive and member.is_leader()), None)

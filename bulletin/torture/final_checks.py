@@ -12,14 +12,14 @@ from typing import Final
 import apsw
 import attrs
 
-from bulletin.core.board.attachments import stream_of
+from bulletin.core.board.attachments import file_stream_name
 from bulletin.core.board.model import StreamKind
-from bulletin.core.store.records import Damaged
+from bulletin.core.store.records import RowDamaged
 from bulletin.linearizability.anomaly import Anomaly
 from bulletin.linearizability.names import Registration, check_names
 from bulletin.linearizability.streams import StoredPost, Subscription, check_streams
 from bulletin.torture import flood
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.disk_check import DiskContents, Place, differences, read_disk
 from bulletin.torture.receipts import check_term_order, mismatched_receipts
 from bulletin.torture.recording import (
@@ -155,7 +155,7 @@ class DiskReport:
 
 
 def check_disks(
-    board: Board,
+    board: ProcessCluster,
     receipts: Sequence[Receipt],
     changes: Mapping[Place, Change] | None = None,
 ) -> DiskReport:
@@ -169,7 +169,7 @@ def check_disks(
     for server in board.servers:
         try:
             disk = read_disk(board.data(server), server.name)
-        except (Damaged, ValueError, apsw.Error) as error:
+        except (RowDamaged, ValueError, apsw.Error) as error:
             violations.append(f"the database of {server.name} cannot be read at the end: {error}")
             continue
         violations += disk.violations
@@ -185,5 +185,7 @@ def check_disks(
         contents.append(disk)
     if 2 * len(contents) <= len(board.servers):
         violations.append(f"only {len(contents)} of {len(board.servers)} databases are intact at the end")
-    posts = sum(not stream.startswith(stream_of("")) for stream, _ in contents[0].posts) if contents else 0
+    posts = (
+        sum(not stream.startswith(file_stream_name("")) for stream, _ in contents[0].posts) if contents else 0
+    )
     return DiskReport(posts, len(contents), [*violations, *mismatches.values()])

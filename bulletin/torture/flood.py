@@ -16,7 +16,7 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 
 USER: Final = "intruso"
 """The user name that the flood logs in with."""
@@ -52,7 +52,7 @@ class Target:
     endpoint: str
 
 
-def targets(board: Board) -> list[Target]:
+def targets(board: ProcessCluster) -> list[Target]:
     """Return every port of a cluster."""
     base = board.base
 

@@ -13,10 +13,10 @@ from typing import Any, Final
 
 from twisted.scripts import twistd
 
-from bulletin.roles.supervisor.fork import MODULES
+from bulletin.roles.supervisor.fork import PRELOADED_MODULES
 
 _CONTEXT: Final = get_context("forkserver")
-_CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.cli.admin", *MODULES])
+_CONTEXT.set_forkserver_preload(["__main__", __name__, "bulletin.cli.admin", *PRELOADED_MODULES])
 
 
 class Forked:

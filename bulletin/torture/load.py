@@ -11,8 +11,8 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import registrar
-from bulletin.torture.calls import Caller, Reply
-from bulletin.torture.cluster import Board
+from bulletin.torture.calls import RawClient, Reply
+from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.reader import HistoryReader
 from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import NameOperations, Registrar
@@ -29,11 +29,11 @@ JOIN_TIMEOUT_SECONDS: Final = 30.0
 """A client thread that does not stop within this time counts as hung."""
 
 
-class LoadError(Exception):
+class WorkloadError(Exception):
     """The workload could not be set up, or a client hung."""
 
 
-class Load:
+class Workload:
     """A set of client threads that run against a cluster from :meth:`start` to :meth:`finish`.
 
     :param writers: the number of writers. Their inboxes are followed and read like channels.
@@ -44,13 +44,13 @@ class Load:
     :param subscribers: the number of subscribers. Every second one reconnects periodically.
     :param resend_after: the seconds after which every second client retries a request, or None for no
         retries.
-    :param patience: the seconds that clients wait for a reply.
+    :param timeout: the seconds that clients wait for a reply.
     :param rate: the approximate number of posts per second of each writer.
     """
 
     def __init__(
         self,
-        board: Board,
+        board: ProcessCluster,
         *,
         writers: int,
         readers: int,
@@ -58,13 +58,13 @@ class Load:
         registrars: int = 0,
         subscribers: int = 0,
         resend_after: float | None = None,
-        patience: float = 5.0,
+        timeout: float = 5.0,
         rate: float = 1000.0,
     ) -> None:
         self.board = board
         self.context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
         self.record = Recording()
-        self.setup = Caller(self.context, board.broker_endpoint, SETUP_RETRY_SECONDS)
+        self.setup = RawClient(self.context, board.broker_endpoint, SETUP_RETRY_SECONDS)
         users = tuple(f"w{number}" for number in range(writers)) if subscribers else ()
         for channel in CHANNELS:
             self._set_up(registrar.CHANNELS, channel)
@@ -87,7 +87,7 @@ class Load:
                     f"w{number}",
                     users=users,
                     channels=CHANNELS,
-                    timeout=patience,
+                    timeout=timeout,
                     rate=rate,
                 )
                 for number in range(writers)
@@ -99,18 +99,18 @@ class Load:
                     name,
                     users=users,
                     channels=CHANNELS,
-                    timeout=patience,
+                    timeout=timeout,
                     rate=rate,
                     token=token,
                 )
                 for number, (name, token) in enumerate(tokens.items())
             ),
             *(
-                HistoryReader(self.record, self._caller(number, 1.0), f"r{number}", self.streams, patience)
+                HistoryReader(self.record, self._caller(number, 1.0), f"r{number}", self.streams, timeout)
                 for number in range(readers)
             ),
             *(
-                Registrar(self.record, self._caller(number, resend_after), f"n{number}", timeout=patience)
+                Registrar(self.record, self._caller(number, resend_after), f"n{number}", timeout=timeout)
                 for number in range(registrars)
             ),
         ]
@@ -130,7 +130,7 @@ class Load:
         invoked = monotonic()
         reply = self.setup.call(operations.register, {operations.field: name, **fields}, 20.0)
         if reply is None or reply["status"] == "erro":
-            raise LoadError(f"{operations.register} {name} returned {reply}")
+            raise WorkloadError(f"{operations.register} {name} returned {reply}")
         returned = monotonic()
         registration = registrar.registration(name, invoked, returned, reply)
         if (
@@ -140,10 +140,10 @@ class Load:
         self.record.names[operations.kind].registrations.append(registration)
         return reply
 
-    def _caller(self, number: int, resend_after: float | None) -> Caller:
+    def _caller(self, number: int, resend_after: float | None) -> RawClient:
         """Return a new connection. Only even-numbered clients retry."""
         retry_after = resend_after if number % 2 == 0 else None
-        return Caller(self.context, self.board.broker_endpoint, retry_after)
+        return RawClient(self.context, self.board.broker_endpoint, retry_after)
 
     def start(self) -> None:
         """Start all client threads."""
@@ -153,7 +153,7 @@ class Load:
     def finish(self) -> None:
         """Stop all clients except the subscribers.
 
-        :raises LoadError: a client hangs.
+        :raises WorkloadError: a client hangs.
         """
         self.record.stop.set()
         self._join(self.clients)
@@ -178,7 +178,7 @@ class Load:
         for thread in threads:
             thread.join(JOIN_TIMEOUT_SECONDS)
             if thread.is_alive():
-                raise LoadError(f"the client {thread.name} hangs")
+                raise WorkloadError(f"the client {thread.name} hangs")
 
     def close(self) -> None:
         """Stop all threads and close all sockets."""

@@ -66,7 +66,7 @@ def ip(*lines: str) -> None:
     )
 
 
-class Network:
+class NamespaceNetwork:
     """The network namespaces of a cluster's roles, each created on first use."""
 
     def __init__(self) -> None:
@@ -134,7 +134,7 @@ class Network:
         cut = self._cuts.add(links)
         ip(*(f"rule add {self._selector(link)} blackhole priority {CUT_PRIORITY}" for link in cut))
 
-    def mend(self, links: Sequence[tuple[str, str]]) -> None:
+    def heal(self, links: Sequence[tuple[str, str]]) -> None:
         """Undo :meth:`cut` for the same links."""
         restored = self._cuts.remove(links)
         ip(*(f"rule delete {self._selector(link)} blackhole priority {CUT_PRIORITY}" for link in restored))

@@ -7,7 +7,7 @@ from typing import Any, Final
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost, StreamRead
-from bulletin.torture.calls import Caller, Reply
+from bulletin.torture.calls import RawClient, Reply
 from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import NameOperations
 from bulletin.torture.workload_client import CallResult, WorkloadClient
@@ -33,7 +33,7 @@ class HistoryReader(WorkloadClient):
     """
 
     def __init__(
-        self, record: Recording, caller: Caller, name: str, streams: tuple[Stream, ...], timeout: float
+        self, record: Recording, caller: RawClient, name: str, streams: tuple[Stream, ...], timeout: float
     ) -> None:
         super().__init__(record, caller, name)
         self.streams, self.timeout = streams, timeout
@@ -116,7 +116,7 @@ def check_page(stream: str, messages: list[Reply], ids: dict[tuple[str, int], st
             yield f"a page has a text of {stream} {seq} ({id_}) that was never written"
 
 
-def posts_of(caller: Caller, stream: Stream, timeout: float = 10.0) -> Iterator[Reply]:
+def read_all_posts(caller: RawClient, stream: Stream, timeout: float = 10.0) -> Iterator[Reply]:
     """Yield every post of a stream in its wire format, fetching page by page.
 
     :raises UnreadableError: a page could not be read.
@@ -133,7 +133,9 @@ def posts_of(caller: Caller, stream: Stream, timeout: float = 10.0) -> Iterator[
         more = reply["mais"]
 
 
-def whole_history(caller: Caller, streams: Iterable[Stream], timeout: float = 10.0) -> list[StoredPost]:
+def read_full_history(
+    caller: RawClient, streams: Iterable[Stream], timeout: float = 10.0
+) -> list[StoredPost]:
     """Return every post of the streams.
 
     :raises UnreadableError: a page could not be read.
@@ -148,11 +150,11 @@ def whole_history(caller: Caller, streams: Iterable[Stream], timeout: float = 10
             None if version_of(post) else text_digest(post["message"]),
         )
         for stream in streams
-        for post in posts_of(caller, stream, timeout)
+        for post in read_all_posts(caller, stream, timeout)
     ]
 
 
-def read_full_listing(caller: Caller, operations: NameOperations, timeout: float = 10.0) -> list[str]:
+def read_full_listing(caller: RawClient, operations: NameOperations, timeout: float = 10.0) -> list[str]:
     """Return all user names or all channel names, in the board's order.
 
     :raises UnreadableError: a part could not be read.
@@ -169,6 +171,6 @@ def read_full_listing(caller: Caller, operations: NameOperations, timeout: float
     return names
 
 
-def channels(*names: str) -> tuple[Stream, ...]:
+def channel_streams(*names: str) -> tuple[Stream, ...]:
     """Return the streams for these channel names."""
     return tuple(Stream(StreamKind.CHANNEL, name) for name in names)

@@ -8,7 +8,7 @@ only be compared with those of other receipts, since terms never decrease along 
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise
 
-from bulletin.core.board.commands import Scope
+from bulletin.core.board.commands import IdScope
 from bulletin.core.board.dedup import operation_key
 from bulletin.core.log.interface import index_of
 from bulletin.torture.disk_check import DiskContents
@@ -56,7 +56,7 @@ def _compare_with_post(disk: DiskContents, receipt: Receipt) -> str | None:
 
 
 def _stored_answer(disk: DiskContents, receipt: Receipt) -> tuple[int, int, int, bytes] | None:
-    found = disk.remembered.find(operation_key(Scope.USER, receipt.user, receipt.id), receipt.id)
+    found = disk.remembered.find(operation_key(IdScope.USER, receipt.user, receipt.id), receipt.id)
     if found is None:
         return None
     answer = found[1]

@@ -7,7 +7,7 @@ import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.names import Listing, Observation, Registration
-from bulletin.torture.calls import Caller, Reply
+from bulletin.torture.calls import RawClient, Reply
 from bulletin.torture.recording import Recording
 from bulletin.torture.workload_client import WorkloadClient
 
@@ -55,7 +55,7 @@ class Registrar(WorkloadClient):
     :param timeout: the seconds to wait for a reply.
     """
 
-    def __init__(self, record: Recording, caller: Caller, name: str, *, timeout: float) -> None:
+    def __init__(self, record: Recording, caller: RawClient, name: str, *, timeout: float) -> None:
         super().__init__(record, caller, name)
         self._timeout = timeout
         self._next = {USERS: 0, CHANNELS: 0}

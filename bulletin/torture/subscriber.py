@@ -117,7 +117,7 @@ class Subscriber(threading.Thread):
             except zmq.Again:
                 return
             if len(parts) == 2:
-                self._reader.publication(*parts)
+                self._reader.receive(*parts)
 
     def _send(self, _broker: int, body: bytes) -> None:
         self._broker.send_multipart([b"", body])

@@ -9,7 +9,7 @@ POLL_SECONDS: Final = 0.05
 Value = TypeVar("Value")
 
 
-class InVainError(AssertionError):
+class WaitTimeoutError(AssertionError):
     """A condition did not become true in time."""
 
 
@@ -25,11 +25,11 @@ def until(
     :param what: a description of the condition, or a function that builds one if that is expensive.
     :param timeout: the maximum seconds to wait.
     :param every: the seconds between two polls.
-    :raises InVainError: the timeout expired.
+    :raises WaitTimeoutError: the timeout expired.
     """
     deadline = time.monotonic() + timeout
     while not (value := condition()):
         if time.monotonic() > deadline:
-            raise InVainError(f"timed out waiting for: {what if isinstance(what, str) else what()}")
+            raise WaitTimeoutError(f"timed out waiting for: {what if isinstance(what, str) else what()}")
         time.sleep(every)
     return value

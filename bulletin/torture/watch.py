@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final
 
 from bulletin.core.limits import MIB
-from bulletin.torture.cluster import Board, RoleProcess, values_of
+from bulletin.torture.cluster import ProcessCluster, RoleProcess, parse_metrics
 
 POLL_SECONDS: Final = 1.0
 
@@ -20,7 +20,7 @@ MEMORY_MAX_BYTES: Final = {
 }
 """The memory limit of each kind of role, as documented and as set in deploy/systemd."""
 
-ALARMING: Final = re.compile(
+ALARMING_LOG_PATTERN: Final = re.compile(
     r"Traceback|Unhandled|AssertionError|could not be handled|Reading from a socket failed", re.IGNORECASE
 )
 """Matches text that must never appear in a log, even after faults."""
@@ -30,7 +30,7 @@ _TERM: Final = re.compile(r"^bulletin_log_term (\S+)$", re.MULTILINE)
 _LEADS: Final = 'bulletin_log_role{role="leader"} 1.0'
 
 
-def memory(pid: int, key: str) -> int:
+def memory_bytes(pid: int, key: str) -> int:
     """Return a process's ``VmRSS`` (current) or ``VmHWM`` (peak) in bytes, or 0 if it has exited."""
     try:
         text = Path(f"/proc/{pid}/status").read_text()
@@ -40,7 +40,7 @@ def memory(pid: int, key: str) -> int:
     return 1024 * int(match[1]) if match else 0
 
 
-def above_their_bounds(peaks: Mapping[str, int]) -> list[str]:
+def check_memory_limits(peaks: Mapping[str, int]) -> list[str]:
     """Return a violation for each role that exceeded its documented memory limit.
 
     :param peaks: the peak resident bytes of each role.
@@ -56,7 +56,7 @@ def above_their_bounds(peaks: Mapping[str, int]) -> list[str]:
 class Monitor(threading.Thread):
     """A thread that compares the servers' digests, checks for one leader per term, and tracks memory."""
 
-    def __init__(self, board: Board) -> None:
+    def __init__(self, board: ProcessCluster) -> None:
         super().__init__(name="watch", daemon=True)
         self.board = board
         self.stop = threading.Event()
@@ -80,7 +80,7 @@ class Monitor(threading.Thread):
         """Sample the memory of all roles and the metrics of all servers."""
         for role in self.board.roles:
             if role.process is not None:
-                peak = max(self.peaks.get(role.name, 0), memory(role.process.pid, "VmHWM"))
+                peak = max(self.peaks.get(role.name, 0), memory_bytes(role.process.pid, "VmHWM"))
                 self.peaks[role.name] = peak
         for server in self.board.servers:
             self._check_metrics(server, server.get("/metrics", 0.5)[1])
@@ -109,7 +109,7 @@ class Monitor(threading.Thread):
 
     def all_violations(self) -> list[str]:
         """Return the violations seen so far, including exceeded memory limits."""
-        return self.violations + above_their_bounds(self.peaks)
+        return self.violations + check_memory_limits(self.peaks)
 
     def has_converged(self) -> bool:
         """Return whether all servers have the same index and digest, and have written it all to their tables."""
@@ -118,18 +118,18 @@ class Monitor(threading.Thread):
             page = server.get("/metrics", 2.0)[1]
             self._check_metrics(server, page)
             found = _DIGEST.search(page)
-            if found is None or values_of(page).get("bulletin_log_written") != float(found[2]):
+            if found is None or parse_metrics(page).get("bulletin_log_written") != float(found[2]):
                 return False
             states.add(found[0])
         return len(states) == 1
 
 
-def check_logs(board: Board) -> list[str]:
+def check_logs(board: ProcessCluster) -> list[str]:
     """Return a violation for each log that contains a traceback or a similar alarm."""
     found = []
     for role in board.roles:
         text = role.log.read_text(errors="replace")
-        alarm = ALARMING.search(text)
+        alarm = ALARMING_LOG_PATTERN.search(text)
         if alarm:
             found.append(f"{role.name} logged: {text[max(0, alarm.start() - 200) : alarm.end() + 2000]}")
     return found

@@ -8,7 +8,7 @@ from typing import Any
 
 import attrs
 
-from bulletin.torture.calls import Caller, Reply
+from bulletin.torture.calls import RawClient, Reply
 from bulletin.torture.recording import UNANSWERED, Failure, Recording
 
 
@@ -36,7 +36,7 @@ class CallResult:
 class WorkloadClient(threading.Thread, ABC):
     """A client thread that makes calls in a loop, and records any exception that ends it."""
 
-    def __init__(self, record: Recording, caller: Caller, name: str) -> None:
+    def __init__(self, record: Recording, caller: RawClient, name: str) -> None:
         super().__init__(name=name, daemon=True)
         self.record, self.caller = record, caller
         self.rng = Random(name)

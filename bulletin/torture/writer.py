@@ -7,7 +7,7 @@ from random import Random
 from typing import Any, Final
 
 from bulletin.linearizability.streams import PostCall
-from bulletin.torture.calls import Caller, Reply
+from bulletin.torture.calls import RawClient, Reply
 from bulletin.torture.recording import Change, Receipt, Recording
 from bulletin.torture.workload_client import WorkloadClient
 
@@ -41,7 +41,7 @@ class Writer(WorkloadClient):
     def __init__(
         self,
         record: Recording,
-        caller: Caller,
+        caller: RawClient,
         name: str,
         *,
         users: tuple[str, ...],

@@ -13,7 +13,7 @@ from typing import Final
 
 import zmq
 
-from bulletin.transport.endpoints import IPC, TCP, EndpointError, has_host_name, host_of, with_port
+from bulletin.transport.endpoints import IPC, TCP, EndpointError, has_host_name, host_of, with_bound_port
 
 IN_USE: Final = "the address is already in use; stop the program that uses it, or choose another port"
 
@@ -24,7 +24,7 @@ _REASONS: Final = {
 }
 
 
-def interface_of(host: str) -> str:
+def bind_address(host: str) -> str:
     """Return the address that a plain socket, or Twisted's ``listenTCP``, must bind to serve a host.
 
     :param host: ``*``, a host name or an IP address. An IPv6 address is in brackets.
@@ -73,7 +73,7 @@ def bind(listener: zmq.Socket[bytes], endpoint: str) -> str:
     except zmq.ZMQError as error:
         raise EndpointError(f"cannot listen on {endpoint}: {_reason(error)}") from None
     bound = listener.getsockopt_string(zmq.LAST_ENDPOINT).rstrip("\0")
-    return with_port(endpoint, bound) if host_of(endpoint) == "*" else bound
+    return with_bound_port(endpoint, bound) if host_of(endpoint) == "*" else bound
 
 
 def _reason(error: zmq.ZMQError) -> str:

@@ -4,22 +4,22 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.limits import FRAME_BYTES_MAX, MIB, PUBLICATION_BYTES_MAX, REQUEST_BYTES_CUT
+from bulletin.core.limits import FRAME_BYTES_MAX, MIB, PUBLICATION_BYTES_MAX, REQUEST_BYTES_DISCONNECT
 
 TOPIC_BYTES_MAX: Final = 65
 """The longest topic is the byte 0x00 followed by a name of maximum length."""
 
 
 @attrs.frozen
-class Bounds:
+class SocketBounds:
     """Holds the limits of one socket, whose memory use is at most peers × high-water mark × frames × ``frame_bytes``.
 
     Unresponsive peers (partitioned or long suspended) are detected by TCP rather than by ZMTP heartbeats:
     libzmq 4.3.5 aborts the process when a heartbeat is due for a peer that reset its connection while its
     messages wait to be read.
 
-    :param send_mark: the number of messages queued for one peer before sending to it fails.
-    :param receive_mark: the number of messages that ZeroMQ reads ahead from one peer before the TCP window
+    :param send_high_water_mark: the number of messages queued for one peer before sending to it fails.
+    :param receive_high_water_mark: the number of messages that ZeroMQ reads ahead from one peer before the TCP window
         closes.
     :param frame_bytes: the maximum frame size. A longer frame closes the connection.
     :param keepalive_seconds: the idle time before the first TCP keepalive probe, and the interval between the three
@@ -33,8 +33,8 @@ class Bounds:
         single message may exceed it.
     """
 
-    send_mark: int = 1000
-    receive_mark: int = 1000
+    send_high_water_mark: int = 1000
+    receive_high_water_mark: int = 1000
     frame_bytes: int = FRAME_BYTES_MAX
     keepalive_seconds: int = 1
     peer_timeout_milliseconds: int = 3000
@@ -44,10 +44,10 @@ class Bounds:
     allows_anonymous: bool = False
 
 
-BETWEEN_ROLES: Final = Bounds()
+INTERNAL_BOUNDS: Final = SocketBounds()
 """These limits apply between the board's own few processes, where a failure must be detected quickly."""
 
-BROKER_TO_SERVERS: Final = Bounds(receive_mark=8)
+BROKER_TO_SERVERS_BOUNDS: Final = SocketBounds(receive_high_water_mark=8)
 """These limits apply to the broker's port for servers.
 
 One message carries all replies of a server's turn, up to 4 MiB. Requests for long pages produce many such
@@ -55,23 +55,23 @@ messages, even after the broker has abandoned the requests. Those that the broke
 at the server.
 """
 
-SERVER_TO_BROKERS: Final = Bounds(send_mark=8)
+SERVER_TO_BROKERS_BOUNDS: Final = SocketBounds(send_high_water_mark=8)
 """These limits apply to a server's connections to brokers. Further messages wait in the size-limited backlog."""
 
-FACING_CLIENTS: Final = Bounds(
-    receive_mark=100,
-    frame_bytes=REQUEST_BYTES_CUT,
+CLIENT_PORT_BOUNDS: Final = SocketBounds(
+    receive_high_water_mark=100,
+    frame_bytes=REQUEST_BYTES_DISCONNECT,
     keepalive_seconds=10,
     peer_timeout_milliseconds=30_000,
     allows_anonymous=True,
 )
 """These limits apply to the port that clients send requests to."""
 
-FACING_PUBLISHERS: Final = Bounds(frame_bytes=4 * PUBLICATION_BYTES_MAX)
+PUBLISHER_PORT_BOUNDS: Final = SocketBounds(frame_bytes=4 * PUBLICATION_BYTES_MAX)
 """These limits apply to the proxy's port that servers publish to."""
 
-FACING_SUBSCRIBERS: Final = Bounds(
-    receive_mark=1,
+SUBSCRIBER_PORT_BOUNDS: Final = SocketBounds(
+    receive_high_water_mark=1,
     frame_bytes=128,
     keepalive_seconds=10,
     peer_timeout_milliseconds=30_000,
@@ -80,17 +80,17 @@ FACING_SUBSCRIBERS: Final = Bounds(
 """These limits apply to the proxy's port for subscribers.
 
 Subscribers send only subscriptions (a 10-byte command and the topic) and a handshake, which takes 80 bytes
-with some libraries' metadata. ``receive_mark`` is 1 because XPUB periodically moves all of its peers' waiting
+with some libraries' metadata. ``receive_high_water_mark`` is 1 because XPUB periodically moves all of its peers' waiting
 messages into memory, even if nobody reads them, and only the high-water mark limits their number.
 """
 
 
-class Full(Exception):
+class QueueFull(Exception):
     """The message was not sent, because the queue and the backlog are full or the socket is closed."""
 
 
 @attrs.define
-class Counters:
+class SocketCounters:
     """Counts the traffic of one socket since it was created.
 
     :param sent: messages handed to ZeroMQ.

@@ -20,8 +20,8 @@ from txzmq import ZmqConnection, ZmqFactory
 from zmq.utils import z85
 
 from bulletin.transport.binding import bind
-from bulletin.transport.bounds import BETWEEN_ROLES, Bounds, Counters, Full
-from bulletin.transport.curve import ENCRYPTION_OVERHEAD_BYTES, Keys, SocketOptions
+from bulletin.transport.bounds import INTERNAL_BOUNDS, QueueFull, SocketBounds, SocketCounters
+from bulletin.transport.curve import ENCRYPTION_OVERHEAD_BYTES, CurveKeys, SocketOptions
 from bulletin.transport.endpoints import EndpointError, has_host_name
 from bulletin.transport.rate_limit import RateLimitedLog
 
@@ -74,10 +74,10 @@ class Transport(ZmqFactory):
 
     seconds: Callable[[], float] = staticmethod(time.monotonic)
 
-    keys: Keys | None = None
+    keys: CurveKeys | None = None
     """Set the board's keys before creating sockets to enable encryption.
 
-    Sockets then accept only the board's own roles, except on client ports (`Bounds.allows_anonymous`).
+    Sockets then accept only the board's own roles, except on client ports (`SocketBounds.allows_anonymous`).
     """
 
     def __init__(self, reactor: Any = None) -> None:
@@ -245,10 +245,10 @@ class Connection(ZmqConnection):
         connect: Iterable[str] = (),
         received: Callable[..., object] | None = None,
         turn_ended: Callable[[], object] | None = None,
-        bounds: Bounds = BETWEEN_ROLES,
+        bounds: SocketBounds = INTERNAL_BOUNDS,
         identity: bytes | None = None,
     ) -> None:
-        self.counters = Counters()
+        self.counters = SocketCounters()
         self.bounds = bounds
         self.bound: tuple[str, ...] = ()
         self._received = received
@@ -288,8 +288,8 @@ class Connection(ZmqConnection):
         """Set the options before the first endpoint, since most have no effect on existing ones."""
         bounds = self.bounds
         for option, value in (
-            (zmq.SNDHWM, bounds.send_mark),
-            (zmq.RCVHWM, bounds.receive_mark),
+            (zmq.SNDHWM, bounds.send_high_water_mark),
+            (zmq.RCVHWM, bounds.receive_high_water_mark),
             (zmq.MAXMSGSIZE, bounds.frame_bytes),
             (zmq.TCP_KEEPALIVE, 1),  # the kernel rejects this without the next three options
             (zmq.TCP_KEEPALIVE_IDLE, bounds.keepalive_seconds),
@@ -399,11 +399,11 @@ class Connection(ZmqConnection):
         """Hand one message to ZeroMQ.
 
         :param track: whether to send the last frame without copying, and return pyzmq's tracker for it.
-        :raises Full: the socket is closed.
+        :raises QueueFull: the socket is closed.
         :raises zmq.ZMQError: sending failed. ``zmq.Again`` means that all queues are full.
         """
         if not self.open:
-            raise Full("the socket is closed")
+            raise QueueFull("the socket is closed")
         self.factory.use(self)
         for part in parts[:-1]:
             self._send_frame(part, MORE)

@@ -14,7 +14,7 @@ import zmq
 
 from bulletin.transport.endpoints import IPC
 
-ENCRYPTED_PORTS_ON: Final = 100
+ENCRYPTED_PORT_OFFSET: Final = 100
 """A role's encrypted client port is its unencrypted port plus this offset."""
 
 ENCRYPTION_OVERHEAD_BYTES: Final = 512
@@ -28,7 +28,7 @@ SocketOptions = tuple[tuple[int, int | bytes], ...]
 
 
 @attrs.frozen
-class Keys:
+class CurveKeys:
     """Holds a board's key pair, or only its public key.
 
     :param public: the public key, as 40 characters of Z85.
@@ -64,9 +64,9 @@ class Keys:
         return (*self.client_port_options(), (zmq.ZAP_DOMAIN, ROLES_ZAP_DOMAIN))
 
 
-def encrypted(endpoint: str) -> str:
+def encrypted_endpoint(endpoint: str) -> str:
     """Return the encrypted counterpart of a validated, unencrypted client endpoint."""
     if endpoint.startswith(IPC):
         return f"{endpoint}-encrypted"
     prefix, _, port = endpoint.rpartition(":")
-    return endpoint if port == "0" else f"{prefix}:{int(port) + ENCRYPTED_PORTS_ON}"
+    return endpoint if port == "0" else f"{prefix}:{int(port) + ENCRYPTED_PORT_OFFSET}"

@@ -12,7 +12,7 @@ from typing import Final
 
 from bulletin.core.errors import N_
 from bulletin.core.limits import ENDPOINT_BYTES_MAX
-from bulletin.language import Complaint
+from bulletin.language import UserError
 
 ENDPOINTS_MAX: Final = 64
 """A list may contain at most this many endpoints."""
@@ -23,7 +23,7 @@ IPC_PATH_BYTES_MAX: Final = 107
 PROXY_PORT_OFFSET: Final = 3
 """The proxy's subscriber port (5558) defaults to the broker's client port (5555) plus this offset."""
 
-REFERENCE_PORTS_ON: Final = 5
+REFERENCE_PORT_OFFSET: Final = 5
 """The reference's port defaults to the broker's client port plus this offset."""
 
 TCP: Final = "tcp://"
@@ -32,7 +32,7 @@ IPC: Final = "ipc://"
 _LABEL: Final = re.compile(r"[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?\Z")
 
 
-class EndpointError(Complaint):
+class EndpointError(UserError):
     """An endpoint is invalid or cannot be used. The message is one sentence without a final full stop."""
 
 
@@ -48,7 +48,7 @@ def parse_endpoints(text: str, *, listen: bool) -> tuple[str, ...]:
         raise EndpointError(N_("there are more than {most} endpoints"), most=ENDPOINTS_MAX)
     for number, endpoint in enumerate(endpoints):
         if endpoint in endpoints[:number] and not endpoint.endswith(":0"):
-            raise EndpointError(N_("{endpoint} is given twice"), endpoint=shown(endpoint))
+            raise EndpointError(N_("{endpoint} is given twice"), endpoint=quote_input(endpoint))
     return endpoints
 
 
@@ -59,19 +59,21 @@ def parse_endpoint(text: str, *, listen: bool) -> str:
     """
     endpoints = parse_endpoints(text, listen=listen)
     if len(endpoints) > 1:
-        raise EndpointError(N_("{given} is a list; only one address is possible here"), given=shown(text))
+        raise EndpointError(
+            N_("{given} is a list; only one address is possible here"), given=quote_input(text)
+        )
     return endpoints[0]
 
 
-def proxies_beside(brokers: Iterable[str]) -> tuple[str, ...]:
+def default_proxy_endpoints(brokers: Iterable[str]) -> tuple[str, ...]:
     """Return the default proxy endpoint for each of these brokers.
 
     :raises EndpointError: no default can be derived from one of the brokers' endpoints.
     """
-    return tuple(beside(broker, PROXY_PORT_OFFSET, "--proxy") for broker in brokers)
+    return tuple(endpoint_at_offset(broker, PROXY_PORT_OFFSET, "--proxy") for broker in brokers)
 
 
-def beside(broker: str, port_offset: int, option: str) -> str:
+def endpoint_at_offset(broker: str, port_offset: int, option: str) -> str:
     """Return the endpoint on a broker's host whose port is higher by ``port_offset``.
 
     :param option: the command-line option that sets this endpoint explicitly, for the error message.
@@ -89,7 +91,7 @@ def is_wildcard(endpoint: str) -> bool:
     return endpoint.startswith(TCP) and _is_wildcard(endpoint[len(TCP) :].rpartition(":")[0])
 
 
-def with_port(endpoint: str, bound: str) -> str:
+def with_bound_port(endpoint: str, bound: str) -> str:
     """Replace port 0 in a validated endpoint with the port that a socket was actually bound to."""
     host, _, port = endpoint.rpartition(":")
     if not endpoint.startswith(TCP) or port != "0":
@@ -127,14 +129,14 @@ def _parse(text: str, *, listen: bool) -> str:
         return f"{TCP}{host}:{port}"
     if text.startswith(IPC):
         return _parse_ipc(text)
-    raise EndpointError(N_("{given} must begin with tcp:// or ipc://"), given=shown(text))
+    raise EndpointError(N_("{given} must begin with tcp:// or ipc://"), given=quote_input(text))
 
 
 def _parse_host_port(text: str, full_text: str, *, listen: bool) -> tuple[str, int]:
     host, colon, port = text.rpartition(":")
     if not colon or not host:
         form = "HOST:PORT" if full_text == text else "tcp://HOST:PORT"
-        raise EndpointError(N_("{given} must have the form {form}"), given=shown(full_text), form=form)
+        raise EndpointError(N_("{given} must have the form {form}"), given=quote_input(full_text), form=form)
     _check_host(host, full_text, listen=listen)
     return host, _parse_port(port, full_text, lowest=0 if listen else 1)
 
@@ -142,12 +144,14 @@ def _parse_host_port(text: str, full_text: str, *, listen: bool) -> tuple[str, i
 def _parse_ipc(text: str) -> str:
     path = text[len(IPC) :]
     if path in {"", "*", "@"} or path.endswith("/"):
-        raise EndpointError(N_("{given} must name a file"), given=shown(text))
+        raise EndpointError(N_("{given} must name a file"), given=quote_input(text))
     if not path.isprintable():
-        raise EndpointError(N_("{given} has control characters in its path"), given=shown(text))
+        raise EndpointError(N_("{given} has control characters in its path"), given=quote_input(text))
     if len(path.encode()) > IPC_PATH_BYTES_MAX:
         raise EndpointError(
-            N_("{given} has a path of more than {most} bytes"), given=shown(text), most=IPC_PATH_BYTES_MAX
+            N_("{given} has a path of more than {most} bytes"),
+            given=quote_input(text),
+            most=IPC_PATH_BYTES_MAX,
         )
     return text
 
@@ -158,7 +162,7 @@ def _parse_port(port: str, text: str, *, lowest: int) -> int:
     if not (port.isascii() and port.isdigit() and len(port) <= 5 and lowest <= int(port) <= 65535):
         raise EndpointError(
             N_("the port in {given} is not a number from {lowest} to 65535"),
-            given=shown(text),
+            given=quote_input(text),
             lowest=lowest,
         )
     return int(port)
@@ -168,7 +172,8 @@ def _check_host(host: str, text: str, *, listen: bool) -> None:
     if _is_wildcard(host):
         if not listen:
             raise EndpointError(
-                N_("{given} means every address of a machine; name the host to connect to"), given=shown(text)
+                N_("{given} means every address of a machine; name the host to connect to"),
+                given=quote_input(text),
             )
         return
     if host.startswith("[") or host.endswith("]"):
@@ -179,7 +184,7 @@ def _check_host(host: str, text: str, *, listen: bool) -> None:
         name = host.removesuffix(".")
         valid = len(name) <= 253 and all(map(_LABEL.match, name.split(".")))
     if not valid:
-        raise EndpointError(N_("the host in {given} is not a name or an IP address"), given=shown(text))
+        raise EndpointError(N_("the host in {given} is not a name or an IP address"), given=quote_input(text))
 
 
 def _is_wildcard(host: str) -> bool:
@@ -195,6 +200,6 @@ def _is_ip_address(text: str) -> bool:
     return True
 
 
-def shown(text: str) -> str:
+def quote_input(text: str) -> str:
     """Quote and shorten the user's input for a one-line error message."""
     return repr(text if len(text) <= 100 else text[:100] + "…")

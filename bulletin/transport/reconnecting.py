@@ -15,7 +15,7 @@ from typing import Any, ClassVar, Final
 
 import zmq
 
-from bulletin.transport.bounds import Bounds
+from bulletin.transport.bounds import SocketBounds
 from bulletin.transport.connection import Connection, Transport
 from bulletin.transport.endpoints import has_host_name
 
@@ -58,7 +58,7 @@ class Monitor(Connection):
             transport,
             connect=(address,),
             received=on_event,
-            bounds=Bounds(receive_mark=QUEUED_EVENTS_MAX),
+            bounds=SocketBounds(receive_high_water_mark=QUEUED_EVENTS_MAX),
         )
 
     def messageReceived(self, parts: list[bytes]) -> None:
@@ -94,7 +94,7 @@ class ReconnectingConnection(Connection):
 
     :param linked: called with True when the first handshake completes, and with False when the last peer is
         lost. A killed peer is detected at once, a suspended or partitioned one only after the timeouts in
-        `Bounds`.
+        `SocketBounds`.
     """
 
     reconnectInterval = 24 * 3600 * 1000
@@ -201,7 +201,7 @@ class ReconnectingConnection(Connection):
         return bool(self._connected_endpoints)
 
     @property
-    def complete(self) -> bool:
+    def is_fully_connected(self) -> bool:
         """Return whether all endpoints are believed to be connected."""
         return len(self._connected_endpoints) >= len(self._targets)
 

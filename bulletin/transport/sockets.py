@@ -14,12 +14,12 @@ import zmq
 
 from bulletin.core.limits import KIB, MIB, PUBLICATION_BYTES_MAX
 from bulletin.transport.bounds import (
-    FACING_CLIENTS,
-    FACING_PUBLISHERS,
-    FACING_SUBSCRIBERS,
+    CLIENT_PORT_BOUNDS,
+    PUBLISHER_PORT_BOUNDS,
+    SUBSCRIBER_PORT_BOUNDS,
     TOPIC_BYTES_MAX,
-    Bounds,
-    Full,
+    QueueFull,
+    SocketBounds,
 )
 from bulletin.transport.connection import EVENTS, POLLIN, Transport
 from bulletin.transport.reconnecting import ListeningConnection, ReconnectingConnection
@@ -57,7 +57,7 @@ class FrontXSub(ListeningConnection):
     It subscribes to everything or to nothing, so servers never learn the clients' topics. ``received(topic,
     body)`` is called for well-formed publications; other messages are counted and dropped.
 
-    :param wanted: whether to subscribe from the start; see :meth:`want`.
+    :param wanted: whether to subscribe from the start; see :meth:`set_subscribed`.
     """
 
     socketType = zmq.XSUB
@@ -66,15 +66,15 @@ class FrontXSub(ListeningConnection):
         self,
         transport: Transport,
         *,
-        bounds: Bounds = FACING_PUBLISHERS,
+        bounds: SocketBounds = PUBLISHER_PORT_BOUNDS,
         wanted: bool = True,
         **arguments: Any,
     ) -> None:
         super().__init__(transport, bounds=bounds, **arguments)
         self._is_subscribed = False
-        self.want(wanted)
+        self.set_subscribed(wanted)
 
-    def want(self, wanted: bool) -> None:
+    def set_subscribed(self, wanted: bool) -> None:
         """Subscribe to, or unsubscribe from, all publications of all servers, including those that connect later."""
         if wanted != self._is_subscribed:
             self._is_subscribed = wanted
@@ -115,7 +115,7 @@ class BackXPub(ListeningConnection):
         self,
         transport: Transport,
         *,
-        bounds: Bounds = FACING_SUBSCRIBERS,
+        bounds: SocketBounds = SUBSCRIBER_PORT_BOUNDS,
         subscribed: Callable[[bool], object] | None = None,
         topics_max: int = TOPICS_MAX,
         **arguments: Any,
@@ -256,7 +256,9 @@ class Router(ListeningConnection):
     )
     max_frames: ClassVar[int] = ENVELOPE_FRAMES_MAX + 2
 
-    def __init__(self, transport: Transport, *, bounds: Bounds = FACING_CLIENTS, **arguments: Any) -> None:
+    def __init__(
+        self, transport: Transport, *, bounds: SocketBounds = CLIENT_PORT_BOUNDS, **arguments: Any
+    ) -> None:
         self._large_messages: list[tuple[zmq.MessageTracker, bytes, int]] = []
         """These large messages were still queued at the last check. Each item has the tracker, the peer and the size."""
         super().__init__(transport, bounds=bounds, **arguments)
@@ -282,7 +284,7 @@ class Router(ListeningConnection):
                 self._send(*envelope, *parts)
             else:
                 self._send_large(*envelope, *parts)
-        except (zmq.Again, Full):
+        except (zmq.Again, QueueFull):
             pass
         except zmq.ZMQError as error:
             if error.errno != zmq.EHOSTUNREACH:
@@ -301,7 +303,7 @@ class Router(ListeningConnection):
             unread + size > UNREAD_BYTES_MAX
             or sum(item[2] for item in self._large_messages) + size > UNREAD_TOTAL_BYTES_MAX
         ):
-            raise Full("the peer does not read")
+            raise QueueFull("the peer does not read")
         # With a zero-copy send, the tracker reports when ZeroMQ has released the buffer.
         tracker = self._send(peer, *parts, track=True)
         self._large_messages.append((tracker, peer, size))
@@ -314,7 +316,7 @@ class Dealer(ReconnectingConnection):
     reply.
 
     :param max_backlog: the number of messages that may wait here, in order, while no peer accepts them.
-        `Bounds` limits their total size.
+        `SocketBounds` limits their total size.
     """
 
     socketType = zmq.DEALER
@@ -346,7 +348,7 @@ class Dealer(ReconnectingConnection):
             or (self._backlog and self._backlog_bytes + size > self.bounds.backlog_bytes)
         ):
             self.counters.dropped += 1
-            raise Full("the other side does not read, and the queue is full")
+            raise QueueFull("the other side does not read, and the queue is full")
         self._backlog.append(parts)
         self._backlog_bytes += size
         self.counters.backlog = len(self._backlog)

@@ -5,8 +5,8 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board
-from tests.browser.people import MISSING, Page, Person
+from bulletin.torture.cluster import ProcessCluster
+from tests.browser.people import MISSING, Person, WebRole
 
 MANUAL_TIMER = """
     const every = setInterval;
@@ -26,9 +26,9 @@ class BrowserCase(SynchronousTestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-browser-")
         self.addCleanup(folder.cleanup)
-        self.board = Board(Path(folder.name))
+        self.board = ProcessCluster(Path(folder.name))
         self.addCleanup(self.board.destroy)
-        self.page = Page(self.board)
+        self.page = WebRole(self.board)
         self.board.start()
 
     def person(self, name, **options):

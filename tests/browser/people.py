@@ -25,7 +25,7 @@ AXE = Path(__file__).parent / "node_modules/axe-core/axe.min.js"
 WAIT_TIMEOUT_SECONDS = 60.0
 
 
-class Page:
+class WebRole:
     """Adds a web role to a board, and calls its HTTP API."""
 
     def __init__(self, board):

@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from selenium.webdriver.common.keys import Keys
 
-from bulletin.torture.cluster import values_of
+from bulletin.torture.cluster import parse_metrics
 from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
 from tests.browser.people import AXE
@@ -192,7 +192,7 @@ class WalkthroughTests(BrowserCase):
             bia.wait_for_posts([text])
 
         def connections():
-            return values_of(self.page.role.get("/metrics")[1])["bulletin_web_listeners"]
+            return parse_metrics(self.page.role.get("/metrics")[1])["bulletin_web_listeners"]
 
         bia.wait_until(lambda: connections() == 1, "one connection for three tabs")
         bia.driver.close()  # the tab that holds the event stream

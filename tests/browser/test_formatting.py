@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles import web
 from tests.browser.people import MISSING, Person
-from tests.support.mention_cases import CALLED, PEOPLE
+from tests.support.mention_cases import MENTIONS, USERS
 
 
 class QuietFileHandler(SimpleHTTPRequestHandler):
@@ -154,8 +154,8 @@ class TextTests(SynchronousTestCase):
 
     def check_longest_known_name_is_mentioned(self):
         mentioned = "([each, names]) => names.filter((name) => text.timesCalled(each, name, names))"
-        found = self.evaluate(mentioned, *([text, PEOPLE] for text in CALLED))
-        self.assertEqual(dict(zip(CALLED, map(set, found), strict=True)), CALLED)
+        found = self.evaluate(mentioned, *([text, USERS] for text in MENTIONS))
+        self.assertEqual(dict(zip(MENTIONS, map(set, found), strict=True)), MENTIONS)
 
     def check_emoji_are_not_split(self):
         emoji = ["👩‍👩‍👧", "🇧🇷", "👍🏽", "❤️", "1️⃣"]

@@ -11,7 +11,7 @@ SHORT_DAYS = """
 from bulletin.core.server import retention
 from twisted.scripts.twistd import run
 retention.DAY = 5.0
-retention.TRUSTED_AFTER = 0.0
+retention.CLOCK_STABLE_SECONDS = 0.0
 run()
 """
 

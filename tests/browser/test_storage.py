@@ -9,10 +9,10 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
-from tests.browser.people import MISSING, Page, Person
+from tests.browser.people import MISSING, Person, WebRole
 
 NGINX = shutil.which("nginx")
 
@@ -260,10 +260,10 @@ class TwoBoardsTests(SynchronousTestCase):
         self.addCleanup(folder.cleanup)
         self.boards, self.pages = [], []
         for name in ("a", "b"):
-            board = Board(Path(folder.name) / name, servers=1)
+            board = ProcessCluster(Path(folder.name) / name, servers=1)
             self.addCleanup(board.destroy)
             self.boards.append(board)
-            self.pages.append(Page(board))
+            self.pages.append(WebRole(board))
             board.start()
             self.pages[-1].write("channel", channel="geral")
         self.address = f"http://127.0.0.1:{self.boards[0].base + 39}"

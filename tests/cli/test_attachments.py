@@ -9,7 +9,7 @@ from bulletin.client.attachments import CANCEL_TIMEOUT_SECONDS
 from bulletin.core.board.model import File
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
-    PAGE,
+    PAGE_URL,
 )
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PIECE_BYTES
@@ -25,7 +25,7 @@ from bulletin.core.wire.requests import (
 )
 from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
 from tests.support.command_test_case import CommandTestCase
-from tests.support.core_backed_board import ADDRESS, CoreBoard
+from tests.support.core_backed_board import BOARD_URL, CoreBoard
 
 BROKER = "tcp://127.0.0.1:1"
 
@@ -48,7 +48,7 @@ class AttachmentTests(CommandTestCase):
         self.run_command(*self.post)
         self.run_command("edit", "geral", "1", "new text")
         (text,) = self.board.texts()
-        self.assertRegex(text, f"^new text\nplan.pdf {ADDRESS}/api/file/\\w+/plan.pdf$")  # for old clients
+        self.assertRegex(text, f"^new text\nplan.pdf {BOARD_URL}/api/file/\\w+/plan.pdf$")  # for old clients
         self.run_command("edit", "geral", "1", text)
         self.assertEqual(self.board.texts(), [text])
         self.board.do(
@@ -101,13 +101,13 @@ class AttachmentTests(CommandTestCase):
             )
             (path,) = self.run_command("download", "geral", str(seq), "--to", str(self.folder))
             self.assertEqual(Path(path), self.folder / saved)
-            self.assertEqual(len(self.screen.complaints), int(name != saved))
-            self.assertNotIn("\u202e", "".join(self.screen.complaints))
+            self.assertEqual(len(self.screen.stderr_lines), int(name != saved))
+            self.assertNotIn("\u202e", "".join(self.screen.stderr_lines))
 
     def test_unwritable_download_folder_is_named_in_the_error(self):
         self.run_command(*self.post)
         self.run_command("download", "geral", "1", "--to", str(self.file / "to"), status=1)
-        self.assertIn(str(self.file), self.screen.complaints[0])
+        self.assertIn(str(self.file), self.screen.stderr_lines[0])
 
     def stall_at_second_piece(self):
         busy = Refusal(Code.OVERLOADED)
@@ -146,7 +146,7 @@ class FileStoringBoard(CannedAccountBoard):
     def __init__(self):
         super().__init__()
         self.pieces = {}
-        self.settings = {PAGE: ADDRESS}
+        self.settings = {PAGE_URL: BOARD_URL}
 
     def apply(self, request, id_):
         match request:
@@ -163,7 +163,7 @@ class FileStoringBoard(CannedAccountBoard):
     def page(self, query):
         """Return a page of posts with their attachments, as a real board does."""
         page = super().page(query)
-        requests_by_id = {each.heading.id: each.request for each in self.seen}
+        requests_by_id = {each.header.id: each.request for each in self.seen}
         posts = []
         for post in page.posts:
             files = getattr(requests_by_id.get(post.id), "files", ())
@@ -194,7 +194,7 @@ class TransferTests(AccountTestCase):
         )
         self.assertEqual(request.files[0].type, "application/pdf")
         first, _ = request.message.split("\n")
-        self.assertEqual(first, f"plano é.pdf {ADDRESS}/api/file/{request.files[0].id}/plano%20%C3%A9.pdf")
+        self.assertEqual(first, f"plano é.pdf {BOARD_URL}/api/file/{request.files[0].id}/plano%20%C3%A9.pdf")
         for names in (("plano é.pdf", "vazio"), ("plano é (2).pdf", "vazio (2)")):
             lines = self.run_command("download", "geral", "1", "--to", str(self.folder / "to"))
             self.assertEqual([Path(line).name for line in lines], list(names))

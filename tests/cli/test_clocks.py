@@ -11,22 +11,32 @@ from wcwidth import wcswidth
 from bulletin.cli import clocks
 from bulletin.cli.clocks import format_table
 from bulletin.cli.output import Console
-from bulletin.core.clocks import Standing, State
+from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.reference import ClockReply, ClockRow, ClocksReply, ClocksRequest
 from bulletin.language import Language
 from tests.support.command_test_case import CommandTestCase
-from tests.support.fake_board import WALL, Output
+from tests.support.fake_board import WALL_TIME, Output
 
 ROWS = (
-    ClockRow("reference", 0, 0.0, 0.0, 0.0, 0.0, state=State.IN_STEP),
+    ClockRow("reference", 0, 0.0, 0.0, 0.0, 0.0, state=SyncState.IN_STEP),
     ClockRow(
-        "server1", 1, 0.0012345, 0.0002, 0.0015, -0.5, 31.5, 0.0004, 1.26, State.IN_STEP, Standing.COUNTED
+        "server1",
+        1,
+        0.0012345,
+        0.0002,
+        0.0015,
+        -0.5,
+        31.5,
+        0.0004,
+        1.26,
+        SyncState.IN_STEP,
+        RoundResult.COUNTED,
     ),
-    ClockRow("server2", 2, standing=Standing.SILENT),
+    ClockRow("server2", 2, standing=RoundResult.SILENT),
 )
-REPLY = ClocksReply(WALL + 0.25, 12, ROWS)
+REPLY = ClocksReply(WALL_TIME + 0.25, 12, ROWS)
 ENDPOINT = "tcp://127.0.0.1:9"
 
 
@@ -38,7 +48,7 @@ class FakeReference:
     def answer(self, frame):
         request = wire.read_request(frame)
         self.requests.append(request.body)
-        return wire.encode(attrs.evolve(request, body=self.body, clock=7, timestamp=WALL))
+        return wire.encode(attrs.evolve(request, body=self.body, clock=7, timestamp=WALL_TIME))
 
 
 class Terminal(Output):
@@ -59,7 +69,7 @@ class ClocksTests(CommandTestCase):
             self.assertEqual(self.statuses, [status])
         return self.out.getvalue().decode()
 
-    def complaints(self):
+    def stderr_lines(self):
         return self.client.show.console.err.getvalue().decode().splitlines()
 
     def test_table_is_printed_once_without_a_terminal(self):
@@ -112,13 +122,13 @@ class ClocksTests(CommandTestCase):
         self.assertIn("estado", self.run_clocks("--lang", "pt", status=0))
 
     def test_unreachable_reference_exits_3_and_suggests_the_option(self):
-        self.sockets.away = {ENDPOINT}
+        self.sockets.unreachable = {ENDPOINT}
         self.run_clocks("--timeout", "2")
         self.pass_time(1.9)
         self.assertEqual(self.statuses, [])
         self.pass_time(0.2)
         self.assertEqual(self.statuses, [3])
-        reason, advice = self.complaints()
+        reason, advice = self.stderr_lines()
         self.assertIn(ENDPOINT, reason)
         self.assertIn("--reference", advice)
         self.assertEqual(self.out.getvalue(), b"")

@@ -7,8 +7,8 @@ import json
 from bulletin.cli.output import Console
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.validation import look
-from bulletin.core.client.reader import QUIET
+from bulletin.core.board.validation import visible_form
+from bulletin.core.client.reader import IDLE_POLL_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
@@ -39,7 +39,7 @@ class OneShotCommandTests(CommandTestCase):
             ("channel geral private yes", "CHANNEL private"),
         ):
             self.assertEqual(self.run_command(*words.split(), status=2), [])
-            (complaint,) = self.screen.complaints
+            (complaint,) = self.screen.stderr_lines
             self.assertIn(expected, complaint)
 
     def test_login_greets_new_and_returning_users_in_their_language(self):
@@ -65,7 +65,7 @@ class OneShotCommandTests(CommandTestCase):
         """The position is needed because the character is invisible. Any kind of line break is accepted."""
         self.board.channels = ["geral"]
         self.run_command("publish", "geral", "um\vdo\x07is", status=1)
-        self.assertIn("(U+0007, line 2, column 3)", " ".join(self.screen.complaints))
+        self.assertIn("(U+0007, line 2, column 3)", " ".join(self.screen.stderr_lines))
         self.run_command("publish", "geral", "um\vdois")
         (post,) = self.board.posts[Stream(StreamKind.CHANNEL, "geral")]
         self.assertEqual(post.message, "um\ndois")
@@ -87,7 +87,7 @@ class OneShotCommandTests(CommandTestCase):
 
     def test_refusal_exits_1_with_reason_and_hint_on_stderr(self):
         self.assertEqual(self.run_command("publish", "nada", "oi", status=1), [])
-        reason, *advice = self.screen.complaints
+        reason, *advice = self.screen.stderr_lines
         self.assertIn("channel", reason)
         self.assertIn("create nada", advice[-1])
 
@@ -97,7 +97,7 @@ class OneShotCommandTests(CommandTestCase):
         for arguments in (("publish", "gerla", "oi"), ("history", "gerla"), ("tail", "gerla")):
             self.begin(*arguments)
             self.pass_time(0.1)
-            (complaint,) = self.screen.complaints
+            (complaint,) = self.screen.stderr_lines
             self.assertIn("geral", complaint)
         (line,) = self.run_command("--json", "history", "gerla", status=1)
         self.assertIn("geral", json.loads(line)["description"])
@@ -113,7 +113,7 @@ class OneShotCommandTests(CommandTestCase):
 
         self.board.apply = refuse
         self.run_command("send", "bernrdo", "oi", status=1)
-        (complaint,) = self.screen.complaints
+        (complaint,) = self.screen.stderr_lines
         self.assertIn("bernardo", complaint)
 
     def suggest_existing_names(self, *users):
@@ -129,7 +129,9 @@ class OneShotCommandTests(CommandTestCase):
                     field, code, known = "canal", Code.NO_SUCH_CHANNEL, self.board.channels
                 case _:
                     return apply(request, id_)
-            similar = [each for each in known if look(each).casefold() == look(name).casefold()]
+            similar = [
+                each for each in known if visible_form(each).casefold() == visible_form(name).casefold()
+            ]
             return Refusal(code, field, similar=similar[0]) if similar else apply(request, id_)
 
         self.board.apply = refuse
@@ -143,14 +145,14 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual(len(self.run_command("history", "Geral")), 1)
         self.begin("tail", "--count", "1", "GERAL")
         self.pass_time(0.1)
-        self.assertEqual((len(self.screen.lines), self.screen.complaints), (1, []))
+        self.assertEqual((len(self.screen.lines), self.screen.stderr_lines), (1, []))
         self.run_command("--exact", "publish", "GERAL", "oi", status=1)
 
     def test_new_name_that_differs_only_in_case_needs_exact(self):
         """The case may be deliberate, so the refusal names both the existing user and ``--exact``."""
         self.suggest_existing_names("maria")
         self.run_command("login", "Maria", status=1)
-        refused, hint = self.screen.complaints
+        refused, hint = self.screen.stderr_lines
         self.assertIn("maria", refused)
         self.assertIn("--exact", hint)
         self.run_command("login", "--exact", "Maria")
@@ -166,23 +168,23 @@ class OneShotCommandTests(CommandTestCase):
         self.begin("history", "gerla")
         self.pass_time(6)
         self.assertEqual(self.statuses, [1])
-        self.assertEqual(self.screen.complaints[0], "There is no such channel.")
+        self.assertEqual(self.screen.stderr_lines[0], "There is no such channel.")
 
     def test_invalid_request_is_refused_without_being_sent(self):
         self.run_command("publish", "geral", "", status=1)
         self.assertEqual(self.board.seen, [])
-        (complaint,) = self.screen.complaints
+        (complaint,) = self.screen.stderr_lines
         self.assertIn("empty", complaint)
 
     def test_history_prints_a_page_and_the_option_for_the_next_one(self):
         self.board.write("geral", "um", "dois", "tres")
         lines = self.run_command("history", "--limit", "2", "geral")
         self.assertEqual([line.rpartition(": ")[2] for line in lines], ["dois", "tres"])
-        self.assertTrue(self.screen.complaints[0].endswith("--before 2"))
+        self.assertTrue(self.screen.stderr_lines[0].endswith("--before 2"))
         self.run_command("history", "--since", "0", "--limit", "2", "geral")
-        self.assertTrue(self.screen.complaints[0].endswith("--since 2"))
+        self.assertTrue(self.screen.stderr_lines[0].endswith("--since 2"))
         self.assertEqual(len(self.run_command("history", "--before", "3", "geral")), 2)
-        self.assertEqual(self.screen.complaints, [])
+        self.assertEqual(self.screen.stderr_lines, [])
 
     def test_reads_are_linearizable_unless_local_is_given(self):
         self.board.channels = ["geral"]
@@ -201,13 +203,13 @@ class OneShotCommandTests(CommandTestCase):
 
     def test_unreachable_board_exits_3_after_the_timeout(self):
         """Nothing was sent, so there is no warning that the post may have taken effect."""
-        self.sockets.away = {"tcp://127.0.0.1:1"}
+        self.sockets.unreachable = {"tcp://127.0.0.1:1"}
         self.begin("--timeout", "3", "publish", "geral", "oi")
         self.pass_time(2.9)
         self.assertEqual(self.statuses, [])
         self.pass_time(0.2)
         self.assertEqual(self.statuses, [3])
-        (complaint,) = self.screen.complaints
+        (complaint,) = self.screen.stderr_lines
         self.assertIn("tcp://127.0.0.1:1", complaint)
         self.assertEqual(len(set(self.sockets.dealers[0].sent)), 1)
 
@@ -220,7 +222,7 @@ class OneShotCommandTests(CommandTestCase):
         self.board.answer(body)  # the request arrives late, and its reply is lost
         self.sockets.silent = set()
         request_id = "0000000000000001:1"
-        self.assertIn(f"--id {request_id}", self.screen.complaints[-1])
+        self.assertIn(f"--id {request_id}", self.screen.stderr_lines[-1])
         for _ in range(2):
             lines = self.run_command("--json", "publish", "--id", request_id, "geral", "oi")
             self.assertEqual((json.loads(lines[0])["id"], json.loads(lines[0])["seq"]), (request_id, 1))
@@ -235,7 +237,7 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual(
             (json.loads(lines[0])["definitivo"], json.loads(lines[0])["id"]), (False, request_id)
         )
-        self.assertIn(f"--id {request_id}", " ".join(self.screen.complaints))
+        self.assertIn(f"--id {request_id}", " ".join(self.screen.stderr_lines))
         lines = self.run_until_refused(*publish, "geral", "oi")
         self.assertTrue(json.loads(lines[0])["definitivo"])
         self.board.refusal = Refusal(Code.NO_SUCH_CHANNEL)
@@ -252,18 +254,18 @@ class OneShotCommandTests(CommandTestCase):
 
     def test_custom_id_is_sent_and_limited_to_64_bytes(self):
         self.run_command("send", "--id", "job 7", "bia", "oi")
-        self.assertEqual(self.board.seen[-1].heading.id, "job 7")
+        self.assertEqual(self.board.seen[-1].header.id, "job 7")
         self.run_command("send", "--id", "x" * 65, "bia", "oi", status=1)
-        (complaint,) = self.screen.complaints
+        (complaint,) = self.screen.stderr_lines
         self.assertIn("64 bytes", complaint)
 
     def test_silent_endpoint_gets_different_advice_than_a_closed_one(self):
         """A broker's port for servers is such an endpoint: it accepts requests and never replies."""
         endpoint, advice = "tcp://127.0.0.1:1", set()
-        for self.sockets.away, self.sockets.silent in (({endpoint}, set()), (set(), {endpoint})):
+        for self.sockets.unreachable, self.sockets.silent in (({endpoint}, set()), (set(), {endpoint})):
             self.begin("--timeout", "1", "users")
             self.pass_time(1.1)
-            advice |= set(self.screen.complaints)
+            advice |= set(self.screen.stderr_lines)
         self.assertEqual((self.statuses, len(advice)), ([3, 3], 2))
 
     def test_only_writes_warn_that_they_may_have_taken_effect(self):
@@ -274,11 +276,11 @@ class OneShotCommandTests(CommandTestCase):
             self.pass_time(1.1)
             self.assertEqual(self.statuses, [1], arguments)
             certain = self.board.refusal.sentence("en")
-            self.assertEqual(self.screen.complaints[0] != certain, unknown, arguments)
+            self.assertEqual(self.screen.stderr_lines[0] != certain, unknown, arguments)
 
     def test_post_fails_over_to_another_broker_and_takes_effect_once(self):
         self.board.channels = ["geral"]
-        self.sockets.away = {"tcp://127.0.0.1:1"}
+        self.sockets.unreachable = {"tcp://127.0.0.1:1"}
         self.begin("publish", "geral", "oi", brokers="tcp://127.0.0.1:1,tcp://127.0.0.1:2")
         self.pass_time(1.5)
         self.assertEqual(self.statuses, [0])
@@ -294,23 +296,23 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual(self.statuses, [0])
 
     def test_interrupt_before_a_reply_exits_130(self):
-        self.sockets.away = {"tcp://127.0.0.1:1"}
+        self.sockets.unreachable = {"tcp://127.0.0.1:1"}
         self.begin("users")
         self.successResultOf(self.client.stopService())
-        self.assertEqual((self.statuses, self.screen.complaints), ([130], []))
+        self.assertEqual((self.statuses, self.screen.stderr_lines), ([130], []))
 
     def test_interrupted_post_prints_its_id_for_a_retry(self):
         self.sockets.silent = {"tcp://127.0.0.1:1"}
         self.begin("publish", "geral", "oi")
         self.successResultOf(self.client.stopService())
         self.assertEqual(self.statuses, [130])
-        self.assertIn("--id 0000000000000001:1", self.screen.complaints[0])
+        self.assertIn("--id 0000000000000001:1", self.screen.stderr_lines[0])
 
     def test_post_interrupted_before_it_was_sent_prints_no_warning(self):
-        self.sockets.away = {"tcp://127.0.0.1:1"}
+        self.sockets.unreachable = {"tcp://127.0.0.1:1"}
         self.begin("publish", "geral", "oi")
         self.successResultOf(self.client.stopService())
-        self.assertEqual((self.statuses, self.screen.complaints), ([130], []))
+        self.assertEqual((self.statuses, self.screen.stderr_lines), ([130], []))
 
     def test_broken_pipe_exits_0_but_full_disk_exits_1(self):
         self.board.write("geral", "um")
@@ -329,7 +331,7 @@ class OneShotCommandTests(CommandTestCase):
         self.patch(requests, "Login", lambda user, careful: 1 / 0)
         self.begin("login", "ana")
         self.assertEqual(self.statuses, [1])
-        self.assertEqual(len(self.screen.complaints), 1)
+        self.assertEqual(len(self.screen.stderr_lines), 1)
         self.assertEqual(len(self.flushLoggedErrors(ZeroDivisionError)), 1)
 
 
@@ -367,7 +369,7 @@ class TailTests(CommandTestCase):
         self.pass_time(0.3)
         self.assertEqual(self.texts(), ["um", "dois", "tres", "quatro"])
         self.board.write("geral", "cinco")
-        self.pass_time(QUIET + 0.2)
+        self.pass_time(IDLE_POLL_SECONDS + 0.2)
         self.assertEqual(self.texts()[4:], ["cinco"])
 
     def test_interrupted_tail_exits_0(self):
@@ -394,17 +396,17 @@ class TailTests(CommandTestCase):
         self.begin("tail", "nada")
         self.pass_time(0.1)
         self.assertEqual(self.statuses, [1])
-        self.assertEqual(self.screen.complaints[0], "There is no such channel.")
+        self.assertEqual(self.screen.stderr_lines[0], "There is no such channel.")
 
     def test_tail_of_several_channels_names_the_unknown_one(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral", "nada")
         self.pass_time(0.1)
         self.assertEqual(self.statuses, [1])
-        self.assertIn("nada", self.screen.complaints[0])
+        self.assertIn("nada", self.screen.stderr_lines[0])
 
     def test_tail_exits_3_if_the_board_never_answers(self):
-        self.sockets.away = {"tcp://127.0.0.1:1"}
+        self.sockets.unreachable = {"tcp://127.0.0.1:1"}
         self.begin("tail", "geral")
         self.pass_time(5.2)
         self.assertEqual(self.statuses, [3])
@@ -414,28 +416,28 @@ class TailTests(CommandTestCase):
         self.begin("tail", "geral")
         self.sockets.subscribers[0].linked(True)
         self.pass_time(0.1)
-        self.sockets.away = {"tcp://127.0.0.1:1"}
+        self.sockets.unreachable = {"tcp://127.0.0.1:1"}
         self.board.write("geral", "dois")
-        self.pass_time(QUIET + 30)
+        self.pass_time(IDLE_POLL_SECONDS + 30)
         self.assertEqual(self.statuses, [])
-        self.assertEqual(len(self.screen.complaints), 1)
-        self.sockets.away = set()
+        self.assertEqual(len(self.screen.stderr_lines), 1)
+        self.sockets.unreachable = set()
         self.pass_time(8)
-        self.assertEqual(len(self.screen.complaints), 2)
+        self.assertEqual(len(self.screen.stderr_lines), 2)
         self.assertEqual(self.texts(), ["um", "dois"])
 
     def test_tail_reports_each_loss_and_return_of_the_proxy_once(self):
         self.board.write("geral", "um")
         self.begin("tail", "geral")
         self.pass_time(11)
-        (notice,) = self.screen.complaints
+        (notice,) = self.screen.stderr_lines
         self.assertIn("tcp://127.0.0.1:4", notice)
         (subscriber,) = self.sockets.subscribers
         for up in (True, False):
             subscriber.linked(up)
             self.pass_time(11)
-        self.assertEqual(self.screen.complaints[::2], [notice, notice])
-        self.assertEqual(len(self.screen.complaints), 3)
+        self.assertEqual(self.screen.stderr_lines[::2], [notice, notice])
+        self.assertEqual(len(self.screen.stderr_lines), 3)
 
     def test_tail_reports_a_board_restart_as_one_outage(self):
         """There is one notice for the outage and one for the recovery, however many channels are followed."""
@@ -445,20 +447,20 @@ class TailTests(CommandTestCase):
         sockets = [*self.sockets.dealers, *self.sockets.subscribers]
         for up, away, seconds in (
             (True, set(), 1),
-            (False, {"tcp://127.0.0.1:1"}, QUIET + 20),
+            (False, {"tcp://127.0.0.1:1"}, IDLE_POLL_SECONDS + 20),
             (True, set(), 20),
         ):
-            self.sockets.away = away
+            self.sockets.unreachable = away
             for socket in sockets:
                 socket.linked(up)
             self.pass_time(seconds)
-        self.assertEqual(len(self.screen.complaints), 2)
+        self.assertEqual(len(self.screen.stderr_lines), 2)
 
     def test_tail_reports_a_reset_board_and_reads_it_from_the_start(self):
         self.board.write("geral", "um", "dois")
         self.begin("tail", "--since", "40", "geral")
         self.pass_time(0.2)
-        self.assertEqual(len(self.screen.complaints), 1)
+        self.assertEqual(len(self.screen.stderr_lines), 1)
         self.assertEqual(self.texts(), ["um", "dois"])
 
     def test_tail_prints_posts_as_json(self):
@@ -478,16 +480,18 @@ class PostChangeTests(AccountTestCase):
         (line,) = self.run_command("--json", "edit", "geral", "#3", "Boa noite")
         self.assertEqual(json.loads(line), {"seq": 3})
         self.assertEqual(
-            self.last_request(requests.Amend), requests.Amend("ana", False, "geral", 3, "Boa noite")
+            self.last_request(requests.EditPost), requests.EditPost("ana", False, "geral", 3, "Boa noite")
         )
         self.run_command("delete", "bia", "4")
-        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", True, "bia", 4, ""))
+        self.assertEqual(self.last_request(requests.EditPost), requests.EditPost("ana", True, "bia", 4, ""))
         self.run_command("delete", "BIA", "5")
-        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", True, "bia", 5, ""))
+        self.assertEqual(self.last_request(requests.EditPost), requests.EditPost("ana", True, "bia", 5, ""))
         self.run_command("delete", "GERAL", "6")
-        self.assertEqual(self.last_request(requests.Amend), requests.Amend("ana", False, "geral", 6, ""))
+        self.assertEqual(
+            self.last_request(requests.EditPost), requests.EditPost("ana", False, "geral", 6, "")
+        )
         self.run_command("delete", "gerla", "4", status=1)
-        self.assertIn("geral", " ".join(self.screen.complaints))
+        self.assertIn("geral", " ".join(self.screen.stderr_lines))
 
     def test_react_targets_a_channel_or_the_users_own_inbox(self):
         self.run_command("react", "geral", "1", "👍")
@@ -508,6 +512,6 @@ class SearchTests(AccountTestCase):
         lines = self.run_command("search", "bom", "dia")
         self.assertEqual([line.rpartition(": ")[2] for line in lines], ["bom dia", "bom dia a todos"])
         self.run_command("search", "--limit", "1", "bom dia")
-        self.assertIn("--before 103", self.screen.complaints[0])
+        self.assertIn("--before 103", self.screen.stderr_lines[0])
         self.assertEqual(self.run_command("search", "nada"), [])
-        self.assertEqual(len(self.screen.complaints), 1)
+        self.assertEqual(len(self.screen.stderr_lines), 1)

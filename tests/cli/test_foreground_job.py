@@ -13,14 +13,14 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import LoopingCall
 from twisted.internet.testing import MemoryReactorClock
 
-from bulletin.cli.foreground_job import Foreground
+from bulletin.cli.foreground_job import ForegroundService
 from bulletin.core.errors import Code, Refusal
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import Role
 from bulletin.transport.endpoints import EndpointError
 from tests.runtime.test_process import NO_SOCKETS
 from tests.support.command_process import CommandProcessTestCase, read_available
-from tests.transport.loopback import Loopback
+from tests.transport.loopback import LoopbackTestCase
 
 PIPE_BYTES = 65536
 """The capacity of a pipe's buffer."""
@@ -79,7 +79,7 @@ class ClientProcessTests(CommandProcessTestCase):
         reading, writing = os.pipe()
         self.addCleanup(os.close, reading)
         self.addCleanup(os.close, writing)
-        short_timeout = "from bulletin.runtime import shutdown; shutdown.PATIENCE = 1; "
+        short_timeout = "from bulletin.runtime import shutdown; shutdown.SHUTDOWN_TIMEOUT_SECONDS = 1; "
         run = self.begin("history", "geral", out=writing, before=short_timeout)
         await self.until(lambda: not select.select([], [writing], [], 0)[1])
         run.transport.signalProcess("TERM")
@@ -142,7 +142,7 @@ class ClientProcessTests(CommandProcessTestCase):
             words,
             ["bulletin-client", "--user", "ana", "publish", "--id", "--timeout", "0.5", " geral", "it's\nme"],
         )
-        self.assertEqual(id_, self.board.seen[0].heading.id)
+        self.assertEqual(id_, self.board.seen[0].header.id)
 
     async def test_closed_stdout_is_an_error_but_closed_stderr_is_not(self):
         """After the shell's ``>&-``, there is no traceback, and no socket takes over the descriptor."""
@@ -189,7 +189,7 @@ def socket_pair():
     return tuple(end.detach() for end in socket.socketpair())
 
 
-class StartupFailureTests(Loopback):
+class StartupFailureTests(LoopbackTestCase):
     def test_startup_error_is_printed_once_and_exits_2(self):
         class FailingRole(Role):
             label = "client"
@@ -199,10 +199,10 @@ class StartupFailureTests(Loopback):
 
         self.patch(sys, "__stderr__", io.StringIO())
         self.patch(
-            shutdown, "stop_on_signals", lambda reactor, overdue: None
+            shutdown, "stop_on_signals", lambda reactor, timeout_status: None
         )  # leave the test runner's signal handlers alone
         clock = MemoryReactorClock()
-        foreground = Foreground(FailingRole(sockets=NO_SOCKETS, reactor=clock), Deferred(), clock)
+        foreground = ForegroundService(FailingRole(sockets=NO_SOCKETS, reactor=clock), Deferred(), clock)
         foreground.startService()
         clock.run()
         self.assertEqual(sys.__stderr__.getvalue(), "client: there is no such network interface.\n")

@@ -13,7 +13,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
 from tests.support.canned_accounts import AccountTestCase, CannedAccountBoard
 from tests.support.command_process import CommandProcessTestCase, read_available
-from tests.support.fake_board import WALL
+from tests.support.fake_board import WALL_TIME
 
 THIS_LOGIN, LOST_LOGIN, OTHER_LOGIN = "aa11" * 8, "bb22" * 8, "bb33" * 8
 
@@ -40,16 +40,16 @@ class PasswordTests(AccountTestCase):
         self.board.passwords["ana"] = "velha"
         self.set_stdin("velha\n")
         self.run_command("login", "ana", "--password")
-        notice_count = len(self.screen.complaints)
+        notice_count = len(self.screen.stderr_lines)
         self.set_stdin("velha\nnova\n")
         self.run_command("login", "ana", "--new-password")
         self.assertEqual(self.board.passwords, {"ana": "nova"})
-        self.assertEqual(len(self.screen.complaints), notice_count + 1)
+        self.assertEqual(len(self.screen.stderr_lines), notice_count + 1)
 
     def test_invitation_code_is_sent_with_the_login(self):
         self.set_stdin("segredo\n")
         self.run_command("login", "ana", "--invite", "turma 7")
-        self.assertEqual(self.last_request(requests.Enter).invite, "turma 7")
+        self.assertEqual(self.last_request(requests.PasswordLogin).invite, "turma 7")
 
     def test_login_retries_while_the_board_is_overloaded(self):
         self.set_stdin("segredo\n")
@@ -66,7 +66,7 @@ class PasswordTests(AccountTestCase):
         self.assertEqual(self.board.passwords, {})
         self.board.passwords["ana"] = "segredo"
         self.run_command("login", "ana", status=1)
-        self.assertIn("--password", self.screen.complaints[-1])
+        self.assertIn("--password", self.screen.stderr_lines[-1])
 
     def test_expired_token_is_dropped_if_the_name_no_longer_needs_one(self):
         """This happens after an administrator has freed the name."""
@@ -84,7 +84,7 @@ class DeviceTests(AccountTestCase):
     def setUp(self):
         super().setUp()
         self.board.settings[TOKEN] = {
-            id_: {"aparelho": name, "desde": WALL, "ate": WALL + 1e6, "este": id_ == THIS_LOGIN}
+            id_: {"aparelho": name, "desde": WALL_TIME, "ate": WALL_TIME + 1e6, "este": id_ == THIS_LOGIN}
             for id_, name in ((THIS_LOGIN, "casa"), (LOST_LOGIN, "celular"), (OTHER_LOGIN, "celular"))
         }
 
@@ -102,16 +102,20 @@ class DeviceTests(AccountTestCase):
             ([OTHER_LOGIN], OTHER_LOGIN),
         ):
             self.run_command("logout", *words)
-            self.assertEqual(self.last_request(requests.Set), requests.Set("ana", TOKEN, "", id_, None))
+            self.assertEqual(
+                self.last_request(requests.SetSetting), requests.SetSetting("ana", TOKEN, "", id_, None)
+            )
         before = len(self.board.seen)
         for words in (["celular"], ["bb"], ["nada"]):
             self.run_command("logout", *words, status=1)
-        self.assertFalse([one for one in self.board.seen[before:] if isinstance(one.request, requests.Set)])
+        self.assertFalse(
+            [one for one in self.board.seen[before:] if isinstance(one.request, requests.SetSetting)]
+        )
 
     def test_user_without_a_password_has_no_devices_and_cannot_log_out(self):
         self.board.settings[TOKEN] = {}
         self.assertEqual(self.run_command("devices"), [])
-        self.assertTrue(any("ana" in line for line in self.screen.complaints))
+        self.assertTrue(any("ana" in line for line in self.screen.stderr_lines))
         self.run_command("logout", status=1)
 
     def test_devices_fails_without_authentication(self):

@@ -7,7 +7,7 @@ import signal
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
-from bulletin.cli.main import START, Options, parted
+from bulletin.cli.main import START, Options, split_at_command
 from tests.support.command_process import CommandProcessTestCase
 
 UNSET_BROKER = "import os; os.environ.pop('BULLETIN_BROKER'); "
@@ -30,7 +30,7 @@ class DispatchTests(SynchronousTestCase):
             ("--nope start", (["--nope", "start"], "", [])),
             ("--help", (["--help"], "", [])),
         ):
-            self.assertEqual(parted(shlex.split(typed)), expected, typed)
+            self.assertEqual(split_at_command(shlex.split(typed)), expected, typed)
 
 
 class ScriptProcessTests(CommandProcessTestCase):
@@ -78,7 +78,7 @@ class ScriptProcessTests(CommandProcessTestCase):
         status, _, complaints = await self.end(run)
         self.assertEqual(status, 3)
         retry_command = shlex.split("bulletin " + "\n".join(complaints).rpartition("bulletin ")[2])
-        id_ = self.board.seen[0].heading.id
+        id_ = self.board.seen[0].header.id
         self.assertEqual(
             retry_command,
             ["bulletin", "--user", "ana", "post", "--id", id_, "--timeout", "0.5", "geral", "it's me"],

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import Options, broker_address
-from bulletin.language import Complaint
+from bulletin.language import UserError
 
 
 class SavedConfigTests(SynchronousTestCase):
@@ -91,7 +91,7 @@ class SavedConfigTests(SynchronousTestCase):
         for damaged in ("", "[]", '{"user": 1}', "\0", "[" * 100_000):
             self.path.write_text(damaged)
             self.assertIn(str(self.path), str(self.assertRaises(usage.UsageError, self.parse, "users")))
-            self.assertRaises(Complaint, options.save_board)
+            self.assertRaises(UserError, options.save_board)
             self.assertEqual(self.path.read_text(), damaged)
 
 

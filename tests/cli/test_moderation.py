@@ -15,7 +15,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.wire import requests
 from tests.support.canned_accounts import AccountTestCase
-from tests.support.fake_board import WALL
+from tests.support.fake_board import WALL_TIME
 
 
 class ModerationTests(AccountTestCase):
@@ -45,7 +45,8 @@ class ModerationTests(AccountTestCase):
                 self.run_command("channel", "geral", *words.replace("''", " ").split(" "))
                 what, which, value = change
                 self.assertEqual(
-                    self.last_request(requests.Set), requests.Set("ana", what, "geral", which, value)
+                    self.last_request(requests.SetSetting),
+                    requests.SetSetting("ana", what, "geral", which, value),
                 )
 
     def test_channel_shows_topic_roles_and_active_mutes(self):
@@ -53,7 +54,7 @@ class ModerationTests(AccountTestCase):
             TOPIC: "Avisos\x1b",
             PRIVATE: True,
             ROLE: {"ana": "dono", "bia": "membro", "caio": "membro"},
-            MUTED: {"eva": WALL + 60, "ivo": WALL - 60, "leo": WALL + 1e10},
+            MUTED: {"eva": WALL_TIME + 60, "ivo": WALL_TIME - 60, "leo": WALL_TIME + 1e10},
             KEEP_DAYS: 30,
         }
         lines = self.run_command("channel", "geral")
@@ -67,16 +68,18 @@ class ModerationTests(AccountTestCase):
         self.assertEqual(len(self.run_command("channel", "geral")), len(lines))
 
     def test_muted_user_is_told_the_expiry_unless_banned(self):
-        for until, lines in ((WALL + 7200, 2), (WALL + 1e10, 1)):
+        for until, lines in ((WALL_TIME + 7200, 2), (WALL_TIME + 1e10, 1)):
             self.board.settings = {MUTED: {"ana": until}}
             self.run_command("publish", "geral", "oi", status=1)
-            self.assertEqual(len(self.screen.complaints), lines)
+            self.assertEqual(len(self.screen.stderr_lines), lines)
 
     def test_title_is_set_directly_but_deletion_needs_confirmation(self):
         self.run_command("channel", "geral", "title", "Turma", "A")
-        self.assertEqual(self.last_request(requests.Set), requests.Set("ana", TITLE, "geral", "", "Turma A"))
+        self.assertEqual(
+            self.last_request(requests.SetSetting), requests.SetSetting("ana", TITLE, "geral", "", "Turma A")
+        )
         self.patch(sys, "stdin", None)
         self.run_command("channel", "geral", "delete", status=1)
-        self.assertEqual(self.last_request(requests.Set).what, TITLE)
+        self.assertEqual(self.last_request(requests.SetSetting).what, TITLE)
         (line,) = self.run_command("--json", "channel", "geral", "delete", "--yes")
         self.assertEqual(json.loads(line), {"channel": "geral", REMOVED: True})

@@ -8,13 +8,13 @@ from datetime import UTC
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.output import CONTINUED, Console, Show, refusal_words
+from bulletin.cli.output import CONTINUATION_PREFIX, Console, Printer, describe_refusal
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Posted, Receipt
 from bulletin.language import Language
-from tests.support.fake_board import Screen
+from tests.support.fake_board import CapturedConsole
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
 PUBLISHED = "Published as number {seq} of {stream}."
@@ -30,8 +30,8 @@ def post(message, *, user="bob", stream="geral", received=1_700_000_000.0):
 
 class TextOutputTests(SynchronousTestCase):
     def setUp(self):
-        self.screen = Screen()
-        self.show = Show(self.screen.console, ENGLISH, zone=UTC)
+        self.screen = CapturedConsole()
+        self.show = Printer(self.screen.console, ENGLISH, zone=UTC)
 
     def test_post_shows_its_number_time_author_and_text(self):
         self.show.post(post("oi"))
@@ -46,17 +46,17 @@ class TextOutputTests(SynchronousTestCase):
         first, *rest = self.screen.lines
         self.assertEqual(first, "#3 2023-11-14 22:13:20 bob: one")
         self.assertEqual(len(rest), 3)
-        self.assertTrue(all(line.startswith(CONTINUED) for line in rest))
+        self.assertTrue(all(line.startswith(CONTINUATION_PREFIX) for line in rest))
 
     @PROPERTY_SETTINGS
     @given(HOSTILE, HOSTILE)
     def test_no_post_can_emit_control_characters_or_forge_a_line(self, message, user):
-        screen = Screen()
-        Show(screen.console, ENGLISH, zone=UTC).post(post(message, user=user))
+        screen = CapturedConsole()
+        Printer(screen.console, ENGLISH, zone=UTC).post(post(message, user=user))
         text = screen.out.getvalue().decode()
         first, *rest = text.removesuffix("\n").split("\n")
         self.assertTrue(first.startswith("#3 2023"))
-        self.assertTrue(all(line.startswith(CONTINUED) for line in rest))
+        self.assertTrue(all(line.startswith(CONTINUATION_PREFIX) for line in rest))
         self.assertFalse([c for c in text if unicodedata.category(c) == "Cc" and c != "\n"])
 
     def test_out_of_range_timestamp_is_shown_as_a_number(self):
@@ -69,37 +69,37 @@ class TextOutputTests(SynchronousTestCase):
 
     def test_names_in_messages_are_escaped_in_both_languages(self):
         for language in (ENGLISH, PORTUGUESE):
-            show = Show(self.screen.console, language)
+            show = Printer(self.screen.console, language)
             show.posted(PUBLISHED, "a\x1b", Posted("i", 3, Receipt(9, 2, bytes(2))), receipt=True)
-            show.more("--before", 9)
-        lines = self.screen.lines + self.screen.complaints
+            show.next_page_hint("--before", 9)
+        lines = self.screen.lines + self.screen.stderr_lines
         self.assertEqual(len(lines), 6)
         self.assertFalse([line for line in lines if "\x1b" in line])
 
     def test_refusal_is_translated_and_warns_of_an_unknown_outcome(self):
         refusal = Refusal(Code.NO_SUCH_CHANNEL)
         for language in (ENGLISH, PORTUGUESE):
-            self.assertEqual(refusal_words(refusal, "x", language), refusal.sentence(language.code))
-        certain = refusal_words(Refusal(Code.NO_LEADER), "", ENGLISH)
-        unknown = refusal_words(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH)
+            self.assertEqual(describe_refusal(refusal, "x", language), refusal.sentence(language.code))
+        certain = describe_refusal(Refusal(Code.NO_LEADER), "", ENGLISH)
+        unknown = describe_refusal(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH)
         self.assertTrue(unknown.startswith(certain))
         self.assertGreater(len(unknown), len(certain))
         self.assertEqual(
-            refusal_words(Refusal(Code.UNSPECIFIED, definite=True), "New\x1b!", ENGLISH), "New\\x1b!"
+            describe_refusal(Refusal(Code.UNSPECIFIED, definite=True), "New\x1b!", ENGLISH), "New\\x1b!"
         )
 
     def test_retry_command_is_shown_only_for_an_unknown_outcome(self):
         """The command keeps its line breaks, but other control characters are escaped."""
         command = "twistd bulletin-client publish --id x:1 geral 'um\ndois\x1b'"
-        advice = refusal_words(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH, command)
+        advice = describe_refusal(Refusal(Code.NO_LEADER, definite=False), "", ENGLISH, command)
         self.assertTrue(advice.endswith(command.replace("\x1b", "\\x1b")))
-        self.assertNotIn("--id", refusal_words(Refusal(Code.NO_LEADER), "", ENGLISH, command))
+        self.assertNotIn("--id", describe_refusal(Refusal(Code.NO_LEADER), "", ENGLISH, command))
 
 
 class JsonOutputTests(SynchronousTestCase):
     def setUp(self):
-        self.screen = Screen()
-        self.show = Show(self.screen.console, ENGLISH, json=True)
+        self.screen = CapturedConsole()
+        self.show = Printer(self.screen.console, ENGLISH, json=True)
 
     @property
     def objects(self):
@@ -108,7 +108,7 @@ class JsonOutputTests(SynchronousTestCase):
     def test_each_result_is_one_json_object(self):
         self.show.result(["geral"], channel="geral")
         self.show.posted(PUBLISHED, "geral", Posted("i:1", 3, Receipt(9, 2, b"\xab")))
-        self.show.more("--before", 7)
+        self.show.next_page_hint("--before", 7)
         self.assertEqual(
             self.objects,
             [
@@ -131,7 +131,7 @@ class JsonOutputTests(SynchronousTestCase):
         self.show.refused(Refusal(Code.TIMED_OUT), "Not in time.")
         (item,) = self.objects
         self.assertEqual((item["erro"], item["definitivo"]), ("tempo_esgotado", False))
-        self.assertEqual(self.screen.complaints, [item["description"]])
+        self.assertEqual(self.screen.stderr_lines, [item["description"]])
         self.assertNotIn("id", item)
 
     def test_refusal_includes_the_id_only_if_the_outcome_is_unknown(self):
@@ -145,14 +145,14 @@ class JsonOutputTests(SynchronousTestCase):
 
     def test_notice_goes_to_stderr_only(self):
         self.show.notice("{channel}: the board is back.", channel="geral")
-        self.assertEqual((self.screen.lines, len(self.screen.complaints)), ([], 1))
+        self.assertEqual((self.screen.lines, len(self.screen.stderr_lines)), ([], 1))
 
 
 class ConsoleTests(SynchronousTestCase):
     def test_characters_missing_from_the_encoding_are_escaped(self):
-        screen = Screen()
+        screen = CapturedConsole()
         screen.console.encoding = "ascii"
-        screen.console.line("olá ✓")
+        screen.console.print_line("olá ✓")
         self.assertEqual(screen.lines, ["ol\\xe1 \\u2713"])
 
     def test_broken_pipe_is_recorded_instead_of_raised(self):
@@ -165,10 +165,10 @@ class ConsoleTests(SynchronousTestCase):
                 raise AssertionError
 
         console = Console(Broken(), Broken())
-        console.line("x")
-        self.assertEqual(console.lost.errno, errno.EPIPE)
-        console.line("y")
-        console.complain("z")
+        console.print_line("x")
+        self.assertEqual(console.write_error.errno, errno.EPIPE)
+        console.print_line("y")
+        console.print_error("z")
         other = Console(Broken(), Broken())
-        other.complain("z")
-        self.assertIsNone(other.lost)
+        other.print_error("z")
+        self.assertIsNone(other.write_error)

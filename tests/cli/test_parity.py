@@ -6,9 +6,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat import slash_commands
 from bulletin.cli.commands import Options
-from bulletin.cli.moderation import CHANGES
+from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS
 from bulletin.client.api import Board
-from bulletin.core.wire.requests import BY_NAME
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME
 from tests.support.core_backed_board import CoreBoard
 from tests.support.fake_terminal import SessionTestCase
 
@@ -40,12 +40,14 @@ ENTRY_POINTS = {
 
 class TableTests(SynchronousTestCase):
     def test_every_operation_is_offered_by_every_client(self):
-        self.assertEqual({BY_NAME[name] for name in ENTRY_POINTS}, set(BY_NAME.values()))
-        session = {name for command in slash_commands.COMMANDS for name in (command.name, *command.further)}
+        self.assertEqual(
+            {OPERATIONS_BY_NAME[name] for name in ENTRY_POINTS}, set(OPERATIONS_BY_NAME.values())
+        )
+        session = {name for command in slash_commands.COMMANDS for name in (command.name, *command.aliases)}
         offered = (set(dir(Board)), {command.name for command in Options.commands}, session)
         for column, names in zip(zip(*ENTRY_POINTS.values(), strict=True), offered, strict=True):
             self.assertEqual(set(column) - {None} - names, set())
-        self.assertEqual({"delete-channel", *CHANGES} - session, set())
+        self.assertEqual({"delete-channel", *CHANNEL_SUBCOMMANDS} - session, set())
 
 
 class SessionTests(SessionTestCase):

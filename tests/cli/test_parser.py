@@ -79,14 +79,14 @@ class ParserTests(SynchronousTestCase):
 
     def test_options_may_follow_the_arguments(self):
         options = self.parse("tail", "geral", "--limit", "3", "avisos", "--count=1", "--json")
-        self.assertEqual(options.given["channels"], ("geral", "avisos"))
+        self.assertEqual(options.parameters["channels"], ("geral", "avisos"))
         self.assertEqual((options["limit"], options["count"]), (3, 1))
         self.assertTrue(options["json"])
 
     def test_unambiguous_option_prefixes_are_accepted(self):
         for words in (["geral", "--loc"], ["--loc", "geral"], ["geral", "--loc", "--lim", "3"]):
             options = self.parse("history", *words)
-            self.assertEqual((options.given["channel"], options["local"]), ("geral", True))
+            self.assertEqual((options.parameters["channel"], options["local"]), ("geral", True))
 
     def test_mistyped_option_after_an_argument_is_reported(self):
         self.assertIn("--sicne", self.usage_error("tail", "geral", "--sicne", "3"))
@@ -101,15 +101,15 @@ class ParserTests(SynchronousTestCase):
     def test_post_text_may_look_like_an_option(self):
         """In a command that posts, everything after the first argument is an argument."""
         options = self.parse("publish", "--user", "ana", "geral", "--json")
-        self.assertEqual((options.given["channel"], options.given["text"]), ("geral", "--json"))
+        self.assertEqual((options.parameters["channel"], options.parameters["text"]), ("geral", "--json"))
         self.assertFalse(options["json"])
 
     def test_history_receives_its_paging_options(self):
-        values = self.parse("history", "--since", "0", "--limit", "3", "--local", "geral").given
+        values = self.parse("history", "--since", "0", "--limit", "3", "--local", "geral").parameters
         self.assertEqual(values, {"channel": "geral", "since": 0, "before": None, "limit": 3, "local": True})
 
     def test_tail_accepts_several_channels_and_a_zero_limit(self):
-        values = self.parse("tail", "--limit", "0", "geral", "outro").given
+        values = self.parse("tail", "--limit", "0", "geral", "outro").parameters
         self.assertEqual(values, {"channels": ("geral", "outro"), "since": None, "limit": 0, "count": None})
 
     def test_text_from_stdin_is_decoded_and_size_limited(self):
@@ -125,7 +125,7 @@ class ParserTests(SynchronousTestCase):
         ):
             self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(data)))
             options = self.parse("--user", "ana", "publish", "geral", "-")
-            self.assertEqual(options.given["text"], expected)
+            self.assertEqual(options.parameters["text"], expected)
         for data in (b"\xff", b"\xff\xfea", b"x" * 65_538, b"x" * 300_000):
             self.patch(sys, "stdin", io.TextIOWrapper(io.BytesIO(data)))
             self.assertIn("tandard input", self.usage_error("--user", "ana", "send", "bia", "-"))
@@ -138,7 +138,7 @@ class ParserTests(SynchronousTestCase):
         self.patch(sys, "argv", ["twistd", "bulletin-client", *typed])
         advice = unknown_outcome_advice(Language("en"), command_with_id(options, "x:1"))
         retry = self.parse(*shlex.split(advice.partition("twistd ")[2])[1:])
-        self.assertEqual(retry.given, {**options.given, "id": "x:1"})
+        self.assertEqual(retry.parameters, {**options.parameters, "id": "x:1"})
 
     def test_usage_errors_say_what_is_wrong(self):
         for arguments, words in (
@@ -206,7 +206,7 @@ class ParserTests(SynchronousTestCase):
         self.patch(text_input, "locale_encoding", lambda: "iso8859-1")
         for word in ("\ufeffolá\r\n2\r", os.fsdecode("olá\n2\n".encode("latin-1"))):
             options = self.parse("--user", "ana", "publish", "geral", word)
-            self.assertEqual(options.given["text"], "olá\n2\n")
+            self.assertEqual(options.parameters["text"], "olá\n2\n")
 
     def test_bare_host_gets_the_default_scheme_and_port(self):
         options = self.parse("--broker", "10.0.0.1", "--proxy", "board.local", "tail", "geral")
@@ -224,16 +224,16 @@ class ParserTests(SynchronousTestCase):
 
     def test_help_of_each_command_includes_its_description(self):
         for command in COMMANDS:
-            self.assertIn(command.about[:40], self.help(command.name, "--help"))
+            self.assertIn(command.description[:40], self.help(command.name, "--help"))
 
     def test_portuguese_help_has_no_english_left(self):
         (translated,) = (translations.read(path) for path in translations.files())
         english = {message.id for message in translated if message.id and message.id != message.string}
         shown = self.help("--lang", "pt", "--help")
         for command in COMMANDS:
-            self.assertNotIn(command.phrase, shown)
+            self.assertNotIn(command.summary, shown)
             command_help = " ".join(self.help(command.name, "--help", LANG="pt_BR").split())
-            for message in english & {command.about, *(option.doc for option in command.options)}:
+            for message in english & {command.description, *(option.doc for option in command.options)}:
                 self.assertNotIn(message, command_help)
         for words in ("Uso:", "Opções:", "Comandos:", "mostra esta ajuda"):
             self.assertIn(words, shown)

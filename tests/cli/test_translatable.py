@@ -23,9 +23,9 @@ OUTPUT_CALLS = {
     "print_line",
     "UserError",
     "line",
-    "Mistake",
-    "Complaint",
-    "WrongUsage",
+    "translate",
+    "translate_error",
+    "CommandLineError",
     "UsageError",
     "print",
 }

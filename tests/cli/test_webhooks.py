@@ -5,9 +5,9 @@ import socket
 import sys
 from urllib.parse import unquote
 
-from bulletin.core.board.settings import PAGE, TOKEN
+from bulletin.core.board.settings import PAGE_URL, TOKEN
 from tests.support.command_test_case import CommandTestCase
-from tests.support.core_backed_board import ADDRESS, CoreBoard
+from tests.support.core_backed_board import BOARD_URL, CoreBoard
 
 
 class WebhookTests(CommandTestCase):
@@ -20,7 +20,7 @@ class WebhookTests(CommandTestCase):
         self.patch(sys, "stdin", None)
 
     def can_post_to(self, address):
-        channel, name, key = map(unquote, address.removeprefix(f"{ADDRESS}/hooks/").split("/"))
+        channel, name, key = map(unquote, address.removeprefix(f"{BOARD_URL}/hooks/").split("/"))
         return self.board.ask("hook", user=name, channel=channel, token=key, message="oi")["status"] != "erro"
 
     def test_webhook_is_listed_and_can_post_until_it_is_revoked(self):
@@ -49,10 +49,10 @@ class WebhookTests(CommandTestCase):
         del self.environment["BULLETIN_TOKEN"]
         self.environment["BULLETIN_PASSWORD"] = "a password"
         self.run_command("login", "ana", "--password")
-        devices = self.board.settings.all_of(TOKEN, "ana")
+        devices = self.board.settings.get_all(TOKEN, "ana")
         self.assertEqual(list(map(self.board.settings.legacy_webhook_user, devices)), [None, None])
 
     def test_webhook_is_not_created_if_the_page_url_is_unknown(self):
-        self.board.configure(PAGE, None)
+        self.board.configure(PAGE_URL, None)
         self.assertEqual(self.run_command("webhook", "geral", status=1), [])
         self.assertEqual(self.run_command("webhook", "geral", "--list"), [])

@@ -9,14 +9,13 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client.cluster_status import REFERENCE_TIMEOUT_SECONDS, Cluster
-from bulletin.core.clocks import Instant, LamportClock, Standing, State
-from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.client.cluster_status import REFERENCE_TIMEOUT_SECONDS, ClusterStatus
+from bulletin.core.clocks import Instant, LamportClock, RoundResult, SyncState
+from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.reference.registration import Record
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
-    Addressed,
     ClockRow,
     ClocksReply,
     ClocksRequest,
@@ -25,23 +24,24 @@ from bulletin.core.wire.reference import (
     MemberRow,
     MembersReply,
     RankRequest,
+    ReferenceMessage,
     encode,
     read_request,
 )
 from bulletin.runtime.service import Role
-from tests.support.memory_transport import Network
+from tests.support.memory_transport import MemoryNetwork
 
 ENDPOINT = "tcp://127.0.0.1:5560"
 MANUAL = Path(__file__).parent.parent.parent / "docs/reference/http.md"
 MEMBERS = tuple(
-    Seat(name.encode().ljust(16), name, f"tcp://{name}:1", rank) for rank, name in enumerate("abc", 1)
+    Member(name.encode().ljust(16), name, f"tcp://{name}:1", rank) for rank, name in enumerate("abc", 1)
 )
-DOCUMENT = FoundingDocument(b"C" * 16, MEMBERS).encode()
+DOCUMENT = BootstrapDocument(b"C" * 16, MEMBERS).encode()
 
 
 class QueryingRole(Role):
     def open(self):
-        self.cluster = Cluster(self, ENDPOINT, LamportClock())
+        self.cluster = ClusterStatus(self, ENDPOINT, LamportClock())
 
 
 class ClusterTests(SynchronousTestCase):
@@ -49,8 +49,8 @@ class ClusterTests(SynchronousTestCase):
 
     def setUp(self):
         self.clock = Clock()
-        self.network = Network(self.clock)
-        self.coordinator = Coordinator(Record((), DOCUMENT), LamportClock(), Random(1), self.now())
+        self.network = MemoryNetwork(self.clock)
+        self.coordinator = Coordinator(ReferenceRecord((), DOCUMENT), LamportClock(), Random(1), self.now())
         self.requests = []
         self.is_responsive = True
         self.role = QueryingRole(sockets=self.network.sockets, reactor=self.clock, instant=self.now)
@@ -78,7 +78,7 @@ class ClusterTests(SynchronousTestCase):
             RankRequest(name, f"tcp://{name}:1", member, DOCUMENT, 3),
             HeartbeatRequest(name, member, b"C" * 16, log),
         ):
-            frame = encode(Addressed(body, Dialect.SERVICE, 1, 1.0))
+            frame = encode(ReferenceMessage(body, Dialect.SERVICE, 1, 1.0))
             self.coordinator.receive((name.encode(),), [frame], self.now())
         self.coordinator.ready(self.now())
 
@@ -141,7 +141,11 @@ class ClusterTests(SynchronousTestCase):
         self.assertIs(self.state()["reference"], True)
 
     def test_http_reference_documents_every_field_and_value(self):
-        rows = [ClockRow("a", 1, state=state, standing=each) for state in State for each in (None, *Standing)]
+        rows = [
+            ClockRow("a", 1, state=state, standing=each)
+            for state in SyncState
+            for each in (None, *RoundResult)
+        ]
 
         def received(route, parts):
             wants_clocks = isinstance(read_request(parts[0]).body, ClocksRequest)
@@ -149,7 +153,7 @@ class ClusterTests(SynchronousTestCase):
                 (MemberRow("x", 1, True, 0.5, 3),)
             )  # a third-party server, which reports no log
             body = ClocksReply(1.7e9, 1, tuple(rows)) if wants_clocks else members
-            self.router.send_to(route, encode(Addressed(body, Dialect.SERVICE, 1, 1.0)))
+            self.router.send_to(route, encode(ReferenceMessage(body, Dialect.SERVICE, 1, 1.0)))
 
         self.received = received
         self.listen()

@@ -2,13 +2,13 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client.suggestions import Names, near
+from bulletin.client.suggestions import KnownNames, closest_match
 
 
 class SuggestionTests(SynchronousTestCase):
     def test_name_resolves_to_its_only_match_ignoring_case_and_encoding(self):
-        names = Names()
-        names.listing(["jose\u0301", "Bia", "caio", "Caio", " eva"])
+        names = KnownNames()
+        names.add_page(["jose\u0301", "Bia", "caio", "Caio", " eva"])
         for typed, expected in (
             ("josé", "jose\u0301"),
             ("JOSÉ", "jose\u0301"),
@@ -18,14 +18,14 @@ class SuggestionTests(SynchronousTestCase):
             ("eva", " eva"),
             ("ana", None),
         ):
-            self.assertEqual(names.spelled(typed), expected, typed)
+            self.assertEqual(names.resolve(typed), expected, typed)
 
     def test_only_a_similar_name_is_suggested(self):
-        self.assertEqual(near("geal", ["avisos", "geral"]), "geral")
-        self.assertEqual(near("#geral", ["avisos", "Geral"]), "Geral")
-        self.assertIsNone(near("xyzzy", ["avisos", "geral"]))
-        self.assertIsNone(near("x", []))
+        self.assertEqual(closest_match("geal", ["avisos", "geral"]), "geral")
+        self.assertEqual(closest_match("#geral", ["avisos", "Geral"]), "Geral")
+        self.assertIsNone(closest_match("xyzzy", ["avisos", "geral"]))
+        self.assertIsNone(closest_match("x", []))
 
     def test_names_with_the_same_initial_are_compared_first(self):
         many = [f"zz{number}" for number in range(5000)]
-        self.assertEqual(near("geal", [*many, "geral"]), "geral")
+        self.assertEqual(closest_match("geal", [*many, "geral"]), "geral")

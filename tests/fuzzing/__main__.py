@@ -17,7 +17,7 @@ import traceback
 from collections.abc import Iterable
 from pathlib import Path
 
-from bulletin.simulation.command_line import Parser, carry_out, whole
+from bulletin.simulation.command_line import Parser, integer, run_main
 from tests.fuzzing.guided import ATHERIS_MISSING, TOGETHER, feed_function, fuzz, has_atheris, select_target
 from tests.fuzzing.seeds import CORPUS, corpus, file_name, write_seeds
 from tests.fuzzing.targets import TARGETS
@@ -52,8 +52,8 @@ def build_parser() -> Parser:
     parser.add_argument("target", nargs="?")
     parser.add_argument("file", nargs="?", type=Path)
     parser.add_argument("--all", action="store_true", help="fuzz every target")
-    parser.add_argument("--seconds", type=whole(1), default=60, help="how long, over all targets")
-    parser.add_argument("--seed", type=whole(0), default=1)
+    parser.add_argument("--seconds", type=integer(1), default=60, help="how long, over all targets")
+    parser.add_argument("--seed", type=integer(0), default=1)
     parser.add_argument(
         "--crashes", type=Path, default=Path(tempfile.gettempdir()), help="where to put what breaks one"
     )
@@ -103,4 +103,4 @@ def main(argv: list[str] | None = None) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(carry_out(main))
+    sys.exit(run_main(main))

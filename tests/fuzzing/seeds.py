@@ -14,15 +14,15 @@ from bulletin.core.board.dedup import operation_record, pack_operations, pack_se
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
-from bulletin.core.board.rows import Marks, OperationRow, SessionsRow
+from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.log.membership import FoundingDocument, Seat
-from bulletin.core.raft.journal import Journal, pack
-from bulletin.core.reference.registration import Record
+from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.core.raft.journal import Journal, pack_record
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store import records
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import broker, peers, publications, reference, replies, requests
-from bulletin.core.wire.envelope import Heading
+from bulletin.core.wire.envelope import Header
 from bulletin.core.wire.publications import Head
 from bulletin.core.wire.requests import ReadLevel
 from bulletin.simulation.disk import SimulatedFiles
@@ -30,7 +30,7 @@ from bulletin.storage.reference_state import _MAGIC
 from tests.core.board.scripts import create, login, publish, send
 from tests.core.board.test_commands import DETAILS, POST
 from tests.core.wire.test_publications import post, published
-from tests.core.wire.test_reference import FOUR, REPLIES, REQUESTS, addressed
+from tests.core.wire.test_reference import COMBINATIONS, REPLIES, REQUESTS, reference_message
 from tests.core.wire.test_replies import RESULTS
 from tests.fuzzing.stateful_targets import join_steps
 from tests.fuzzing.targets import publication_frames
@@ -39,10 +39,10 @@ CORPUS = Path(__file__).parent / "corpus"
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 VALUE: dict[str, Any] = {"a": [None, True, -1, 2**63, 1.5, "é", [[]], {}], "b": "x" * 40}
-DOCUMENT = FoundingDocument(
-    b"c" * 16, (Seat(b"1" * 16, "a", "tcp://a:1", 1), Seat(b"2" * 16, "b", "ipc:///b", 2))
+DOCUMENT = BootstrapDocument(
+    b"c" * 16, (Member(b"1" * 16, "a", "tcp://a:1", 1), Member(b"2" * 16, "b", "ipc:///b", 2))
 )
-MARKS = Marks(7, 9, 3, b"d" * 32)
+MARKS = AppliedState(7, 9, 3, b"d" * 32)
 FILE = "0f" * 16
 OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     requests.Login("ana"),
@@ -56,12 +56,12 @@ OUR_REQUESTS: tuple[requests.Write | requests.Query, ...] = (
     requests.History(ReadLevel.LINEARIZABLE, PageQuery(INBOX, "bia", "ana", None, 9, 500)),
     requests.Upload("ana", FILE, 3, 1, "b2zD"),
     requests.Publish(
-        "ana", "geral", "oi", False, 3, (requests.Attached(FILE, "a.png", "image/png", 2, 1),), "s"
+        "ana", "geral", "oi", False, 3, (requests.Attachment(FILE, "a.png", "image/png", 2, 1),), "s"
     ),
     requests.Download(ReadLevel.LINEARIZABLE, "ana", FILE, 1),
     requests.React("ana", False, "geral", 3, "👍"),
-    requests.Amend("ana", True, "bia", 3, "", "s"),
-    requests.Set("ana", "titulo", "geral", "", "Geral"),
+    requests.EditPost("ana", True, "bia", 3, "", "s"),
+    requests.SetSetting("ana", "titulo", "geral", "", "Geral"),
     requests.CancelUpload("ana", FILE),
     requests.CreateWebhook("ana", "geral", "alertas", "bib_" + FILE),
     requests.ListWebhooks(ReadLevel.LOCAL, "ana", "geral"),
@@ -107,11 +107,13 @@ def _build_seeds() -> dict[str, Iterable[bytes]]:
             peers.encode(peers.Frame(b"c" * 16, b"a" * 16, b"b" * 16, 7, False, 2048, b"d" * 32, [message]))
             for message in _peer_messages()
         ],
-        "reference_request": [reference.encode(addressed(body, *form)) for body in REQUESTS for form in FOUR],
+        "reference_request": [
+            reference.encode(reference_message(body, *form)) for body in REQUESTS for form in COMBINATIONS
+        ],
         "reference_reply": [
-            reference.encode(addressed(body, *form, name="rank"))
+            reference.encode(reference_message(body, *form, name="rank"))
             for body in (*REPLIES, *REFUSALS)
-            for form in FOUR
+            for form in COMBINATIONS
         ],
         "journal": _journals(),
         "command": [
@@ -122,8 +124,8 @@ def _build_seeds() -> dict[str, Iterable[bytes]]:
             ),
         ],
         "founding": [DOCUMENT.encode()],
-        "ranks_record": [Record().encode(), _record().encode()],
-        "ranks_file": [_ranks_file(Record()), _ranks_file(_record())],
+        "ranks_record": [ReferenceRecord().encode(), _record().encode()],
+        "ranks_file": [_ranks_file(ReferenceRecord()), _ranks_file(_record())],
         "layout_file": [b'{"servers": 3, "base_port": 5555}\n'],
         "outbox_file": [OUTBOX],
         "seen_file": [
@@ -131,7 +133,7 @@ def _build_seeds() -> dict[str, Iterable[bytes]]:
             b'{"inbox": null, "channels": {}, "following": []}',
         ],
         "piece": [chunk.encode() for chunk in _snapshot_chunks()],
-        "marks_row": [_without_checksum(records.encode_marks(MARKS))],
+        "marks_row": [_without_checksum(records.encode_applied_state(MARKS))],
         "post_row": [
             _without_checksum(records.encode_post(1, post(seq=2, sent=sent)))
             for sent in (None, 17, 1.5, "2026")
@@ -147,7 +149,7 @@ def _build_seeds() -> dict[str, Iterable[bytes]]:
         "sessions_row": [
             _without_checksum(records.encode_sessions(SessionsRow("ana", pack_sessions([("a", 7, 9)]))))
         ],
-        "founding_row": [_without_checksum(records.encode_founding(DOCUMENT))],
+        "founding_row": [_without_checksum(records.encode_bootstrap(DOCUMENT))],
         "line": [
             text.encode()
             for text in ("oi", "/sair", '/msg "ana b" olá', "//", "/entrar geral", "/historico 5", "/x")
@@ -192,7 +194,7 @@ def _command_lines() -> Iterator[bytes]:
 
 
 def _requests() -> Iterator[bytes]:
-    for dialect, encoding in FOUR:
+    for dialect, encoding in COMBINATIONS:
         for request in OUR_REQUESTS:
             yield requests.write(
                 request, clock=7, timestamp=1.5, id="a:7", dialect=dialect, encoding=encoding
@@ -200,11 +202,13 @@ def _requests() -> Iterator[bytes]:
 
 
 def _replies() -> Iterator[bytes]:
-    for dialect, encoding in FOUR:
-        for name in dict.fromkeys(operation.name_in(dialect) for operation in requests.BY_NAME.values()):
-            yield replies.write(Heading(dialect, encoding, name, "k:1"), RESULTS[name], 9, 1.5)
+    for dialect, encoding in COMBINATIONS:
+        for name in dict.fromkeys(
+            operation.name_in(dialect) for operation in requests.OPERATIONS_BY_NAME.values()
+        ):
+            yield replies.write(Header(dialect, encoding, name, "k:1"), RESULTS[name], 9, 1.5)
         for refusal in REFUSALS:
-            yield replies.refuse(Heading(dialect, encoding, "error"), refusal, 9, 1.5)
+            yield replies.refuse(Header(dialect, encoding, "error"), refusal, 9, 1.5)
 
 
 def _publications() -> Iterator[bytes]:
@@ -220,9 +224,9 @@ def _journals() -> list[bytes]:
     """Return log files: an intact one, one with a torn tail, and one padded with zeros."""
     files = SimulatedFiles(lambda done: done())
     journal = Journal(files)
-    journal.begin(7, 2)
+    journal.reset(7, 2)
     for index in range(8, 11):
-        journal.append(pack(index, 3, b"entry"))
+        journal.append(pack_record(index, 3, b"entry"))
     journal.save_vote(4, b"a" * 16)
     (number,) = files.numbers()
     content = files.content(number)
@@ -237,12 +241,12 @@ def _peer_messages() -> Iterator[list[object]]:
         yield [kind, *(items if each is list else example[each] for each in types)]
 
 
-def _snapshot_chunks() -> list[Piece]:
+def _snapshot_chunks() -> list[SnapshotChunk]:
     """Return a snapshot in two chunks."""
     data = b"x" * 9, b"y" * 5
     whole = b"".join(data)
     return [
-        Piece(b"c" * 16, 7, len(whole), hashlib.sha256(whole).digest(), offset, part)
+        SnapshotChunk(b"c" * 16, 7, len(whole), hashlib.sha256(whole).digest(), offset, part)
         for offset, part in zip((0, 9), data, strict=True)
     ]
 
@@ -271,8 +275,8 @@ def _to_broker() -> Iterator[broker.ToBroker]:
     first, second = (b"prefix--" + number.to_bytes(8, "big") for number in (1, 2))
     yield broker.ServerHeartbeat("s1", 7, True, 0, 3, 1.5)
     yield broker.ServerHeartbeat("s1", 7, False, 5, 4, 1.5)
-    yield broker.Replies((broker.Reply(first, 1, broker.SUCCESS, b"reply"),), 9, 1.5)
-    yield broker.Replies((broker.Reply(second, 1, broker.LATER, b""),), 9, 1.5)
+    yield broker.Replies((broker.ForwardedReply(first, 1, broker.SUCCESS, b"reply"),), 9, 1.5)
+    yield broker.Replies((broker.ForwardedReply(second, 1, broker.RETRY_ELSEWHERE, b""),), 9, 1.5)
 
 
 def _broker_scenarios() -> Iterator[bytes]:
@@ -297,7 +301,7 @@ def _broker_scenarios() -> Iterator[bytes]:
 
 def _reference_scenarios() -> Iterator[bytes]:
     def request_step(body: Any) -> bytes:
-        return b"\0r" + reference.encode(addressed(body))
+        return b"\0r" + reference.encode(reference_message(body))
 
     names = [(f"s{number}", bytes([number]) * 16) for number in range(3)]
     ranks = [
@@ -324,7 +328,7 @@ def _reader_scenarios() -> Iterator[bytes]:
 
     def page(*seqs: int, more: bool = False) -> bytes:
         posts = tuple(published(post(seq=seq, id=f"k:{seq}")) for seq in seqs)
-        heading = Heading(*FOUR[0], "history")
+        heading = Header(*COMBINATIONS[0], "history")
         return b"\4" + replies.write(heading, replies.PublishedPage(posts, more), 9, 1.5)
 
     heads = [
@@ -358,11 +362,11 @@ def _reader_scenarios() -> Iterator[bytes]:
     )
 
 
-def _record() -> Record:
-    return Record((("a", 1), ("b", 2)), DOCUMENT.encode(), DOCUMENT.cluster)
+def _record() -> ReferenceRecord:
+    return ReferenceRecord((("a", 1), ("b", 2)), DOCUMENT.encode(), DOCUMENT.cluster)
 
 
-def _ranks_file(record: Record) -> bytes:
+def _ranks_file(record: ReferenceRecord) -> bytes:
     body = record.encode()
     return _MAGIC + hashlib.sha256(body).digest() + body
 

@@ -12,21 +12,21 @@ from typing import Any
 import attrs
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.state_machine import Board, CannotApply
-from bulletin.core.broker import Bounds, Dispatcher
-from bulletin.core.client.caller import Finished, Unreachable
-from bulletin.core.client.reader import WAITING_MAX, Delivered, Event, Reader, WasReset
+from bulletin.core.board.state_machine import StateMachine, UnknownCommandError
+from bulletin.core.broker import Dispatcher, QueueLimits
+from bulletin.core.client.caller import FinishedCall, Unreachable
+from bulletin.core.client.reader import BUFFERED_POSTS_MAX, Delivered, Event, Reader, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.log.interface import position_of
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.reference.registration import NAMES_MAX, Record
-from bulletin.core.store.snapshots import Incoming, Piece
+from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord
+from bulletin.core.store.snapshots import SnapshotAssembler, SnapshotChunk
 from bulletin.core.wire import broker as broker_wire, reference as reference_wire, replies
 from bulletin.core.wire.reference import ProbeAnswer
 from bulletin.core.wire.replies import PublishedPage
-from tests.core.board.scripts import Tables
+from tests.core.board.scripts import MemoryTables
 
 STEPS_MAX = 64
 TIME_STEPS_SECONDS = (0.0, 0.05, 0.7, 5.0, 70.0)
@@ -83,10 +83,10 @@ WINDOW, USERS_MAX, CHANNELS_MAX = 4, 3, 2
 
 def board(data: bytes) -> None:
     """Check that two replicas agree on outcomes and digests, though one is reloaded before each command."""
-    live = Board.empty(USERS_MAX, CHANNELS_MAX, WINDOW)
-    tables = Tables(USERS_MAX, CHANNELS_MAX, WINDOW)
+    live = StateMachine.empty(USERS_MAX, CHANNELS_MAX, WINDOW)
+    tables = MemoryTables(USERS_MAX, CHANNELS_MAX, WINDOW)
     for index, step in enumerate(split_steps(data), 1):
-        reloaded = Board(tables.restored(), WINDOW)
+        reloaded = StateMachine(tables.restored(), WINDOW)
         outcome = _apply(live, index, step)
         # Compare reprs, because a timestamp may be NaN, which is not equal to itself.
         require(
@@ -94,17 +94,19 @@ def board(data: bytes) -> None:
         )
         if outcome is None:
             return
-        live.applied_entry(index)
-        reloaded.applied_entry(index)
-        tables.write(live.applied([outcome]))
-        require(live.marks() == reloaded.marks(), f"two boards have different digests at {index}")
+        live.finish_entry(index)
+        reloaded.finish_entry(index)
+        tables.write(live.write_batch([outcome]))
+        require(
+            live.applied_state() == reloaded.applied_state(), f"two boards have different digests at {index}"
+        )
 
 
-def _apply(machine: Board, index: int, payload: bytes) -> Any:
+def _apply(machine: StateMachine, index: int, payload: bytes) -> Any:
     """Apply a command and return its outcome, or None if the payload is invalid and the board would halt."""
     try:
         return machine.apply(position_of(index, 1), 1, payload)
-    except CannotApply:
+    except UnknownCommandError:
         return None
 
 
@@ -123,19 +125,19 @@ def dispatcher(data: bytes) -> None:
         broker_wire.TO_SERVER.decode(frame)
         return identity not in disconnected
 
-    bounds = Bounds(REQUESTS, SIZE)
+    bounds = QueueLimits(REQUESTS, SIZE)
     machine = Dispatcher(b"prefix--", time.now, send_to_server, lambda _, body: answers.append(body), bounds)
     request_count = 0
     for step in split_steps(data):
         match step[0] % 7:
             case 0:
-                machine.client((step[1:2], b""), [step[2:]], time.now)
+                machine.receive_from_client((step[1:2], b""), [step[2:]], time.now)
                 request_count += 1
             case 1:
-                machine.client((step[1:2], b""), [step[2:]] * (len(step) % 4), time.now)
+                machine.receive_from_client((step[1:2], b""), [step[2:]] * (len(step) % 4), time.now)
                 request_count += 1
             case 2:
-                machine.server(step[1:2], step[2:], time.now)
+                machine.receive_from_server(step[1:2], step[2:], time.now)
             case 3:
                 time.advance(step[1:])
                 machine.tick(time.now)
@@ -163,7 +165,7 @@ def dispatcher(data: bytes) -> None:
 def coordinator(data: bytes) -> None:
     """Check that the reference replies to every request, and that its stored record can be read back."""
     time = _FakeClock()
-    machine = Coordinator(Record(), LamportClock(), Random(1), time.now)
+    machine = Coordinator(ReferenceRecord(), LamportClock(), Random(1), time.now)
     request_count = reply_count = 0
     for step in split_steps(data):
         match step[0] % 3:
@@ -189,7 +191,10 @@ def coordinator(data: bytes) -> None:
 def _drain_replies(machine: Coordinator, now: Instant) -> int:
     ready = machine.ready(now)
     record = ready.record
-    require(record is None or Record.decode(record.encode()) == record, "a record that does not come back")
+    require(
+        record is None or ReferenceRecord.decode(record.encode()) == record,
+        "a record that does not come back",
+    )
     replies = [reference_wire.decode_reply(frame).body for _, frame in ready.replies]
     return sum(type(body).__name__ not in {"Probe", "Adjustment"} for body in replies)
 
@@ -234,14 +239,14 @@ def reader(data: bytes) -> None:
         match step[0] >> 1 & 3:
             case 0 | 1:
                 end = 2 + (step[1] if len(step) > 1 else 0)
-                machine.publication(step[2:end], step[end:])
+                machine.receive(step[2:end], step[end:])
             case 2 if stream in caller.pending:
-                caller.pending.pop(stream)(Finished(_outcome(step[1:])))
+                caller.pending.pop(stream)(FinishedCall(_outcome(step[1:])))
             case 3:
                 time.advance(step[1:])
                 machine.tick()
         for progress in machine.streams.values():
-            require(len(progress.waiting) <= WAITING_MAX, "too many posts wait")
+            require(len(progress.buffered) <= BUFFERED_POSTS_MAX, "too many posts wait")
 
 
 def _outcome(body: bytes) -> PublishedPage | Refusal | Unreachable:
@@ -262,10 +267,10 @@ def incoming(data: bytes) -> None:
     def write(part: bytes, offset: int) -> None:
         written[offset:] = part
 
-    machine = Incoming(write)
+    machine = SnapshotAssembler(write)
     for packed in split_steps(data):
-        chunk = Piece.of(packed)
-        wanted = machine.take(chunk)
+        chunk = SnapshotChunk.decode(packed)
+        wanted = machine.accept(chunk)
         require(wanted is None or wanted <= len(written), "a gap")
         if wanted is None:
             assert chunk is not None

@@ -2,15 +2,15 @@
 
 from hypothesis import strategies as st
 
-from bulletin.core.board.commands import Proof
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.dedup import pack_operations, pack_sessions
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.rows import Marks, OperationRow, SessionsRow
+from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow
 from bulletin.core.clocks import SECONDS_MAX
 from bulletin.core.limits import CLOCK_MAX, RANK_MAX
-from bulletin.core.log.membership import FoundingDocument, Seat
-from bulletin.core.reference.registration import Record
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.core.reference.registration import ReferenceRecord
+from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import peers, reference
 from bulletin.core.wire.envelope import Dialect, Encoding
 from bulletin.core.wire.publications import Election, Head, Heads, Published
@@ -79,7 +79,7 @@ REFERENCE_REPLIES = st.one_of(*map(messages, reference.REPLIES.values()))
 def addressed(bodies: st.SearchStrategy) -> st.SearchStrategy:
     """Return a strategy that wraps the bodies in every dialect and encoding."""
     return st.builds(
-        reference.Addressed,
+        reference.ReferenceMessage,
         bodies,
         st.sampled_from(Dialect),
         st.none() | CLOCKS,
@@ -122,27 +122,27 @@ PUBLICATIONS = st.one_of(
 
 
 @st.composite
-def documents(draw: st.DrawFn) -> FoundingDocument:
+def documents(draw: st.DrawFn) -> BootstrapDocument:
     """Draw a bootstrap document whose members have unique ids, names and ranks."""
     count = draw(st.integers(1, 5))
     ids = draw(st.lists(IDS, min_size=count, max_size=count, unique=True))
     names = draw(st.lists(NAMES, min_size=count, max_size=count, unique=True))
     ranks = draw(st.lists(st.integers(1, RANK_MAX // 2), min_size=count, max_size=count, unique=True))
     members = tuple(
-        Seat(id_, name, draw(_ENDPOINTS), rank) for id_, name, rank in zip(ids, names, ranks, strict=True)
+        Member(id_, name, draw(_ENDPOINTS), rank) for id_, name, rank in zip(ids, names, ranks, strict=True)
     )
     limits = st.integers(1, CLOCK_MAX)
-    return FoundingDocument(draw(IDS), members, draw(limits), draw(limits), draw(limits), draw(CLOCKS))
+    return BootstrapDocument(draw(IDS), members, draw(limits), draw(limits), draw(limits), draw(CLOCKS))
 
 
 @st.composite
-def rank_records(draw: st.DrawFn) -> Record:
+def rank_records(draw: st.DrawFn) -> ReferenceRecord:
     """Draw a record of the reference's persistent state."""
     names = draw(st.lists(NAMES, max_size=5, unique=True))
     ranks = draw(st.lists(_RANKS, min_size=len(names), max_size=len(names), unique=True))
     document = draw(st.none() | documents())
     cluster = draw(_MEMBERS) if document is None else document.cluster
-    return Record(
+    return ReferenceRecord(
         tuple(zip(names, ranks, strict=True)), None if document is None else document.encode(), cluster
     )
 
@@ -163,7 +163,7 @@ POSTS = st.builds(
     TIMES,
     st.none() | BOUNDS,
     HASHES,
-    st.sampled_from(Proof),
+    st.sampled_from(AuthMethod),
 )
 OPERATIONS = st.lists(st.tuples(IDS, BODIES), min_size=1, max_size=32).map(
     lambda packed: pack_operations(None, [OperationRow(33 + at, *one) for at, one in enumerate(packed)])[0]
@@ -171,12 +171,12 @@ OPERATIONS = st.lists(st.tuples(IDS, BODIES), min_size=1, max_size=32).map(
 SESSIONS = st.builds(
     SessionsRow, NAMES | st.just(""), st.lists(st.tuples(NAMES, CLOCKS, SEQS), min_size=1).map(pack_sessions)
 )
-MARKS = st.builds(Marks, NUMBERS, CLOCKS, NUMBERS, HASHES)
+MARKS = st.builds(AppliedState, NUMBERS, CLOCKS, NUMBERS, HASHES)
 
 # Snapshot transfer.
 
 PIECES = st.builds(
-    lambda snapshot_id, index, hash_, offset, data, more: Piece(
+    lambda snapshot_id, index, hash_, offset, data, more: SnapshotChunk(
         snapshot_id, index, offset + len(data) + more, hash_, offset, data
     ),
     IDS,

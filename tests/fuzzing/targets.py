@@ -19,8 +19,8 @@ import attrs
 from twisted.python import usage
 
 from bulletin.cli import service as client_command
-from bulletin.cli.chat.line_parser import COMMANDS, understand
-from bulletin.cli.chat.local_state import State
+from bulletin.cli.chat.line_parser import COMMANDS, parse_line
+from bulletin.cli.chat.local_state import LocalState
 from bulletin.core import codec
 from bulletin.core.board import commands
 from bulletin.core.board.model import StreamKind
@@ -33,17 +33,17 @@ from bulletin.core.limits import (
     PUBLICATION_BYTES_MAX,
     REQUEST_BYTES_MAX,
 )
-from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.journal import Journal, JournalDamaged
-from bulletin.core.reference.registration import RECORD_BYTES_MAX, Record
+from bulletin.core.reference.registration import RECORD_BYTES_MAX, ReferenceRecord
 from bulletin.core.store import records
 from bulletin.core.store.errors import StoreError
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import peers, publications, reference, replies, requests, timestamps
 from bulletin.core.wire.broker import TO_BROKER
-from bulletin.core.wire.envelope import Envelope, open_envelope
+from bulletin.core.wire.envelope import Envelope, decode_envelope
 from bulletin.core.wire.publications import Election, Heads, Published
-from bulletin.language import Complaint, Language
+from bulletin.language import Language, UserError
 from bulletin.roles import (
     bot as bot_command,
     broker as broker_command,
@@ -52,11 +52,11 @@ from bulletin.roles import (
     server as server_command,
 )
 from bulletin.roles.supervisor import service as board_command
-from bulletin.roles.supervisor.layout import REMEMBERED, recall, remember
-from bulletin.runtime.errors import Mistake
+from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
+from bulletin.runtime.errors import UsageError
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.directory import DirectoryLock
-from bulletin.storage.reference_state import FILE_NAME, RankStore
+from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
 from bulletin.transport.endpoints import EndpointError, parse_endpoint, parse_endpoints, parse_host_port
 from tests.fuzzing import stateful_targets
 from tests.fuzzing.stateful_targets import InvariantError
@@ -121,7 +121,7 @@ def _encode_json(value: Any) -> bytes | None:
 
 def _request(body: bytes) -> Any:
     incoming = requests.read(body)
-    return incoming.heading, incoming.request
+    return incoming.header, incoming.request
 
 
 def _encode_request(decoded: tuple[Any, Any]) -> bytes | None:
@@ -137,7 +137,7 @@ def _encode_request(decoded: tuple[Any, Any]) -> bytes | None:
 
 def _reply(body: bytes) -> Any:
     received = replies.read(body)
-    return received.heading, received.result
+    return received.header, received.result
 
 
 def _encode_reply(decoded: tuple[Any, Any]) -> bytes:
@@ -171,11 +171,11 @@ def _encode_publication(publication: publications.Publication) -> bytes | None:
 
 
 def _envelope(body: bytes) -> Envelope:
-    return open_envelope(body)
+    return decode_envelope(body)
 
 
 def _timestamp(data: bytes) -> float | None:
-    seconds = timestamps.seconds_of(_as_text(data))
+    seconds = timestamps.parse_timestamp(_as_text(data))
     if seconds is not None:
         datetime.fromtimestamp(seconds, UTC)  # must not raise: clients do this to display it
     return seconds
@@ -191,8 +191,8 @@ def _encode_reference(message: Any) -> bytes | None:
 # The log and files on disk.
 
 
-def _snapshot_chunk(data: bytes) -> Piece:
-    chunk = Piece.of(data)
+def _snapshot_chunk(data: bytes) -> SnapshotChunk:
+    chunk = SnapshotChunk.decode(data)
     if chunk is None:
         raise ValueError("no piece")
     return chunk
@@ -231,20 +231,20 @@ def _file_encoder(name: str, write: Callable[[Path, Any], object]) -> Callable[[
     return encode
 
 
-def _state(folder: Path) -> State:
-    return State(folder, "k")
+def _state(folder: Path) -> LocalState:
+    return LocalState(folder, "k")
 
 
-def _ranks(folder: Path) -> Record:
-    store = RankStore(folder)
+def _ranks(folder: Path) -> ReferenceRecord:
+    store = ReferenceStore(folder)
     try:
         return store.open()
     finally:
         store.close()
 
 
-def _write_ranks(folder: Path, record: Record) -> None:
-    store = RankStore(folder)
+def _write_ranks(folder: Path, record: ReferenceRecord) -> None:
+    store = ReferenceStore(folder)
     store.open()
     store.write(record)
     store.close()
@@ -320,7 +320,7 @@ def _journal(data: bytes) -> list[bytes]:
 
 
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
-_DAMAGED = (records.Damaged,)
+_DAMAGED = (records.RowDamaged,)
 
 TARGETS = {
     target.name: target
@@ -357,9 +357,21 @@ TARGETS = {
         Target("command", commands.decode, (ValueError,), _encode_command),
         Target("journal", _journal, (JournalDamaged,)),
         Target(
-            "founding", FoundingDocument.decode, (ValueError,), FoundingDocument.encode, True, FRAME_BYTES_MAX
+            "founding",
+            BootstrapDocument.decode,
+            (ValueError,),
+            BootstrapDocument.encode,
+            True,
+            FRAME_BYTES_MAX,
         ),
-        Target("ranks_record", Record.decode, (ValueError,), Record.encode, True, RECORD_BYTES_MAX),
+        Target(
+            "ranks_record",
+            ReferenceRecord.decode,
+            (ValueError,),
+            ReferenceRecord.encode,
+            True,
+            RECORD_BYTES_MAX,
+        ),
         Target(
             "ranks_file",
             _file_decoder(FILE_NAME, _ranks),
@@ -367,26 +379,29 @@ TARGETS = {
             _file_encoder(FILE_NAME, _write_ranks),
         ),
         Target(
-            "layout_file", _file_decoder(REMEMBERED, recall), (Mistake,), _file_encoder(REMEMBERED, remember)
+            "layout_file",
+            _file_decoder(LAYOUT_FILE, load_layout),
+            (UsageError,),
+            _file_encoder(LAYOUT_FILE, save_layout),
         ),
         Target(
             "outbox_file",
-            _file_decoder("outbox-k-old.json", lambda folder: _state(folder).take_over("n")[0]),
+            _file_decoder("outbox-k-old.json", lambda folder: _state(folder).adopt_outboxes("n")[0]),
             (),
-            _file_encoder("outbox-k-s.json", lambda folder, lines: _state(folder).keep("s", lines)),
+            _file_encoder("outbox-k-s.json", lambda folder, lines: _state(folder).save_outbox("s", lines)),
         ),
         Target(
             "seen_file",
-            _file_decoder("seen-k.json", lambda folder: _state(folder).seen()),
+            _file_decoder("seen-k.json", lambda folder: _state(folder).load_read_state()),
             (),
-            _file_encoder("seen-k.json", lambda folder, value: _state(folder).remember(value)),
+            _file_encoder("seen-k.json", lambda folder, value: _state(folder).save_read_state(value)),
         ),
-        Target("piece", _snapshot_chunk, (ValueError,), Piece.encode, bytes_max=FRAME_BYTES_MAX),
+        Target("piece", _snapshot_chunk, (ValueError,), SnapshotChunk.encode, bytes_max=FRAME_BYTES_MAX),
         Target(
             "marks_row",
-            _with_checksum("state", "board", records.decode_marks),
+            _with_checksum("state", "board", records.decode_applied_state),
             _DAMAGED,
-            lambda marks: records.encode_marks(marks)[4:],
+            lambda marks: records.encode_applied_state(marks)[4:],
         ),
         Target(
             "post_row",
@@ -408,8 +423,8 @@ TARGETS = {
             _with_checksum("sessions", "@k", lambda body: records.decode_sessions("@k", body)),
             _DAMAGED,
         ),
-        Target("founding_row", _with_checksum("state", "founding", records.decode_founding), _DAMAGED),
-        Target("line", lambda data: understand(_as_text(data), Language()), (Complaint,)),
+        Target("founding_row", _with_checksum("state", "founding", records.decode_bootstrap), _DAMAGED),
+        Target("line", lambda data: parse_line(_as_text(data), Language()), (UserError,)),
         Target("command_line", _command_line, (usage.UsageError,)),
         Target("endpoints", _endpoints, (EndpointError,), lambda found: ",".join(found).encode()),
         Target("board", stateful_targets.board),

@@ -8,7 +8,7 @@ from tests.fuzzing import __main__ as fuzzing, guided, targets
 from tests.fuzzing.__main__ import main
 from tests.fuzzing.guided import ATHERIS_MISSING, TOGETHER, fuzz, has_atheris
 from tests.fuzzing.targets import TARGETS, Target
-from tests.simulation.commands import carried_out
+from tests.simulation.commands import capture_main
 
 SECONDS = 6
 
@@ -27,7 +27,7 @@ class GuidedFuzzingTests(SynchronousTestCase):
 class FuzzingCommandTests(SynchronousTestCase):
     def command(self, *words: str) -> tuple[int, str, str]:
         """Run the command, and return its exit status, standard output and standard error."""
-        return carried_out(main, *words)
+        return capture_main(main, *words)
 
     def test_replaying_a_harmless_input_succeeds_silently(self):
         path = Path(self.mktemp())

@@ -6,10 +6,10 @@ from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.membership import FoundingDocument
-from bulletin.core.reference.registration import Record
+from bulletin.core.log.membership import BootstrapDocument
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store import records
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import peers, publications, reference
 from bulletin.core.wire.publications import Election, Heads, Published
 from tests.fuzzing import strategies
@@ -55,13 +55,13 @@ class StorageRoundTripTests(SynchronousTestCase):
     @SETTINGS
     @given(strategies.documents())
     def test_bootstrap_document_round_trips(self, document):
-        self.assertEqual(FoundingDocument.decode(document.encode()), document)
-        self.assertEqual(records.decode_founding(records.encode_founding(document)), document)
+        self.assertEqual(BootstrapDocument.decode(document.encode()), document)
+        self.assertEqual(records.decode_bootstrap(records.encode_bootstrap(document)), document)
 
     @SETTINGS
     @given(strategies.rank_records())
     def test_rank_record_round_trips(self, record):
-        self.assertEqual(Record.decode(record.encode()), record)
+        self.assertEqual(ReferenceRecord.decode(record.encode()), record)
 
     @SETTINGS
     @given(strategies.POSTS, st.integers(1, 2**22 - 1))
@@ -69,7 +69,7 @@ class StorageRoundTripTests(SynchronousTestCase):
         row = records.encode_post(number, post)
         key = records.post_key(number, post.seq)
         self.assertEqual(records.decode_post(post.kind, post.stream, key, row), post)
-        self.assertRaises(records.Damaged, records.decode_post, post.kind, post.stream, key + 1, row)
+        self.assertRaises(records.RowDamaged, records.decode_post, post.kind, post.stream, key + 1, row)
         head = records.decode_head(number, records.encode_head(number, post))
         self.assertEqual(head, (post.seq, post.chain, post.received))
 
@@ -83,7 +83,7 @@ class StorageRoundTripTests(SynchronousTestCase):
             row = records.encode_post(1, changed)
             self.assertEqual(records.decode_post(post.kind, post.stream, key, row), changed)
             if name not in {"edited", "deleted"}:
-                row = records.amend_post(key, row, "new", 2.5)
+                row = records.replace_post_text(key, row, "new", 2.5)
                 edited_post = records.decode_post(post.kind, post.stream, key, row)
                 self.assertEqual(getattr(edited_post, name), getattr(changed, name))
 
@@ -93,12 +93,12 @@ class StorageRoundTripTests(SynchronousTestCase):
         self.assertEqual(records.decode_operations(block.number, records.encode_operations(block)), block)
         key = records.sessions_key(sessions.user)
         self.assertEqual(records.decode_sessions(key, records.encode_sessions(sessions)), sessions)
-        self.assertEqual(records.decode_marks(records.encode_marks(marks)), marks)
-        self.assertEqual(records.decode_last(records.encode_last(number, 7)), (number, 7))
+        self.assertEqual(records.decode_applied_state(records.encode_applied_state(marks)), marks)
+        self.assertEqual(records.decode_last_entry(records.encode_last_entry(number, 7)), (number, 7))
 
 
 class SnapshotRoundTripTests(SynchronousTestCase):
     @SETTINGS
     @given(strategies.PIECES)
     def test_snapshot_chunks_round_trip(self, chunk):
-        self.assertEqual(Piece.of(chunk.encode()), chunk)
+        self.assertEqual(SnapshotChunk.decode(chunk.encode()), chunk)

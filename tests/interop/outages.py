@@ -15,10 +15,10 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest
 
-from bulletin.torture.cluster import TWISTD, Board
-from bulletin.torture.network import Network
+from bulletin.torture.cluster import TWISTD, ProcessCluster
+from bulletin.torture.network import NamespaceNetwork
 from tests.interop.plain_client import UnansweredError
-from tests.interop.running import Running
+from tests.interop.running import RunningProgram
 from tests.interop.test_examples import EXAMPLES, c, go, javascript, python, shell
 
 CHANNEL = "geral"
@@ -34,9 +34,9 @@ def example_commands():
 
 
 def main():
-    network = Network()
+    network = NamespaceNetwork()
     with tempfile.TemporaryDirectory() as folder:
-        board = Board(Path(folder), servers=1, two_brokers=True, hosts=network)
+        board = ProcessCluster(Path(folder), servers=1, two_brokers=True, hosts=network)
         brokers = f"{board.broker_endpoint},{board.second_broker_endpoint}"
         on_client_host = network.prefix("client")
         clients = []
@@ -59,9 +59,9 @@ def main():
             run_client("create", CHANNEL)
             for command in example_commands():
                 arguments = ["ana", CHANNEL, "cut off", brokers, board.proxy_endpoint]
-                clients.append(Running([*on_client_host, *command, *arguments], EXAMPLES))
+                clients.append(RunningProgram([*on_client_host, *command, *arguments], EXAMPLES))
             publish("still cut off")
-            network.mend(FIRST_BROKER_LINKS)
+            network.heal(FIRST_BROKER_LINKS)
             publish("back")
             board.broker.signal(signal.SIGSTOP)
             publish("stopped")

@@ -12,7 +12,7 @@ from pathlib import Path
 from tests.interop.plain_client import TIMEOUT_SECONDS, UnansweredError
 
 
-class Running:
+class RunningProgram:
     """A subprocess and the lines that it has printed."""
 
     def __init__(self, command: list[str], folder: Path | None = None) -> None:

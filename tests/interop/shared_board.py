@@ -9,8 +9,8 @@ import tempfile
 import threading
 from pathlib import Path
 
-from bulletin.torture.cluster import Board
-from bulletin.torture.etcd import EtcdMembers
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.etcd import EtcdCluster
 
 RAM_DISK = Path("/dev/shm")
 RAM_DISK_MIN_FREE_BYTES = 512 * 2**20
@@ -29,13 +29,13 @@ class SharedBoard:
     def __init__(self, *, etcd: bool = False) -> None:
         self.etcd = etcd
         self._lock = threading.Lock()
-        self._board: Board | None = None
+        self._board: ProcessCluster | None = None
         self._failure: BaseException | None = None
         self._timer: threading.Timer | None = None
         self._users = 0
         atexit.register(self.destroy)
 
-    def acquire(self) -> Board:
+    def acquire(self) -> ProcessCluster:
         """Return the board, starting it if necessary. A failed start is re-raised, not retried."""
         with self._lock:
             self._cancel_timer()
@@ -43,7 +43,7 @@ class SharedBoard:
                 raise self._failure
             if self._board is None:
                 folder = Path(tempfile.mkdtemp(prefix="bulletin-interop-", dir=_ram_disk()))
-                board = Board(folder, log=EtcdMembers(folder) if self.etcd else None)
+                board = ProcessCluster(folder, log=EtcdCluster(folder) if self.etcd else None)
                 try:
                     board.start()
                 except BaseException as error:
@@ -94,7 +94,7 @@ def _ram_disk() -> Path | None:
         return None
 
 
-def _destroy_and_delete(board: Board) -> None:
+def _destroy_and_delete(board: ProcessCluster) -> None:
     board.destroy()
     shutil.rmtree(board.folder, ignore_errors=True)
 

@@ -3,7 +3,7 @@
 import secrets
 import time
 
-from bulletin.core.wire.requests import BY_NAME
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME
 from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import JSON, REQ, SERVICE, WireFormat, unique_name
 
@@ -117,7 +117,7 @@ class AccessControlTests(BoardTestCase):
         self.as_ana("publish", channel=self.private, message=TEXT, files=[{"id": self.file, "name": "a.txt"}])
         self.call_ok("message", src=self.ana, dst=self.bia, message=TEXT, token=self.tokens[self.ana])
         attempts = self.attempts()
-        self.assertEqual(set(attempts), {operation.names[1] for operation in BY_NAME.values()})
+        self.assertEqual(set(attempts), {operation.names[1] for operation in OPERATIONS_BY_NAME.values()})
         for token in (None, self.revoked, self.tokens[self.caio], "bib_adivinhada"):
             for operation, requests in attempts.items():
                 for fields in requests:

@@ -2,7 +2,7 @@
 
 import json
 
-from bulletin.torture.cluster import values_of
+from bulletin.torture.cluster import parse_metrics
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 from tests.interop.base import BoardTestCase
@@ -19,7 +19,7 @@ class ConsistencyTests(BoardTestCase):
     def success_counts(self) -> list[float]:
         """Return the number of successful requests of each server."""
         return [
-            values_of(server.get("/metrics", TIMEOUT_SECONDS)[1])["bulletin_server_succeeded_total"]
+            parse_metrics(server.get("/metrics", TIMEOUT_SECONDS)[1])["bulletin_server_succeeded_total"]
             for server in self.board.servers
         ]
 

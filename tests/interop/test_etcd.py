@@ -1,6 +1,6 @@
 """Clients see the same behaviour when the board keeps its log in etcd."""
 
-from bulletin.torture.etcd import WITHOUT, installed
+from bulletin.torture.etcd import ETCD_MISSING, is_etcd_installed
 from tests.interop import test_consistency, test_idempotency
 from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import WIRE_FORMATS
@@ -10,7 +10,7 @@ from tests.interop.test_operations import find_violations
 
 class _OnEtcd:
     shared = ON_ETCD
-    skip = None if installed() else WITHOUT
+    skip = None if is_etcd_installed() else ETCD_MISSING
 
 
 class OperationTests(_OnEtcd, BoardTestCase):

@@ -25,7 +25,7 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
 from tests.interop.plain_client import TIMEOUT_SECONDS, PlainClient, UnansweredError, decode_body, unique_name
-from tests.interop.running import Running
+from tests.interop.running import RunningProgram
 
 EXAMPLES = Path(__file__).parent.parent.parent / "examples"
 LINES_MAX = 80
@@ -276,9 +276,9 @@ class _ExampleTestsMixin:
 
     command: ClassVar
 
-    def start(self, user: str, channel: str, text: str, proxy: str | None = None) -> Running:
+    def start(self, user: str, channel: str, text: str, proxy: str | None = None) -> RunningProgram:
         endpoints = [self.board.broker_endpoint, proxy or self.board.proxy_endpoint]
-        running = Running([*type(self).command(), user, channel, text, *endpoints], EXAMPLES)
+        running = RunningProgram([*type(self).command(), user, channel, text, *endpoints], EXAMPLES)
         self.addCleanup(running.end)
         return running
 
@@ -346,7 +346,7 @@ class RetryTests(BoardTestCase):
             relays[name] = RecordingRelay(self.context, self.board.broker_endpoint)
             users[name] = unique_name(name)
             endpoints = [relays[name].endpoint, self.board.proxy_endpoint]
-            clients[name] = Running([*command, users[name], channel, "Oi", *endpoints], EXAMPLES)
+            clients[name] = RunningProgram([*command, users[name], channel, "Oi", *endpoints], EXAMPLES)
             self.addCleanup(clients[name].end)
         deadline = time.monotonic() + 2 * TIMEOUT_SECONDS
         while time.monotonic() < deadline and not all(

@@ -9,7 +9,7 @@ from unittest import SkipTest
 
 from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import unique_name
-from tests.interop.running import Running
+from tests.interop.running import RunningProgram
 
 MANUAL = Path(__file__).parent.parent.parent / "docs/reference/http.md"
 EXAMPLES = re.compile(r"^```sh\n(.*?)^```\n\n```(?:json|text)\n(.*?)^```", re.MULTILINE | re.DOTALL)
@@ -23,7 +23,7 @@ class HttpTests(BoardTestCase):
             raise SkipTest("curl is not installed")
         twistd = [str(Path(sys.executable).with_name("twistd")), "-n", "--pidfile=", "bulletin-web"]
         board = [f"--broker={self.board.broker_endpoint}", f"--proxy={self.board.proxy_endpoint}"]
-        running = Running([*twistd, "--listen=127.0.0.1:0", *board])
+        running = RunningProgram([*twistd, "--listen=127.0.0.1:0", *board])
         self.addCleanup(running.end)
         running.wait_for("page http://")
         (address,) = {

@@ -2,9 +2,9 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.transport.namespaces import run_alone
+from tests.transport.namespaces import run_in_namespaces
 
 
 class OutageTests(SynchronousTestCase):
     def test_clients_fail_over_when_a_broker_is_partitioned_paused_or_killed(self):
-        self.assertEqual(run_alone("tests.interop.outages"), "")
+        self.assertEqual(run_in_namespaces("tests.interop.outages"), "")

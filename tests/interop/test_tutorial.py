@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
 from tests.interop.plain_client import unique_name
-from tests.interop.running import Running
+from tests.interop.running import RunningProgram
 
 TUTORIAL = Path(__file__).parent.parent.parent / "docs/teaching/lesson.md"
 
@@ -33,7 +33,7 @@ class TutorialTests(BoardTestCase):
         ):
             self.assertIn(original, program)
             program = program.replace(original, replacement)
-        running = Running([sys.executable, "-u", "-c", program])
+        running = RunningProgram([sys.executable, "-u", "-c", program])
         self.addCleanup(running.end)
         running.wait_for_posts(
             lambda text: client.call("publish", {"user": "bia", "canal": channel, "message": text}), channel

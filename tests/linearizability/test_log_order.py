@@ -7,15 +7,15 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import encode
 from bulletin.core.board.history import (
-    Page,
+    HistoryPage,
     PageQuery,
+    build_page,
     conversation_sides,
     merge_conversation,
     seq_range,
-    trim_page,
 )
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX
 from bulletin.core.log.interface import position_of
@@ -60,7 +60,7 @@ class RecordedBoard:
     """The real state machine, with its posts, its log and the calls that it answered."""
 
     def __init__(self):
-        self.board = Board.empty(USERS_MAX, CHANNELS_MAX)
+        self.board = StateMachine.empty(USERS_MAX, CHANNELS_MAX)
         self.posts = {}
         self.log = []
         self.writes = []
@@ -74,7 +74,7 @@ class RecordedBoard:
         position = position_of(len(self.log) + 1, 1)
         command = command_of(id_, request, stamp)
         outcome = self.board.apply(position, 1, encode(command))
-        self.board.applied_entry(len(self.log) + 1)
+        self.board.finish_entry(len(self.log) + 1)
         if outcome.post is not None:
             self.posts.setdefault(outcome.post.stream, []).append(outcome.post)
         self.log.append((position, command))
@@ -102,7 +102,7 @@ class RecordedBoard:
         if query.partner is None:
             posts = self.posts.get(query.stream, [])
             found = seq_range(query, len(posts))
-            return trim_page(posts[found.first - 1 : found.last][::step], query, more=found.more)
+            return build_page(posts[found.first - 1 : found.last][::step], query, more=found.more)
         sides = [
             [
                 post
@@ -354,13 +354,19 @@ class AnomaliesTests(SynchronousTestCase):
         self.assertEqual(self.history.kinds(), ["wrong answer"])
 
     def test_read_that_misses_a_completed_write_is_stale(self):
-        self.change(self.history.reads, 0, position=self.history.log[0][0], answer=Page((), more=False))
+        self.change(
+            self.history.reads, 0, position=self.history.log[0][0], answer=HistoryPage((), more=False)
+        )
         self.assertEqual(self.history.kinds(), ["stale read"])
 
     def test_local_read_may_be_stale(self):
         local = evolve(self.page, level=ReadLevel.LOCAL)
         self.change(
-            self.history.reads, 0, position=self.history.log[0][0], answer=Page((), more=False), query=local
+            self.history.reads,
+            0,
+            position=self.history.log[0][0],
+            answer=HistoryPage((), more=False),
+            query=local,
         )
         self.assertEqual(self.history.kinds(), [])
 
@@ -372,7 +378,7 @@ class AnomaliesTests(SynchronousTestCase):
                 invoked=8,
                 returned=9,
                 position=self.history.log[0][0],
-                answer=Page((), more=False),
+                answer=HistoryPage((), more=False),
             )
         )
         self.assertIn("nonmonotonic", self.history.kinds())
@@ -405,18 +411,18 @@ class EmptyPageTests(SynchronousTestCase):
         return history.kinds()
 
     def test_empty_local_page_may_predate_its_channel(self):
-        self.assertEqual(self.read(Page((), more=False), 5.5, 9), [])
-        self.assertEqual(self.read(Page((), more=False), 9, 10), [])
+        self.assertEqual(self.read(HistoryPage((), more=False), 5.5, 9), [])
+        self.assertEqual(self.read(HistoryPage((), more=False), 9, 10), [])
 
     def test_empty_linearizable_page_may_not_predate_its_channel(self):
         self.assertEqual(
-            self.read(Page((), more=False), 5.5, 9, level=ReadLevel.LINEARIZABLE),
+            self.read(HistoryPage((), more=False), 5.5, 9, level=ReadLevel.LINEARIZABLE),
             ["wrong answer"],
         )
 
     def test_empty_page_before_the_channel_was_requested_is_a_future_read(self):
-        self.assertEqual(self.read(Page((), more=False), 2, 3), ["future read"])
+        self.assertEqual(self.read(HistoryPage((), more=False), 2, 3), ["future read"])
 
     def test_early_page_is_wrong_if_it_sets_more_or_the_channel_is_never_created(self):
-        self.assertEqual(self.read(Page((), more=True), 5.5, 9), ["wrong answer"])
-        self.assertEqual(self.read(Page((), more=False), 5.5, 9, begins=False), ["wrong answer"])
+        self.assertEqual(self.read(HistoryPage((), more=True), 5.5, 9), ["wrong answer"])
+        self.assertEqual(self.read(HistoryPage((), more=False), 5.5, 9, begins=False), ["wrong answer"])

@@ -59,7 +59,7 @@ class RecentMaximumTests(SynchronousTestCase):
             seen = {}
             for second in range(400):
                 maximum.add(5.0 if second == peak else 0.02, second)
-                seen[second] = {maximum.at(second), maximum.at(second)}
+                seen[second] = {maximum.value_at(second), maximum.value_at(second)}
             high = [second for second, values in seen.items() if values == {5.0}]
             self.assertEqual(high, list(range(peak, high[-1] + 1)))
             self.assertGreaterEqual(len(high), PEAK_WINDOW_SECONDS)
@@ -68,5 +68,5 @@ class RecentMaximumTests(SynchronousTestCase):
     def test_peak_expires_without_new_values(self):
         maximum = RecentMaximum()
         maximum.add(5.0, 1000.0)
-        self.assertEqual(maximum.at(1000.0 + PEAK_WINDOW_SECONDS), 5.0)
-        self.assertEqual(maximum.at(1000.0 + 3 * PEAK_WINDOW_SECONDS), 0.0)
+        self.assertEqual(maximum.value_at(1000.0 + PEAK_WINDOW_SECONDS), 5.0)
+        self.assertEqual(maximum.value_at(1000.0 + 3 * PEAK_WINDOW_SECONDS), 0.0)

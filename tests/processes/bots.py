@@ -26,10 +26,10 @@ from random import Random
 import zmq
 
 from bulletin.simulation import command_line
-from bulletin.simulation.command_line import Parser, above_zero, carry_out
+from bulletin.simulation.command_line import Parser, positive_number, run_main
 from bulletin.torture import waiting
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import STOP_SECONDS, Board, RoleProcess, free_base_port
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import STOP_TIMEOUT_SECONDS, ProcessCluster, RoleProcess, free_base_port
 
 SETTLE_TIMEOUT_SECONDS = 120.0
 """How long the bots may take to finish their writes and reads once the faults have stopped."""
@@ -90,7 +90,7 @@ def wait_or_report(condition, what):
     """Wait for a condition. Return a list with the error message on timeout, or else an empty list."""
     try:
         waiting.until(condition, what, SETTLE_TIMEOUT_SECONDS, every=0.2)
-    except waiting.InVainError as error:
+    except waiting.WaitTimeoutError as error:
         return [str(error)]
     return []
 
@@ -184,7 +184,7 @@ def check_reads(bot, journal, stored):
 def campaign(folder, *, count, rate, seconds, seed):
     """Run the whole test and return its statistics and violations."""
     rng = Random(seed)
-    board = Board(folder)
+    board = ProcessCluster(folder)
     ports = free_base_port()
     bots = [
         BotProcess(number, board, ports + number, rate=rate, seconds=seconds, seed=seed + number)
@@ -202,7 +202,7 @@ def campaign(folder, *, count, rate, seconds, seed):
             lambda: all(bot.metric("writing") == 0 and bot.metric("in_flight") == 0 for bot in bots),
             "every bot has settled what it wrote",
         )
-        stored = read_all_streams(Caller(context, board.broker_endpoint, 2.0), bots)
+        stored = read_all_streams(RawClient(context, board.broker_endpoint, 2.0), bots)
         violations += wait_for_readers(bots, stored)
         for bot in bots:
             bot.counted = {
@@ -216,7 +216,7 @@ def campaign(folder, *, count, rate, seconds, seed):
                 )
             }
             bot.signal(signal.SIGTERM)
-        statuses = {bot.name: bot.process.wait(STOP_SECONDS) for bot in bots}
+        statuses = {bot.name: bot.process.wait(STOP_TIMEOUT_SECONDS) for bot in bots}
         violations += [f"{name} ended with {status}" for name, status in statuses.items() if status]
         violations += check_history(stored)
         for bot in bots:
@@ -288,11 +288,11 @@ def collect_statistics(bots, stored, kills, leaders, seconds):
 
 def main() -> int:
     parser = Parser("python -m tests.processes.bots", __doc__)
-    parser.add_argument("--bots", type=command_line.whole(1), default=10)
-    parser.add_argument("--rate", type=above_zero(), default=20.0, help="posts a second of each")
-    parser.add_argument("--minutes", type=above_zero(), default=5.0)
-    parser.add_argument("--seed", type=command_line.whole(0), default=secrets.randbelow(10**6))
-    parser.add_argument("--folder", type=command_line.new_folder, help="keep logs, data and journals here")
+    parser.add_argument("--bots", type=command_line.integer(1), default=10)
+    parser.add_argument("--rate", type=positive_number(), default=20.0, help="posts a second of each")
+    parser.add_argument("--minutes", type=positive_number(), default=5.0)
+    parser.add_argument("--seed", type=command_line.integer(0), default=secrets.randbelow(10**6))
+    parser.add_argument("--folder", type=command_line.new_directory, help="keep logs, data and journals here")
     options = parser.parse_args()
     if options.folder is not None:
         try:
@@ -314,4 +314,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(carry_out(main))
+    sys.exit(run_main(main))

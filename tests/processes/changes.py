@@ -17,11 +17,11 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.simulation.command_line import Parser, above_zero
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board, Log, RoleProcess
+from bulletin.simulation.command_line import Parser, positive_number
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ExternalLog, ProcessCluster, RoleProcess
 from bulletin.torture.forked import run
-from bulletin.torture.reader import channels, whole_history
+from bulletin.torture.reader import channel_streams, read_full_history
 
 WRITERS = 20
 TIMEOUT_SECONDS = 60.0
@@ -40,13 +40,13 @@ class Writers:
         self._stop = threading.Event()
         self._numbers = itertools.count(1)
         self._threads = [
-            threading.Thread(target=self._write, args=(Caller(context, endpoint, 1.0), WRITERS / rate))
+            threading.Thread(target=self._write, args=(RawClient(context, endpoint, 1.0), WRITERS / rate))
             for _ in range(WRITERS)
         ]
         for thread in self._threads:
             thread.start()
 
-    def _write(self, caller: Caller, interval: float) -> None:
+    def _write(self, caller: RawClient, interval: float) -> None:
         due = time.monotonic()
         while not self._stop.is_set():
             fields = {"canal": "geral", "user": "ana", "message": f"post {next(self._numbers)}"}
@@ -81,12 +81,16 @@ class Operator:
     """
 
     def __init__(
-        self, folder: Path, servers: int = 3, log: Log | None = None, restored_log: Log | None = None
+        self,
+        folder: Path,
+        servers: int = 3,
+        log: ExternalLog | None = None,
+        restored_log: ExternalLog | None = None,
     ) -> None:
         self.folder = folder
         self.context = zmq.Context()
-        self.board = Board(folder / "board", servers, log=log)
-        self.restored = Board(folder / "restored", servers=1, log=restored_log)
+        self.board = ProcessCluster(folder / "board", servers, log=log)
+        self.restored = ProcessCluster(folder / "restored", servers=1, log=restored_log)
 
     def close(self) -> None:
         """Stop all processes."""
@@ -97,7 +101,7 @@ class Operator:
     def begin(self, rate: float) -> Writers:
         """Start the board and the writers."""
         self.board.start()
-        caller = Caller(self.context, self.board.broker_endpoint, 2.0)
+        caller = RawClient(self.context, self.board.broker_endpoint, 2.0)
         reply = caller.call("cadastrar canal", {"canal": "geral"}, TIMEOUT_SECONDS)
         caller.close()
         assert reply is not None and reply["status"] == "sucesso", reply
@@ -128,18 +132,20 @@ class Operator:
         run("bulletin-admin", "--data", data, "restore", "--name", server.name, backup).check_returncode()
         self.restored.start()
 
-    def texts(self, board: Board) -> list[str]:
+    def texts(self, board: ProcessCluster) -> list[str]:
         """Return the text of every post in the test channel."""
-        caller = Caller(self.context, board.broker_endpoint, 2.0)
+        caller = RawClient(self.context, board.broker_endpoint, 2.0)
         try:
-            return [post.text for post in whole_history(caller, channels("geral"), TIMEOUT_SECONDS)]
+            return [
+                post.text for post in read_full_history(caller, channel_streams("geral"), TIMEOUT_SECONDS)
+            ]
         finally:
             caller.close()
 
 
 def main() -> int:
     parser = Parser("python -m tests.processes.changes", __doc__)
-    parser.add_argument("--rate", type=above_zero(), default=200.0, help="posts a second")
+    parser.add_argument("--rate", type=positive_number(), default=200.0, help="posts a second")
     arguments = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bulletin-changes-") as folder:
         operator = Operator(Path(folder))

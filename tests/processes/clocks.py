@@ -20,9 +20,9 @@ from typing import IO
 import attrs
 import zmq
 
-from bulletin.simulation.command_line import Parser, above_zero, carry_out
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board, RoleProcess
+from bulletin.simulation.command_line import Parser, positive_number, run_main
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster, RoleProcess
 
 CHANNEL = "tempo"
 TIMEOUT_SECONDS = 30.0
@@ -100,7 +100,7 @@ class Poster(threading.Thread):
 
     def run(self) -> None:
         with zmq.Context() as context:
-            caller = Caller(context, self.endpoint, resend_after=2.0)
+            caller = RawClient(context, self.endpoint, resend_after=2.0)
             caller.call("cadastrar canal", {"canal": CHANNEL}, TIMEOUT_SECONDS)
             number = 0
             while not self.stopping.wait(POST_SECONDS):
@@ -126,7 +126,7 @@ class ClockExperiment:
     """
 
     def __init__(self, folder: Path, output: IO[str] | None = None) -> None:
-        self.board = Board(folder)
+        self.board = ProcessCluster(folder)
         for server, (offset, ppm) in zip(self.board.servers, OFFSETS_AND_DRIFTS, strict=True):
             server.command += [f"--clock-offset={offset}", f"--clock-drift={ppm}"]
         self.results = ClockResults()
@@ -188,7 +188,7 @@ class ClockExperiment:
 
     def _check_posts(self, intervals: dict[str, tuple[float, float]]) -> None:
         with zmq.Context() as context:
-            caller = Caller(context, self.board.broker_endpoint, resend_after=2.0)
+            caller = RawClient(context, self.board.broker_endpoint, resend_after=2.0)
             cursor, more = 0, True
             while more:
                 request = {"canal": CHANNEL, "desde": cursor, "limite": 500}
@@ -220,7 +220,7 @@ class ClockExperiment:
 
 def main() -> int:
     parser = Parser("python -m tests.processes.clocks", __doc__)
-    parser.add_argument("--minutes", type=above_zero(), default=10.0)
+    parser.add_argument("--minutes", type=positive_number(), default=10.0)
     parser.add_argument("--csv", type=Path, help="write every sample there")
     arguments = parser.parse_args()
     with ExitStack() as stack:
@@ -242,4 +242,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(carry_out(main))
+    sys.exit(run_main(main))

@@ -19,9 +19,9 @@ import attrs
 import zmq
 
 from bulletin.core.limits import MIB
-from bulletin.simulation.command_line import Parser, above_zero, carry_out, new_folder, whole
-from bulletin.torture.cluster import Board
-from bulletin.torture.watch import above_their_bounds
+from bulletin.simulation.command_line import Parser, integer, new_directory, positive_number, run_main
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.watch import check_memory_limits
 from tests.processes.hostile_attacks import ATTACKS, Arena, Attack
 from tests.processes.hostile_barrage import (
     Barrage,
@@ -125,7 +125,7 @@ def barrage(arena: Arena, seed: int, count: int) -> tuple[str, list[str]]:
         sender.end()
         honest.finish()
     peak = peaks(roles)
-    faults = above_their_bounds(peak) + watch.health_faults()
+    faults = check_memory_limits(peak) + watch.health_faults()
     faults += connections_refused(arena) + check_recovery(arena)
     faults += [f"an honest post failed: {error}" for error in honest.errors] + honest.lost_posts()
     honest.caller.close()
@@ -143,14 +143,14 @@ def main() -> int:
     parser = Parser("python -m tests.processes.hostile", __doc__)
     parser.add_argument("attacks", nargs="*", help="names; all of them by default")
     parser.add_argument(
-        "--seconds", type=above_zero(), help="draw attacks by lot for so long; else each comes once"
+        "--seconds", type=positive_number(), help="draw attacks by lot for so long; else each comes once"
     )
     parser.add_argument(
-        "--messages", type=whole(1), help="throw so many messages of all kinds at all ports instead"
+        "--messages", type=integer(1), help="throw so many messages of all kinds at all ports instead"
     )
-    parser.add_argument("--seed", type=whole(0), default=1)
+    parser.add_argument("--seed", type=integer(0), default=1)
     parser.add_argument(
-        "--keep", type=new_folder, help="a new folder for data and logs; a temporary one by default"
+        "--keep", type=new_directory, help="a new folder for data and logs; a temporary one by default"
     )
     options = parser.parse_args()
     known = {attack.__name__: attack for attack in ATTACKS}
@@ -162,7 +162,7 @@ def main() -> int:
     attacks = tuple(known[name] for name in options.attacks) or ATTACKS
     faults = 0
     with tempfile.TemporaryDirectory(prefix="bulletin-hostile-") as temporary:
-        board = Board(options.keep or Path(temporary))
+        board = ProcessCluster(options.keep or Path(temporary))
         context = zmq.Context()
         try:
             board.start()
@@ -191,4 +191,4 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(carry_out(main))
+    sys.exit(run_main(main))

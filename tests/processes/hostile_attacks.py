@@ -16,7 +16,7 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.cluster import Board, RoleProcess
+from bulletin.torture.cluster import ProcessCluster, RoleProcess
 from tests.processes import hostile_payloads as junk
 from tests.processes.hostile_payloads import KIB, MIB
 from tests.processes.hostile_zmtp import GREETING, MORE, RawPeer, frame, greetings, invalid_frames, ready
@@ -52,7 +52,7 @@ class Port:
         return sum(float(line.rpartition(" ")[2]) for line in lines if line.startswith(names))
 
 
-def ports_of(board: Board) -> list[Port]:
+def ports_of(board: ProcessCluster) -> list[Port]:
     """Return all ports of a board except the HTTP ones."""
     ports = [
         Port("clients", board.base, board.broker, "clients"),
@@ -70,7 +70,7 @@ def ports_of(board: Board) -> list[Port]:
 class Arena:
     """The board under test, its ports and a ZeroMQ context for attacking them."""
 
-    def __init__(self, board: Board, context: zmq.Context) -> None:
+    def __init__(self, board: ProcessCluster, context: zmq.Context) -> None:
         self.board = board
         self.context = context
         self.ports = ports_of(board)

@@ -19,9 +19,9 @@ import attrs
 import msgpack
 import zmq
 
-from bulletin.torture.calls import Caller
+from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import RoleProcess
-from bulletin.torture.watch import memory
+from bulletin.torture.watch import memory_bytes
 from tests.fuzzing.seeds import corpus
 from tests.processes import hostile_payloads as junk
 from tests.processes.hostile_attacks import Arena, Port
@@ -351,7 +351,7 @@ def _mutate_value(rng: Random, value: Any) -> Any:
 
 def peaks(roles: list[RoleProcess]) -> dict[str, int]:
     """Return each role's peak resident memory in bytes."""
-    return {role.name: memory(role.process.pid, "VmHWM") for role in roles if role.process is not None}
+    return {role.name: memory_bytes(role.process.pid, "VmHWM") for role in roles if role.process is not None}
 
 
 def check_recovery(arena: Arena) -> list[str]:
@@ -360,7 +360,7 @@ def check_recovery(arena: Arena) -> list[str]:
     deadline = time.monotonic() + RECOVERY_TIMEOUT_SECONDS
     with arena.socket(zmq.SUB, arena.port("subscribers").endpoint) as reader:
         reader.subscribe(CHANNEL.encode())
-        caller = Caller(arena.context, arena.board.broker_endpoint, None)
+        caller = RawClient(arena.context, arena.board.broker_endpoint, None)
         try:
             failures += _post_history_and_publication(caller, reader, deadline)
         finally:
@@ -386,7 +386,7 @@ def check_recovery(arena: Arena) -> list[str]:
     return failures
 
 
-def _post_history_and_publication(caller: Caller, reader: Any, deadline: float) -> list[str]:
+def _post_history_and_publication(caller: RawClient, reader: Any, deadline: float) -> list[str]:
     failures = []
     posted: dict[str, Any] | None = None
     published_ids: set[str] = set()

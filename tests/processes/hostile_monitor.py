@@ -8,10 +8,10 @@ import attrs
 import zmq
 
 from bulletin.core.limits import MIB
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board, RoleProcess
-from bulletin.torture.reader import channels, whole_history
-from bulletin.torture.watch import ALARMING, memory
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster, RoleProcess
+from bulletin.torture.reader import channel_streams, read_full_history
+from bulletin.torture.watch import ALARMING_LOG_PATTERN, memory_bytes
 
 MAX_RETAINED_BYTES = 160 * MIB
 """The resident memory that a role may retain after an attack.
@@ -46,7 +46,7 @@ class _Baseline:
 class RoleMonitor:
     """Compares the state of each role with a baseline taken at construction."""
 
-    def __init__(self, board: Board) -> None:
+    def __init__(self, board: ProcessCluster) -> None:
         self.board = board
         self.started_at = time.monotonic()
         self.before = {role.name: self._state(role) for role in board.roles}
@@ -55,11 +55,14 @@ class RoleMonitor:
     def _state(role: RoleProcess) -> _Baseline:
         pid = role.process.pid
         Path(f"/proc/{pid}/clear_refs").write_text("5")  # reset the peak resident size (VmHWM)
-        return _Baseline(pid, memory(pid, "VmRSS"), role.log.stat().st_size)
+        return _Baseline(pid, memory_bytes(pid, "VmRSS"), role.log.stat().st_size)
 
     def growth(self, key: str) -> dict[str, int]:
         """Return each role's memory growth in bytes, by the given field of ``/proc/PID/status``."""
-        return {name: memory(baseline.pid, key) - baseline.resident for name, baseline in self.before.items()}
+        return {
+            name: memory_bytes(baseline.pid, key) - baseline.resident
+            for name, baseline in self.before.items()
+        }
 
     def health_faults(self) -> list[str]:
         """Return a fault for each role that died, is unhealthy, or logged too much or something alarming."""
@@ -97,7 +100,7 @@ class RoleMonitor:
             text = log.read(16 * MIB).decode(errors="replace")
         if len(text) > allowed:
             faults.append(f"{role.name} wrote {len(text)} bytes into its log")
-        alarm = ALARMING.search(text)
+        alarm = ALARMING_LOG_PATTERN.search(text)
         if alarm:
             faults.append(f"{role.name} logged: {text[max(0, alarm.start() - 200) : alarm.end() + 2000]}")
         return faults
@@ -108,7 +111,7 @@ class HonestClient(threading.Thread):
 
     def __init__(self, context: zmq.Context, endpoint: str) -> None:
         super().__init__(name="honest", daemon=True)
-        self.caller = Caller(context, endpoint, None)
+        self.caller = RawClient(context, endpoint, None)
         self.stop = threading.Event()
         self.acknowledged: dict[str, int] = {}
         self.retries = 0
@@ -158,7 +161,7 @@ class HonestClient(threading.Thread):
     def lost_posts(self) -> list[str]:
         """Return a fault for each acknowledged post that is not stored exactly once at its sequence number."""
         stored: dict[str, list[int]] = {}
-        for post in whole_history(self.caller, channels(CHANNEL)):
+        for post in read_full_history(self.caller, channel_streams(CHANNEL)):
             stored.setdefault(post.id, []).append(post.seq)
         return [
             f"{id_} was acknowledged at {seq} and is at {stored.get(id_)}"

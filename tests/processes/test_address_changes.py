@@ -7,10 +7,10 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.forked import run
-from bulletin.torture.reader import channels, whole_history
+from bulletin.torture.reader import channel_streams, read_full_history
 from bulletin.torture.waiting import until
 
 TIMEOUT_SECONDS = 60.0
@@ -22,11 +22,11 @@ class AddressChangeTests(SynchronousTestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-moving-")
         self.addCleanup(folder.cleanup)
-        self.board = Board(Path(folder.name))
+        self.board = ProcessCluster(Path(folder.name))
         self.addCleanup(self.board.destroy)
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
-        self.caller = Caller(context, self.board.broker_endpoint, 2.0)
+        self.caller = RawClient(context, self.board.broker_endpoint, 2.0)
 
     def call(self, operation, **fields):
         reply = self.caller.call(operation, fields, TIMEOUT_SECONDS)
@@ -88,4 +88,6 @@ class AddressChangeTests(SynchronousTestCase):
         for server in board.servers:
             server.wait_ready()  # the reference is down, so peer addresses come from the log
         self.post(4)
-        self.assertEqual([post.seq for post in whole_history(self.caller, channels("geral"))], [1, 2, 3, 4])
+        self.assertEqual(
+            [post.seq for post in read_full_history(self.caller, channel_streams("geral"))], [1, 2, 3, 4]
+        )

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board, RoleProcess
+from bulletin.torture.cluster import ProcessCluster, RoleProcess
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
 
@@ -32,7 +32,7 @@ class AdminTests(SynchronousTestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-admin-")
         self.addCleanup(folder.cleanup)
-        self.board = Board(Path(folder.name))
+        self.board = ProcessCluster(Path(folder.name))
         self.addCleanup(self.board.destroy)
         self.board.start()
 

@@ -11,10 +11,10 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
-from tests.browser.people import Page
+from tests.browser.people import WebRole
 
 ALERTMANAGER = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
 TIMEOUT_SECONDS = 60.0
@@ -36,9 +36,9 @@ class AlertmanagerTests(SynchronousTestCase):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-alerts-")
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
-        self.board = Board(self.folder, servers=1)
+        self.board = ProcessCluster(self.folder, servers=1)
         self.addCleanup(self.board.destroy)
-        self.page = Page(self.board)
+        self.page = WebRole(self.board)
         self.board.start()
         self.page.write("channel", channel="avisos")
         self.alertmanager_address = f"127.0.0.1:{self.board.base + 36}"

@@ -7,14 +7,14 @@ from threading import Event, Thread
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board, values_of
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster, parse_metrics
 from bulletin.torture.forked import run
-from bulletin.torture.reader import channels, posts_of
+from bulletin.torture.reader import channel_streams, read_all_posts
 from bulletin.torture.waiting import until
 
 TIMEOUT_SECONDS = 120.0
-(GERAL,) = channels("geral")
+(GERAL,) = channel_streams("geral")
 
 
 class BackupTests(SynchronousTestCase):
@@ -29,12 +29,12 @@ class BackupTests(SynchronousTestCase):
         self.acknowledged = 0
 
     def board(self, name):
-        board = Board(self.folder / name)
+        board = ProcessCluster(self.folder / name)
         self.addCleanup(board.destroy)
         return board
 
     def caller(self, board):
-        return Caller(self.context, board.broker_endpoint, 2.0)
+        return RawClient(self.context, board.broker_endpoint, 2.0)
 
     def admin(self, *words):
         result = run("bulletin-admin", "--data", *words)
@@ -58,7 +58,7 @@ class BackupTests(SynchronousTestCase):
         """Return all posts with all their protocol fields."""
         caller = self.caller(board)
         try:
-            return list(posts_of(caller, GERAL, TIMEOUT_SECONDS))
+            return list(read_all_posts(caller, GERAL, TIMEOUT_SECONDS))
         finally:
             caller.close()
 
@@ -96,7 +96,7 @@ class BackupTests(SynchronousTestCase):
         posts, acknowledged = self.posts(board), self.acknowledged
 
         def metric(server, name):
-            return values_of(server.get("/metrics", TIMEOUT_SECONDS)[1])[f"bulletin_log_{name}"]
+            return parse_metrics(server.get("/metrics", TIMEOUT_SECONDS)[1])[f"bulletin_log_{name}"]
 
         # One server may receive log entries slightly later than the others.
         committed = max(metric(server, "commit") for server in board.servers)

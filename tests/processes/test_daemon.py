@@ -12,9 +12,9 @@ from urllib.request import urlopen
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.roles.supervisor.layout import REMEMBERED, WEB_PORT_ON
+from bulletin.roles.supervisor.layout import LAYOUT_FILE, WEB_PORT_OFFSET
 from bulletin.storage.directory import lock_file
-from bulletin.torture.calls import Caller
+from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import free_base_port
 from bulletin.torture.waiting import until
 
@@ -36,7 +36,7 @@ class BackgroundTests(SynchronousTestCase):
         self.base = free_base_port()
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
-        self.caller = Caller(context, f"tcp://127.0.0.1:{self.base}", 2.0)
+        self.caller = RawClient(context, f"tcp://127.0.0.1:{self.base}", 2.0)
 
     def start(self):
         options = ("--servers", "1", "--base-port", str(self.base))
@@ -56,7 +56,7 @@ class BackgroundTests(SynchronousTestCase):
         if self.pidfile.exists():
             with contextlib.suppress(ProcessLookupError):
                 os.kill(int(self.pidfile.read_text()), signal.SIGKILL)
-        os.close(lock_file(self.data / REMEMBERED, wait=True))
+        os.close(lock_file(self.data / LAYOUT_FILE, wait=True))
 
     def call(self, operation, **fields):
         reply = self.caller.call(operation, fields, TIMEOUT_SECONDS)
@@ -66,7 +66,9 @@ class BackgroundTests(SynchronousTestCase):
     def page_loads(self):
         """Return whether the web page loads."""
         try:
-            with urlopen(f"http://127.0.0.1:{self.base + WEB_PORT_ON}/", timeout=TIMEOUT_SECONDS) as response:
+            with urlopen(
+                f"http://127.0.0.1:{self.base + WEB_PORT_OFFSET}/", timeout=TIMEOUT_SECONDS
+            ) as response:
                 return b"<html" in response.read()
         except OSError:
             return False

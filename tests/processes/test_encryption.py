@@ -9,10 +9,10 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 from zmq.utils.monitor import recv_monitor_message
 
-from bulletin.torture.cluster import LOOPBACK, PORTS, Board
+from bulletin.torture.cluster import LOOPBACK, PORTS_PER_CLUSTER, ProcessCluster
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
-from bulletin.transport.curve import ENCRYPTED_PORTS_ON
+from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET
 
 HANDSHAKE_FAILED = (
     zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
@@ -24,11 +24,13 @@ HANDSHAKE_FAILED = (
 def make_board(test, folder):
     """Return a board whose encrypted ports are also reserved against other test boards."""
     while True:
-        board = Board(folder)
+        board = ProcessCluster(folder)
         claim = socket.socket(type=socket.SOCK_DGRAM)
         test.addCleanup(claim.close)
         try:
-            claim.bind((LOOPBACK, board.base + ENCRYPTED_PORTS_ON // PORTS * PORTS))
+            claim.bind(
+                (LOOPBACK, board.base + ENCRYPTED_PORT_OFFSET // PORTS_PER_CLUSTER * PORTS_PER_CLUSTER)
+            )
         except OSError:
             continue
         return board
@@ -98,8 +100,8 @@ class EncryptionTests(SynchronousTestCase):
             self.assertFalse(self.can_connect(base + offset, kind, **as_client), offset)
         for offset, kind in ((0, zmq.DEALER), (3, zmq.SUB)):
             self.assertRaises(ConnectionRefusedError, socket.create_connection, (LOOPBACK, base + offset))
-            self.assertFalse(self.can_connect(base + offset + ENCRYPTED_PORTS_ON, kind))
-            self.assertTrue(self.can_connect(base + offset + ENCRYPTED_PORTS_ON, kind, **as_client))
+            self.assertFalse(self.can_connect(base + offset + ENCRYPTED_PORT_OFFSET, kind))
+            self.assertTrue(self.can_connect(base + offset + ENCRYPTED_PORT_OFFSET, kind, **as_client))
 
         other = self.make_keys("others")
         refused = self.client("history", "geral", key=other)

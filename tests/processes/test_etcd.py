@@ -5,7 +5,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.etcd import WITHOUT, EtcdMembers, installed
+from bulletin.torture.etcd import ETCD_MISSING, EtcdCluster, is_etcd_installed
 from bulletin.torture.waiting import until
 from tests.processes.changes import Operator, Writers
 
@@ -14,7 +14,7 @@ POSTS = 20
 
 class EtcdTests(SynchronousTestCase):
     timeout = 300
-    skip = None if installed() else WITHOUT
+    skip = None if is_etcd_installed() else ETCD_MISSING
 
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory(prefix="bulletin-etcd-")
@@ -29,7 +29,7 @@ class EtcdTests(SynchronousTestCase):
         self.assertEqual(len(set(texts)), len(texts), "a post is there twice")
 
     def test_no_write_fails_when_two_of_seven_servers_are_replaced(self) -> None:
-        operator = Operator(self.folder, 7, EtcdMembers(self.folder))
+        operator = Operator(self.folder, 7, EtcdCluster(self.folder))
         self.addCleanup(operator.close)
         writers = operator.begin(rate=100.0)
         self.addCleanup(writers.end)
@@ -41,7 +41,7 @@ class EtcdTests(SynchronousTestCase):
 
     def test_board_migrates_to_etcd_through_a_backup(self) -> None:
         """The restored server provides the data, and other servers join it."""
-        operator = Operator(self.folder, 1, restored_log=EtcdMembers(self.folder))
+        operator = Operator(self.folder, 1, restored_log=EtcdCluster(self.folder))
         self.addCleanup(operator.close)
         writers = operator.begin(rate=50.0)
         self.addCleanup(writers.end)

@@ -11,10 +11,10 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.linearizability.streams import check_streams
 from bulletin.torture.abilities import compile_library
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board, RoleProcess
-from bulletin.torture.load import Load
-from bulletin.torture.reader import channels, whole_history
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster, RoleProcess
+from bulletin.torture.load import Workload
+from bulletin.torture.reader import channel_streams, read_full_history
 from bulletin.torture.waiting import until
 
 TIMEOUT_SECONDS = 60.0
@@ -31,12 +31,12 @@ class FaultCase(SynchronousTestCase):
         self.addCleanup(self.context.destroy, 0)
 
     def make_board(self, **arguments):
-        board = Board(self.folder, **arguments)
+        board = ProcessCluster(self.folder, **arguments)
         self.addCleanup(board.destroy)
         return board
 
     def caller(self, endpoint):
-        return Caller(self.context, endpoint, 2.0)
+        return RawClient(self.context, endpoint, 2.0)
 
     def call(self, caller, operation, **fields):
         reply = caller.call(operation, fields, TIMEOUT_SECONDS)
@@ -94,7 +94,7 @@ class DirectoryTests(FaultCase):
         self.assertTrue(evidence.read_bytes() == content)
         leader.start()
         board.wait_ready()
-        self.assertEqual(len(whole_history(caller, channels("geral"))), 7)
+        self.assertEqual(len(read_full_history(caller, channel_streams("geral"))), 7)
 
     def test_locked_wiped_incomplete_or_stale_data_directory_loses_no_post(self):
         board = self.make_board()
@@ -151,7 +151,9 @@ class DirectoryTests(FaultCase):
             self.assert_unready_with(victim, "log_quarantined")
             victim.kill()
         self.call_ok(caller, "publicar mensagem", canal="geral", user="ana", message="c")
-        self.assertEqual([post.seq for post in whole_history(caller, channels("geral"))], [1, 2, 3])
+        self.assertEqual(
+            [post.seq for post in read_full_history(caller, channel_streams("geral"))], [1, 2, 3]
+        )
 
     def test_bootstrap_completes_despite_repeated_kills(self):
         board = self.make_board()
@@ -207,7 +209,7 @@ class DiskTests(FaultCase):
 
     def test_hanging_failing_or_full_disk_affects_only_its_server(self):
         board = self.board
-        load = Load(board, writers=4, readers=1, resend_after=None, patience=TIMEOUT_SECONDS)
+        load = Workload(board, writers=4, readers=1, resend_after=None, timeout=TIMEOUT_SECONDS)
         self.addCleanup(load.close)
         self.addCleanup(load.record.stop.set)
         load.start()
@@ -231,7 +233,7 @@ class DiskTests(FaultCase):
             victim.wait_ready()
         load.finish()
         record = load.record
-        stored = whole_history(load.setup, load.streams)
+        stored = read_full_history(load.setup, load.streams)
         self.assertEqual(check_streams(record.posts, record.reads, stored), [])
         self.assertEqual([error for error in record.errors if "no answer" in error], [])
 
@@ -289,7 +291,7 @@ class ShutdownTests(FaultCase):
         board = self.make_board()
         board.servers[0].command += ["--clock-offset", "3600"]
         board.start()
-        load = Load(board, writers=4, readers=1, resend_after=None, patience=TIMEOUT_SECONDS)
+        load = Workload(board, writers=4, readers=1, resend_after=None, timeout=TIMEOUT_SECONDS)
         self.addCleanup(load.close)
         self.addCleanup(load.record.stop.set)
         load.start()
@@ -302,7 +304,7 @@ class ShutdownTests(FaultCase):
         load.finish()
         slow = "tempo_esgotado"  # timeouts are possible on a busy machine
         self.assertEqual([error for error in load.record.errors if slow not in error], [])
-        stored = whole_history(load.setup, load.streams)
+        stored = read_full_history(load.setup, load.streams)
         self.assertEqual(check_streams(load.record.posts, load.record.reads, stored), [])
         for role in board.roles:
             role.signal(signal.SIGTERM)

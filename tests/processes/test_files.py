@@ -7,9 +7,9 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.attachments import pieces_in
+from bulletin.core.board.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.torture.calls import Caller
+from bulletin.torture.calls import RawClient
 from tests.processes.changes import TIMEOUT_SECONDS, Operator
 
 PIECES = 24
@@ -27,7 +27,7 @@ class FileTests(SynchronousTestCase):
         self.data = os.urandom(PIECES * PIECE_BYTES - 5)
 
     def call(self, board, operation, **fields):
-        caller = Caller(self.operator.context, board.broker_endpoint, 1.0)
+        caller = RawClient(self.operator.context, board.broker_endpoint, 1.0)
         try:
             reply = caller.call(operation, fields, TIMEOUT_SECONDS)
         finally:
@@ -49,7 +49,7 @@ class FileTests(SynchronousTestCase):
         board.start()
         self.call(board, "cadastrar canal", canal="geral")
         size = len(self.data)
-        self.assertEqual(pieces_in(size), PIECES)
+        self.assertEqual(piece_count(size), PIECES)
         for number in range(1, PIECES + 1):
             piece = b64encode(self.data[(number - 1) * PIECE_BYTES : number * PIECE_BYTES]).decode()
             self.call(

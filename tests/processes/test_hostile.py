@@ -6,7 +6,7 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 from tests.processes import hostile_attacks as attacks
 from tests.processes.hostile import barrage, run_each_once
 
@@ -25,7 +25,7 @@ class HostileTests(SynchronousTestCase):
     def test_roles_stay_alive_responsive_and_within_memory_limits_under_attack(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-hostile-")
         self.addCleanup(folder.cleanup)
-        board = Board(Path(folder.name))
+        board = ProcessCluster(Path(folder.name))
         context = zmq.Context()
         self.addCleanup(board.destroy)
         self.addCleanup(context.destroy, 0)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 
 BOT = """
 import sys
@@ -33,7 +33,7 @@ class LibraryTests(SynchronousTestCase):
     def test_bot_without_a_password_can_edit_its_posts_only_from_the_same_machine(self):
         folder = tempfile.TemporaryDirectory(prefix="bulletin-library-")
         self.addCleanup(folder.cleanup)
-        board = Board(Path(folder.name), servers=1)
+        board = ProcessCluster(Path(folder.name), servers=1)
         self.addCleanup(board.destroy)
         board.start()
 

@@ -11,7 +11,7 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import TWISTD, Board
+from bulletin.torture.cluster import TWISTD, ProcessCluster
 from tests.interop.plain_client import NATIVE, SERVICE, WIRE_FORMATS, PlainClient, Subscriber
 from tests.processes.test_upgrade import RELEASED, check_out
 
@@ -71,7 +71,7 @@ class TeamScenarioTests(SynchronousTestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
         check_out(RELEASED, self.folder / "released")
-        self.board = Board(self.folder / "board")
+        self.board = ProcessCluster(self.folder / "board")
         self.addCleanup(self.board.destroy)
         self.board.start()
         context = zmq.Context()

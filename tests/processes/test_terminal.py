@@ -8,7 +8,7 @@ from pathlib import Path
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.core.errors import Code, Refusal
-from bulletin.torture.cluster import TWISTD, Board
+from bulletin.torture.cluster import TWISTD, ProcessCluster
 from bulletin.torture.waiting import until
 from tests.processes import terminal
 from tests.processes.terminal import HEIGHT, PROMPT, WIDTH, Terminals
@@ -23,7 +23,7 @@ class TerminalTests(SynchronousTestCase):
             raise SkipTest(skip_reason)
         folder = tempfile.TemporaryDirectory(prefix="bulletin-terminal-")
         self.addCleanup(folder.cleanup)
-        self.board = Board(Path(folder.name) / "board")
+        self.board = ProcessCluster(Path(folder.name) / "board")
         self.addCleanup(self.board.destroy)
         self.state = Path(folder.name) / "state"
         self.terminals = Terminals(

@@ -7,9 +7,9 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board
-from bulletin.torture.reader import channels, whole_history
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.reader import channel_streams, read_full_history
 from bulletin.torture.writer import text_digest
 
 RELEASED = "93ae7fd"
@@ -37,11 +37,11 @@ class UpgradeTests(SynchronousTestCase):
         self.addCleanup(folder.cleanup)
         earlier = Path(folder.name) / "earlier"
         check_out(RELEASED, earlier)
-        board = Board(Path(folder.name) / "board")
+        board = ProcessCluster(Path(folder.name) / "board")
         self.addCleanup(board.destroy)
         context = zmq.Context()
         self.addCleanup(context.destroy, 0)
-        caller = Caller(context, board.broker_endpoint, 2.0)
+        caller = RawClient(context, board.broker_endpoint, 2.0)
 
         def call(operation, **fields):
             reply = caller.call(operation, {"user": "ana", "canal": "geral", **fields}, TIMEOUT_SECONDS)
@@ -61,5 +61,5 @@ class UpgradeTests(SynchronousTestCase):
         board.start()
         self.assertEqual(call("publicar mensagem", message="10")["seq"], 10)
         self.assertIn("ficha", call("login", senha="segredo"))
-        texts = [post.text for post in whole_history(caller, channels("geral"))]
+        texts = [post.text for post in read_full_history(caller, channel_streams("geral"))]
         self.assertEqual(texts, [text_digest(str(number)) for number in range(1, 11)])

@@ -18,7 +18,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.cluster import PORTS, Board
+from bulletin.torture.cluster import PORTS_PER_CLUSTER, ProcessCluster
 from tests.recorded.sample_data import checkout_environment
 
 RECORDING = Path(__file__).with_name("commands.txt")
@@ -264,7 +264,7 @@ class CommandRecorder:
     def __init__(self, folder, checkout=None):
         self.folder = folder
         self.version = checkout_environment(checkout)
-        self.board = Board(folder, servers=1)
+        self.board = ProcessCluster(folder, servers=1)
         for role in self.board.roles:
             role.environment |= self.version
         self.ports = {
@@ -345,7 +345,7 @@ class CommandRecorder:
             .replace(f"o-{mode}", "o-MODE")
         )
         text = re.sub(rf"\b(state|cópia|c.u00f3pia|chaves)-{mode}\b", r"\1-MODE", text)
-        for port in range(self.board.base, self.board.base + PORTS):
+        for port in range(self.board.base, self.board.base + PORTS_PER_CLUSTER):
             text = text.replace(f":{port}", ":PORT")
         for pattern, name in PLACEHOLDERS:
             text = re.sub(pattern, name, text)

@@ -21,8 +21,8 @@ import tempfile
 from argparse import ArgumentParser
 from pathlib import Path
 
-from bulletin.torture.cluster import Board
-from bulletin.torture.etcd import EtcdMembers
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
 from tests.recorded.recorded_board import NOTES, RecordedBoard
@@ -65,7 +65,7 @@ class Recorder:
 
     def record_board_and_backup(self):
         folder = self.scratch / "board"
-        board = Board(folder)
+        board = ProcessCluster(folder)
         try:
             self.start(board)
             people = SampleUsers(board)
@@ -137,7 +137,7 @@ class Recorder:
 
     def record_etcd(self):
         folder = self.scratch / "etcd"
-        board = Board(folder, servers=1, log=EtcdMembers(folder, members=1))
+        board = ProcessCluster(folder, servers=1, log=EtcdCluster(folder, members=1))
         try:
             self.start(board)
             people = SampleUsers(board)

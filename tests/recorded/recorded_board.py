@@ -4,8 +4,8 @@ import hashlib
 import json
 import tarfile
 
-from bulletin.torture.cluster import Board
-from bulletin.torture.etcd import EtcdMembers
+from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.waiting import until
 from tests.processes.terminal import PROMPT, Terminals
 from tests.recorded.sample_data import (
@@ -37,8 +37,8 @@ class RecordedBoard:
             packed.extractall(folder, filter="data")
         notes = json.loads((folder / NOTES).read_text())
         names = {path.name for path in folder.glob("server*")} or {"server1"}
-        log = EtcdMembers(folder, members=1) if (folder / "etcd1").exists() else None
-        self.board = Board(folder, servers=int(max(names).removeprefix("server")), log=log)
+        log = EtcdCluster(folder, members=1) if (folder / "etcd1").exists() else None
+        self.board = ProcessCluster(folder, servers=int(max(names).removeprefix("server")), log=log)
         for server in [server for server in self.board.servers if server.name not in names]:
             self.board.servers.remove(server)
             self.board.roles.remove(server)

@@ -11,8 +11,8 @@ import sys
 import msgpack
 import zmq
 
-from bulletin.torture.calls import Caller
-from bulletin.torture.cluster import Board
+from bulletin.torture.calls import RawClient
+from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.waiting import until
 
 TIMEOUT_SECONDS = 60.0
@@ -73,9 +73,9 @@ class SampleUsers:
     :param notes: state saved with a recording: the users' tokens, and each write request with its reply.
     """
 
-    def __init__(self, board: Board, notes=None):
+    def __init__(self, board: ProcessCluster, notes=None):
         self.context = zmq.Context()
-        self.caller = Caller(self.context, board.broker_endpoint, 2.0)
+        self.caller = RawClient(self.context, board.broker_endpoint, 2.0)
         self.notes = notes or {"tokens": {}, "requests": []}
 
     def close(self):

@@ -8,8 +8,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.storage.backup import back_up
 from bulletin.storage.directory import DirectoryLock
-from bulletin.storage.offline_reader import newest_server, servers_in
-from bulletin.storage.rescue import best_of, look, rescue
+from bulletin.storage.offline_reader import find_newest_server, find_server_directories
+from bulletin.storage.rescue import inspect_server, most_up_to_date, rescue
 from bulletin.storage.restore import restore
 from tests.recorded.sample_data import LATEST, LATEST_POSTS
 
@@ -42,27 +42,27 @@ class OfflineCommandTests(SynchronousTestCase):
             with self.subTest(archive):
                 data = self.unpack(archive)
                 before = stored_bytes(data)
-                saved = back_up(newest_server(data), self.folder / "backup", no_progress)
+                saved = back_up(find_newest_server(data), self.folder / "backup", no_progress)
                 self.assertGreater(saved.posts, 10)
                 self.assertEqual(
                     restore(self.folder / "backup", self.folder / "new", "one", no_progress), saved
                 )
-                best = best_of([look(server) for server in servers_in(data)])
-                self.assertEqual((best.contents, best.lacks), (saved, 0))
+                best = most_up_to_date([inspect_server(server) for server in find_server_directories(data)])
+                self.assertEqual((best.contents, best.unreadable_entries), (saved, 0))
                 self.assertEqual(stored_bytes(data), before, "an older version must still open it")
                 rescue(best, self.folder / "rescued", "one", self.folder / "empty", no_progress)
-                self.assertEqual(look(self.folder / "rescued").contents, saved)
+                self.assertEqual(inspect_server(self.folder / "rescued").contents, saved)
 
     def test_backup_includes_posts_that_are_only_in_the_log(self):
         for archive in BOARDS:
             with self.subTest(archive):
-                back_up(newest_server(self.unpack(archive)), self.folder / "backup", no_progress)
+                back_up(find_newest_server(self.unpack(archive)), self.folder / "backup", no_progress)
                 self.assertTrue(
                     f"{LATEST} {LATEST_POSTS - 1}".encode() in (self.folder / "backup").read_bytes()
                 )
 
     def test_backup_works_while_an_older_server_holds_the_lock(self):
-        server = newest_server(self.unpack(RECORDED / "2834dba" / "board.tar.xz"))
+        server = find_newest_server(self.unpack(RECORDED / "2834dba" / "board.tar.xz"))
         lock = DirectoryLock(server)
         lock.acquire()
         self.addCleanup(lock.release)

@@ -39,8 +39,8 @@ class StoredTests(SynchronousTestCase):
             self.check("board", version)
 
     def test_board_with_its_log_in_etcd_opens_unchanged(self):
-        if not etcd.installed():
-            raise SkipTest(etcd.WITHOUT)
+        if not etcd.is_etcd_installed():
+            raise SkipTest(etcd.ETCD_MISSING)
         self.check("etcd", "2834dba")
 
     def test_backup_of_an_earlier_version_restores_unchanged(self):

@@ -17,8 +17,8 @@ from bulletin.core.wire.requests import Login
 from bulletin.roles.bot import Bot, Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
-from tests.support.fake_board import WALL, FakeBoard
-from tests.support.memory_transport import Network
+from tests.support.fake_board import WALL_TIME, FakeBoard
+from tests.support.memory_transport import MemoryNetwork
 
 ANY = ("tcp://127.0.0.1:0",)
 
@@ -37,7 +37,7 @@ class BotTestCase(SynchronousTestCase):
 
     def setUp(self):
         self.clock = Clock()
-        self.network = Network(self.clock)
+        self.network = MemoryNetwork(self.clock)
         self.board = FakeBoard()
         self.published = {}
         self.drops_requests = False
@@ -71,7 +71,7 @@ class BotTestCase(SynchronousTestCase):
             options,
             sockets=self.network.sockets,
             reactor=self.clock,
-            instant=lambda: Instant(self.clock.seconds(), WALL + self.clock.seconds()),
+            instant=lambda: Instant(self.clock.seconds(), WALL_TIME + self.clock.seconds()),
         )
         self.bot.startService()
 
@@ -288,7 +288,7 @@ class ShutdownTests(BotTestCase):
 
 class JournalTests(BotTestCase):
     def test_journal_that_cannot_be_opened_prevents_startup(self):
-        self.patch(shutdown, "say", self.lines.append)
+        self.patch(shutdown, "print_error", self.lines.append)
         with self.assertRaises(StartError):
             self.start_bot(journal=self.journal / "none")
         self.bot = None

@@ -8,15 +8,15 @@ from twisted.logger import LogLevel, capturedLogs
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.broker import DRAIN, Bounds
+from bulletin.core.broker import DRAIN_TIMEOUT_SECONDS, QueueLimits
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import BATCH_BYTES_MAX, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire
 from bulletin.roles.broker import TICK_SECONDS, Broker, Options
 from bulletin.runtime.service import StartError
-from tests.support.fake_broker_peers import body, opened, refused
+from tests.support.fake_broker_peers import outer_map_of, refusal_of, request_body
 from tests.support.memory_sockets import Sockets
-from tests.transport.loopback import Loopback
+from tests.transport.loopback import LoopbackTestCase
 
 ANY = "tcp://127.0.0.1:0"
 
@@ -67,10 +67,10 @@ class InMemoryBrokerTests(SynchronousTestCase):
         ]
 
     def send_request(self, client=b"c", content=None):
-        self.clients.deliver(((client, b""), [content or body()]))
+        self.clients.deliver(((client, b""), [content or request_body()]))
 
     def reply(self, request, identity=b"A", content=b"done"):
-        row = wire.Reply(request.id, request.attempt, wire.SUCCESS, content)
+        row = wire.ForwardedReply(request.id, request.attempt, wire.SUCCESS, content)
         self.send_from_server(wire.Replies((row,), 1, 1.0), identity)
 
     def samples(self):
@@ -79,7 +79,7 @@ class InMemoryBrokerTests(SynchronousTestCase):
     def test_requests_of_one_turn_are_batched_and_replies_reach_their_clients(self):
         self.ready()
         self.servers.sent.clear()
-        self.clients.deliver(((b"c1", b""), [body()]), ((b"c2",), [body("listar canais")]))
+        self.clients.deliver(((b"c1", b""), [request_body()]), ((b"c2",), [request_body("listar canais")]))
         self.assertEqual(len(self.servers.sent), 1)
         for number, request in enumerate(self.dispatched()):
             self.reply(request, content=b"%d" % number)
@@ -156,8 +156,8 @@ class InMemoryBrokerTests(SynchronousTestCase):
     def test_sockets_limit_frame_size_and_read_ahead(self):
         """These limits bound the memory that the sockets can use."""
         self.assertEqual(self.clients.bounds.frame_bytes, 4 * REQUEST_BYTES_MAX)
-        self.assertLessEqual(self.clients.bounds.receive_mark, 100)
-        self.assertLessEqual(self.servers.bounds.receive_mark * BATCH_BYTES_MAX, 32 * MIB)
+        self.assertLessEqual(self.clients.bounds.receive_high_water_mark, 100)
+        self.assertLessEqual(self.servers.bounds.receive_high_water_mark * BATCH_BYTES_MAX, 32 * MIB)
 
     def test_idle_broker_stops_immediately(self):
         self.successResultOf(self.broker.stopService())
@@ -169,7 +169,7 @@ class InMemoryBrokerTests(SynchronousTestCase):
         stopped = self.broker.stopService()
         self.send_request(b"new")
         self.assertEqual(self.clients.sent[0][0], (b"new", b""))
-        self.assertEqual(refused(self.clients.sent[0][1]), ("sem_servidores", True))
+        self.assertEqual(refusal_of(self.clients.sent[0][1]), ("sem_servidores", True))
         self.assertFalse(self.broker.health().ready)
         self.assertNoResult(stopped)
         self.reply(*self.dispatched())
@@ -181,11 +181,11 @@ class InMemoryBrokerTests(SynchronousTestCase):
         self.ready()
         self.send_request()
         stopped = self.broker.stopService()
-        for _ in range(round(DRAIN / 0.1) + 2):
+        for _ in range(round(DRAIN_TIMEOUT_SECONDS / 0.1) + 2):
             self.clock.advance(0.1)
             self.ready()
         self.successResultOf(stopped)
-        self.assertEqual([refused(reply) for _, reply in self.clients.sent], [("tempo_esgotado", False)])
+        self.assertEqual([refusal_of(reply) for _, reply in self.clients.sent], [("tempo_esgotado", False)])
 
 
 class OptionsTests(SynchronousTestCase):
@@ -194,7 +194,9 @@ class OptionsTests(SynchronousTestCase):
         self.assertEqual(
             (defaults["clients"], defaults["servers"]), ("tcp://127.0.0.1:5555", "tcp://127.0.0.1:5556")
         )
-        self.assertEqual(Bounds(int(defaults["pending"]), int(defaults["pending-mib"]) * MIB), Bounds())
+        self.assertEqual(
+            QueueLimits(int(defaults["pending"]), int(defaults["pending-mib"]) * MIB), QueueLimits()
+        )
 
     def test_invalid_options_produce_a_one_line_error(self):
         for arguments in (
@@ -207,7 +209,7 @@ class OptionsTests(SynchronousTestCase):
             self.assertEqual(len(str(error).splitlines()), 1)
 
 
-class RealSocketBrokerTests(Loopback):
+class RealSocketBrokerTests(LoopbackTestCase):
     """Runs the broker between plain pyzmq clients and servers."""
 
     def setUp(self):
@@ -238,22 +240,22 @@ class RealSocketBrokerTests(Loopback):
         return next(sample.value for sample in self.broker.samples() if sample.name == "broker_pending")
 
     def reply(self, server, request, content):
-        row = wire.Reply(request.id, request.attempt, wire.SUCCESS, content)
+        row = wire.ForwardedReply(request.id, request.attempt, wire.SUCCESS, content)
         server.send(wire.TO_BROKER.encode(wire.Replies((row,), 1, 1.0)))
 
     async def test_req_client_gets_a_reply_to_each_request(self):
         server, client = await self.server(), self.peer(zmq.REQ, self.at_clients)
         for number in range(3):
-            client.send(body(id=str(number)))
+            client.send(request_body(id=str(number)))
             (request,) = await self.dispatched(server)
-            self.assertEqual(request.body, body(id=str(number)))
+            self.assertEqual(request.body, request_body(id=str(number)))
             self.reply(server, request, b"%d" % number)
             self.assertEqual(await self.heard(client), [[b"%d" % number]])
 
     async def test_dealer_client_gets_each_reply_framed_like_its_request(self):
         server, client = await self.server(), self.peer(zmq.DEALER, self.at_clients)
-        client.send_multipart([body(id="bare")])
-        client.send_multipart([b"", body(id="framed")])
+        client.send_multipart([request_body(id="bare")])
+        client.send_multipart([b"", request_body(id="framed")])
         bare, framed = await self.dispatched(server, 2)
         self.reply(server, framed, b"to framed")
         self.reply(server, bare, b"to bare")
@@ -262,10 +264,10 @@ class RealSocketBrokerTests(Loopback):
     async def test_request_without_exactly_one_body_frame_is_refused(self):
         """The broker must reply, or a REQ client would hang."""
         client = self.peer(zmq.REQ, self.at_clients)
-        for frames in ([body(), body()], [b"", b""], [b"x"] * 50):
+        for frames in ([request_body(), request_body()], [b"", b""], [b"x"] * 50):
             client.send_multipart(frames)
             ((reply,),) = await self.heard(client)
-            code, definite = refused(reply)
+            code, definite = refusal_of(reply)
             self.assertTrue(definite)
             self.assertEqual(code, "formato_invalido")
 
@@ -273,23 +275,23 @@ class RealSocketBrokerTests(Loopback):
         client = self.peer(zmq.REQ, self.at_clients)
         client.send(b"{" + bytes(REQUEST_BYTES_MAX))
         ((reply,),) = await self.heard(client)
-        self.assertEqual(opened(reply)["data"]["erro"], "grande_demais")
+        self.assertEqual(outer_map_of(reply)["data"]["erro"], "grande_demais")
 
     async def test_request_fails_over_when_its_server_is_killed(self):
         first, client = await self.server(b"s1"), self.peer(zmq.REQ, self.at_clients)
-        client.send(body())
+        client.send(request_body())
         (request,) = await self.dispatched(first)
         second = await self.server(b"s2")
         first.close()
         (again,) = await self.dispatched(second)
-        self.assertEqual((again.id, again.attempt, again.body), (request.id, 2, body()))
+        self.assertEqual((again.id, again.attempt, again.body), (request.id, 2, request_body()))
         self.reply(second, again, b"done")
         self.assertEqual(await self.heard(client), [[b"done"]])
 
     async def test_requests_wait_for_the_first_server(self):
         client = self.peer(zmq.DEALER, self.at_clients)
         for number in range(5):
-            client.send(body(id=str(number)))
+            client.send(request_body(id=str(number)))
         await self.until(lambda: self.pending() == 5)
         server = await self.server()
         self.assertEqual(len(await self.dispatched(server, 5)), 5)
@@ -297,11 +299,11 @@ class RealSocketBrokerTests(Loopback):
     async def test_requests_above_the_pending_limit_are_refused_immediately(self):
         client = self.peer(zmq.DEALER, self.at_clients)
         for number in range(15):
-            client.send(body(id=str(number)))
+            client.send(request_body(id=str(number)))
         replies = await self.heard(client, 5)
-        self.assertEqual([refused(reply) for (reply,) in replies], [("sobrecarregado", True)] * 5)
+        self.assertEqual([refusal_of(reply) for (reply,) in replies], [("sobrecarregado", True)] * 5)
         self.assertEqual(
-            [opened(reply)["dados"]["id"] for (reply,) in replies], ["10", "11", "12", "13", "14"]
+            [outer_map_of(reply)["dados"]["id"] for (reply,) in replies], ["10", "11", "12", "13", "14"]
         )
 
     async def test_port_in_use_fails_startup_and_leaves_nothing_open(self):
@@ -319,7 +321,7 @@ class RealSocketBrokerTests(Loopback):
         there.send(wire.TO_BROKER.encode(wire.ServerHeartbeat("s1", 1, True, 0, 1, 1.0)))
         clients = [self.peer(zmq.REQ, self.at_clients), self.peer(zmq.REQ, other._clients.endpoint)]
         for client in clients:
-            client.send(body())
+            client.send(request_body())
         (one,), (two,) = await self.dispatched(here), await self.dispatched(there)
         self.assertNotEqual(one.id, two.id)
         self.reply(here, one, b"here")

@@ -17,7 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase, TestCase
 
 from bulletin.monitoring.metrics import render_metrics
 from bulletin.roles.proxy import Options, Proxy
-from tests.support.memory_transport import Network
+from tests.support.memory_transport import MemoryNetwork
 
 ANY = ("tcp://127.0.0.1:0",)
 
@@ -25,7 +25,7 @@ ANY = ("tcp://127.0.0.1:0",)
 class InMemoryProxyTests(SynchronousTestCase):
     def setUp(self):
         self.clock = Clock()
-        self.network = Network(self.clock)
+        self.network = MemoryNetwork(self.clock)
         options = Options({})
         options.parseOptions(["--publishers", ANY[0], "--subscribers", ANY[0]])
         self.proxies = [Proxy(options, sockets=self.network.sockets, reactor=self.clock) for _ in range(2)]

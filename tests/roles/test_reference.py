@@ -7,27 +7,27 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
-from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.store.errors import StoreError
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
-    Addressed,
     HeartbeatRequest,
     ListRequest,
     RankReply,
     RankRequest,
+    ReferenceMessage,
     decode_reply,
     encode,
 )
 from bulletin.roles.reference import LOG_LINES_PER_MINUTE, Options, Reference
 from bulletin.runtime import shutdown
 from bulletin.runtime.service import StartError
-from bulletin.storage.reference_state import FILE_NAME, RankStore
+from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
 from tests.support.memory_sockets import Sockets
 
 
 def frame(body):
-    return encode(Addressed(body, Dialect.SERVICE, 1, 1.0))
+    return encode(ReferenceMessage(body, Dialect.SERVICE, 1, 1.0))
 
 
 def rank_request(name):
@@ -73,8 +73,10 @@ class ReferenceTests(SynchronousTestCase):
 
     def test_rank_is_written_to_disk_before_the_reply_is_sent(self):
         written = []
-        write = RankStore.write
-        self.patch(RankStore, "write", lambda *arguments: written.append(self.sent()) or write(*arguments))
+        write = ReferenceStore.write
+        self.patch(
+            ReferenceStore, "write", lambda *arguments: written.append(self.sent()) or write(*arguments)
+        )
         self.deliver((b"1", rank_request("a")), (b"2", frame(ListRequest())))
         self.assertEqual(written, [[]])
         self.assertEqual([route for route, _ in self.sent()], [b"1", b"2"])
@@ -119,17 +121,17 @@ class ReferenceTests(SynchronousTestCase):
             self.deliver((b"b", heartbeat_request(name)))
         (document,) = {getattr(body, "document", None) for _, body in self.sent()} - {None}
         self.assertEqual(
-            [member.name for member in FoundingDocument.decode(document).members], ["a", "b", "c"]
+            [member.name for member in BootstrapDocument.decode(document).members], ["a", "b", "c"]
         )
         self.stop(self.service)
-        store = RankStore(self.directory)
+        store = ReferenceStore(self.directory)
         self.addCleanup(store.close)
         self.assertEqual(store.open().document, document)
 
     def test_failed_write_stops_the_process_without_replying(self):
         failures = []
         self.patch(shutdown, "fail", lambda reactor, message: failures.append(message))
-        self.patch(RankStore, "write", mock.Mock(side_effect=StoreError("the disk is full.")))
+        self.patch(ReferenceStore, "write", mock.Mock(side_effect=StoreError("the disk is full.")))
         self.deliver((b"1", rank_request("a")))
         self.assertEqual(failures, ["reference: the disk is full."])
         self.assertEqual(self.sent(), [])
@@ -141,7 +143,7 @@ class ReferenceTests(SynchronousTestCase):
 
     def test_second_reference_cannot_use_the_same_directory(self):
         messages = []
-        self.patch(shutdown, "say", messages.append)
+        self.patch(shutdown, "print_error", messages.append)
         second = Reference(self.options, sockets=Sockets(), reactor=Clock())
         self.assertIn(str(self.directory), str(self.assertRaises(StartError, second.startService)))
         self.assertIn(str(self.directory), messages[0])
@@ -153,7 +155,7 @@ class ReferenceTests(SynchronousTestCase):
         self.assertFalse(self.service.health().ready)
 
     def test_damaged_state_file_prevents_startup(self):
-        self.patch(shutdown, "say", lambda _: None)
+        self.patch(shutdown, "print_error", lambda _: None)
         self.stop(self.service)
         self.directory.mkdir(exist_ok=True)
         (self.directory / FILE_NAME).write_bytes(b"junk")

@@ -5,7 +5,7 @@ from functools import partial
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.clocks import CorrectedClock, Instant, Measured
+from bulletin.core.clocks import CorrectedClock, Instant, Measurement
 from bulletin.runtime.clock import SteadyClock
 
 WALL = 1.7e9
@@ -52,8 +52,8 @@ class SteadyClockTests(SynchronousTestCase):
         for step in range(1200):
             board, at = WALL + machine.awake, now()
             if step % 20 == 0:
-                clock.adjust(Measured(at.monotonic, board, ROUND_TRIP_ERROR), at)
-            violations += abs(clock.read(at) - board) > clock.bound(at)
+                clock.adjust(Measurement(at.monotonic, board, ROUND_TRIP_ERROR), at)
+            violations += abs(clock.read(at) - board) > clock.error_bound(at)
             machine.awake += 0.1
         return violations
 

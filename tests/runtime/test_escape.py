@@ -5,7 +5,7 @@ import unicodedata
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.escape import escape_controls
 
 PROPERTY_SETTINGS = settings(deadline=None, max_examples=200, derandomize=True)
 HOSTILE = st.text(
@@ -17,7 +17,7 @@ OPENING = {"LRE": "PDF", "RLE": "PDF", "LRI": "PDI", "RLI": "PDI", "FSI": "PDI"}
 
 class EscapeControlsTests(SynchronousTestCase):
     def test_terminal_control_characters_are_escaped(self):
-        self.assertEqual(harmless("\x1b[2J\x07\x9b31m\x7f"), "\\x1b[2J\\x07\\x9b31m\\x7f")
+        self.assertEqual(escape_controls("\x1b[2J\x07\x9b31m\x7f"), "\\x1b[2J\\x07\\x9b31m\\x7f")
 
     def test_ordinary_text_in_any_script_is_unchanged(self):
         """This includes invisible characters that join or separate letters and symbols."""
@@ -35,20 +35,20 @@ class EscapeControlsTests(SynchronousTestCase):
             "\ufeff",
             "\\n",
         ):
-            self.assertEqual(harmless(text), text)
+            self.assertEqual(escape_controls(text), text)
 
     def test_paired_direction_marks_are_kept_and_others_are_escaped(self):
         for text in ("\u202a+55 11 5555\u202c", "\u2067שלום\u2069, bia", "\u2068a\u2069\u202bب\u202c"):
-            self.assertEqual(harmless(text), text)
-        self.assertEqual(harmless("a\u202eb\u202c"), "a\\u202eb\\u202c")
-        self.assertEqual(harmless("\u202bana"), "\\u202bana")
-        self.assertEqual(harmless("\u2067a\u202cb"), "\\u2067a\\u202cb")
-        self.assertEqual(harmless("\u2067a\x1bb\u2069"), "\\u2067a\\x1bb\\u2069")
+            self.assertEqual(escape_controls(text), text)
+        self.assertEqual(escape_controls("a\u202eb\u202c"), "a\\u202eb\\u202c")
+        self.assertEqual(escape_controls("\u202bana"), "\\u202bana")
+        self.assertEqual(escape_controls("\u2067a\u202cb"), "\\u2067a\\u202cb")
+        self.assertEqual(escape_controls("\u2067a\x1bb\u2069"), "\\u2067a\\x1bb\\u2069")
 
     @PROPERTY_SETTINGS
     @given(HOSTILE)
     def test_no_control_character_or_unclosed_direction_mark_survives(self, text):
-        shown = harmless(text)
+        shown = escape_controls(text)
         closing = None
         for character in shown:
             self.assertNotIn(unicodedata.category(character), {"Cc", "Cs", "Zl", "Zp"})
@@ -61,4 +61,4 @@ class EscapeControlsTests(SynchronousTestCase):
                 self.assertEqual(direction, closing)
                 closing = None
         self.assertIsNone(closing)
-        self.assertEqual(harmless(shown), shown)
+        self.assertEqual(escape_controls(shown), shown)

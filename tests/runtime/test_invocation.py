@@ -13,7 +13,7 @@ import bulletin
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import START, Options
 from bulletin.core import invocation
-from bulletin.core.invocation import ADMIN, BOARD, CLIENT, command, program
+from bulletin.core.invocation import ADMIN, BOARD, CLIENT, command, program_path
 
 ROOT = Path(bulletin.__file__).parent
 FOR_DEVELOPERS = {"torture", "simulation", "linearizability"}
@@ -31,7 +31,7 @@ def string_literals(tree):
 class ProgramPathTests(SynchronousTestCase):
     def typed(self, argument, *, virtual=True, name="twistd"):
         path = "/usr/bin:/home/ana/board/.venv/bin"
-        return program(name, argument, {"PATH": path}, "/home/ana/board/.venv" if virtual else None)
+        return program_path(name, argument, {"PATH": path}, "/home/ana/board/.venv" if virtual else None)
 
     def test_program_in_a_virtual_environment_is_named_by_its_full_path(self):
         """The environment may not be activated in another terminal."""
@@ -62,13 +62,13 @@ class CommandTests(SynchronousTestCase):
         self.patch(sys, "argv", ["/usr/bin/bulletin"])
         self.assertEqual(command(ADMIN, "users", "ana"), "bulletin user ana")
         self.assertEqual(command(BOARD, data=Path("/a b")), "bulletin start --data '/a b'")
-        self.assertEqual(command(CLIENT, "…", own="--logfile FILE"), "bulletin --logfile FILE …")
+        self.assertEqual(command(CLIENT, "…", twistd_options="--logfile FILE"), "bulletin --logfile FILE …")
 
     def test_command_gets_a_sudo_or_container_prefix(self):
         self.patch(sys, "argv", ["/a b/bin/twistd"])
         invocation.os.environ["SUDO_USER"] = "ana"
         self.assertEqual(command(ADMIN, "servers"), "sudo '/a b/bin/twistd' bulletin-admin servers")
-        invocation.os.environ[invocation.PREFIX] = "docker compose exec servidor"
+        invocation.os.environ[invocation.PREFIX_VARIABLE] = "docker compose exec servidor"
         self.assertEqual(
             command(ADMIN, "servers"), "docker compose exec servidor '/a b/bin/twistd' bulletin-admin servers"
         )

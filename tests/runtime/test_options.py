@@ -12,7 +12,7 @@ from twisted.python import usage
 from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import (
     DIRECTORY,
     FILE,
@@ -27,12 +27,12 @@ from bulletin.runtime.option_types import (
     integer,
     real,
 )
-from bulletin.runtime.options import HTTP, RoleOptions
+from bulletin.runtime.options import HTTP, ProgramOptions
 
 ROOT = Path(__file__).parent.parent.parent
 
 
-class Example(RoleOptions):
+class Example(ProgramOptions):
     table = (
         Option("clients", endpoints(listen=True), "for clients", "tcp://127.0.0.1:0"),
         Option("reference", endpoint(listen=False), "of the reference", "tcp://127.0.0.1:5560"),
@@ -52,7 +52,7 @@ def parse(*arguments, cls=Example, **environment):
     return options
 
 
-class FileExample(RoleOptions):
+class FileExample(ProgramOptions):
     table = (Option("journal", FILE, "a file"),)
 
 
@@ -208,7 +208,7 @@ class UsageErrorTests(SynchronousTestCase):
 
             def check(self):
                 if self["rate"] > self["base-port"]:
-                    raise Mistake("the rate is above the port")
+                    raise UsageError("the rate is above the port")
 
         error = self.assertRaises(usage.UsageError, parse, "--rate=9", "--base-port=8", cls=Checked)
         self.assertEqual(str(error), "The rate is above the port.")

@@ -14,7 +14,7 @@ from bulletin.core.clocks import Instant
 from bulletin.monitoring.metrics import gauge, render_metrics
 from bulletin.runtime.option_types import HostPort
 from bulletin.runtime.service import CLOSE_TIMEOUT_SECONDS, DRAIN_TIMEOUT_SECONDS, Role, StartError
-from tests.support.memory_transport import Network
+from tests.support.memory_transport import MemoryNetwork
 
 ANY_PORT = "tcp://127.0.0.1:0"
 
@@ -53,7 +53,7 @@ class Example(Role):
 class RoleTests(SynchronousTestCase):
     def setUp(self):
         self.reactor = MemoryReactorClock()
-        self.network = Network(self.reactor)
+        self.network = MemoryNetwork(self.reactor)
 
     def make_role(self, cls=Example, **arguments):
         clock = self.reactor
@@ -96,7 +96,7 @@ class RoleTests(SynchronousTestCase):
         role.every(0.001, fail)
         self.reactor.pump([0.001] * 100)
         self.assertGreater(len(failures), 90)
-        self.assertEqual(len(self.flushLoggedErrors(ValueError)), role.quiet.burst)
+        self.assertEqual(len(self.flushLoggedErrors(ValueError)), role.rate_limited_log.burst)
 
     def test_shutdown_waits_for_the_drain_up_to_a_timeout(self):
         role = self.start_role()
@@ -182,7 +182,7 @@ class RealSocketTests(SynchronousTestCase):
     def test_http_port_in_use_prints_one_error_line(self):
         with socket.create_server(("127.0.0.1", 0)) as holder:
             address = HostPort("127.0.0.1", holder.getsockname()[1])
-            network = Network()
+            network = MemoryNetwork()
             role = Example(http=address, sockets=network.sockets)
             with mock.patch.object(sys, "__stderr__", io.StringIO()) as errors:
                 self.assertRaises(StartError, role.startService)
@@ -202,8 +202,8 @@ SET_BACK = """
 import time
 from twisted.internet.base import ReactorBase
 ReactorBase.seconds = staticmethod(lambda: -time.monotonic())  # a wall clock that keeps going backwards
-from bulletin.runtime.clock import take_reactor
-reactor = take_reactor()
+from bulletin.runtime.clock import monotonic_reactor
+reactor = monotonic_reactor()
 reactor.callLater(0.01, reactor.stop)
 reactor.run()
 """

@@ -52,11 +52,11 @@ class ShutdownTests(SynchronousTestCase):
         self.patch(signal, "getitimer", lambda _: (sum(alarms), 0))
         reactor = MemoryReactorClock()
         reactor.callFromThread = lambda *_: None  # the reactor is stuck
-        shutdown.stop_on_signals(reactor, overdue=3)
+        shutdown.stop_on_signals(reactor, timeout_status=3)
         reactor.run()
         handlers[signal.SIGINT]()
         handlers[signal.SIGTERM]()
-        self.assertEqual(alarms, [shutdown.PATIENCE])
+        self.assertEqual(alarms, [shutdown.SHUTDOWN_TIMEOUT_SECONDS])
         exit_statuses = []
         self.patch(os, "_exit", exit_statuses.append)
         handlers[signal.SIGALRM]()

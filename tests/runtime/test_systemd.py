@@ -13,7 +13,7 @@ from bulletin.monitoring.health import Health
 from bulletin.runtime.process import Process
 from bulletin.runtime.service import Role
 from bulletin.runtime.systemd import SystemdNotifier
-from tests.support.memory_transport import Network
+from tests.support.memory_transport import MemoryNetwork
 
 
 class UnreadyRole(Role):
@@ -47,7 +47,7 @@ class NotifyTests(SynchronousTestCase):
                 return lines
 
     def test_systemd_is_notified_of_startup_status_and_shutdown(self):
-        role = UnreadyRole(sockets=Network(self.reactor).sockets, reactor=self.reactor)
+        role = UnreadyRole(sockets=MemoryNetwork(self.reactor).sockets, reactor=self.reactor)
         process = Process(role, daemon=False, reactor=self.reactor)
         with mock.patch.dict(os.environ, self.environment):
             process.startService()
@@ -72,7 +72,7 @@ class NotifyTests(SynchronousTestCase):
     def test_notifications_are_skipped_without_systemd(self):
         for environment in ({}, {"NOTIFY_SOCKET": "/no/such/socket"}):
             SystemdNotifier(environment).send(READY=1)
-        role = UnreadyRole(sockets=Network(self.reactor).sockets, reactor=self.reactor)
+        role = UnreadyRole(sockets=MemoryNetwork(self.reactor).sockets, reactor=self.reactor)
         process = Process(role, daemon=False, reactor=self.reactor)
         process.startService()
         self.reactor.run()

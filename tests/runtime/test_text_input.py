@@ -15,7 +15,7 @@ class TextTests(SynchronousTestCase):
         self.patch(text_input, "locale_encoding", lambda: encoding)
 
     def lines(self, data):
-        return list(text_input.lines(io.BufferedReader(io.BytesIO(data))))
+        return list(text_input.read_lines(io.BufferedReader(io.BytesIO(data))))
 
     def test_byte_order_mark_selects_the_encoding_and_is_removed(self):
         for encoding in ("utf-8", "utf-8-sig", "utf-16"):
@@ -61,7 +61,7 @@ class TextTests(SynchronousTestCase):
         reading, writing = os.pipe()
         self.addCleanup(os.close, writing)
         with os.fdopen(reading, "rb") as file:
-            lines = text_input.lines(file)
+            lines = text_input.read_lines(file)
             for line in (b"a\n", b"b\r\n"):
                 os.write(writing, line)
                 self.assertEqual(next(lines), line.decode().strip())

@@ -5,7 +5,7 @@ from contextlib import redirect_stderr, redirect_stdout
 from io import StringIO
 
 
-def carried_out(main: Callable[[list[str]], int], *words: str) -> tuple[int, str, str]:
+def capture_main(main: Callable[[list[str]], int], *words: str) -> tuple[int, str, str]:
     """Call ``main`` and return its exit status, standard output and standard error."""
     output, errors = StringIO(), StringIO()
     with redirect_stdout(output), redirect_stderr(errors):

@@ -14,7 +14,7 @@ from bulletin.simulation import command
 from bulletin.simulation.command_line import INTERRUPTED
 from bulletin.simulation.mutants import BUGS
 from bulletin.simulation.tiers import TIERS
-from tests.simulation.commands import carried_out
+from tests.simulation.commands import capture_main
 
 ROOT = Path(__file__).parents[2]
 PLANTED = BUGS["8"]
@@ -22,7 +22,7 @@ PLANTED = BUGS["8"]
 
 def run(*arguments: str) -> tuple[int, str, str]:
     """Run the command and return its exit status, standard output and standard error."""
-    return carried_out(command.main, *arguments)
+    return capture_main(command.main, *arguments)
 
 
 class CampaignTests(SynchronousTestCase):
@@ -79,7 +79,7 @@ class CampaignTests(SynchronousTestCase):
     def test_every_option_stops_once_all_required_events_have_occurred(self):
         tiers = {"log": attrs.evolve(TIERS["log"], required_events=("elected",))}
         main = partial(command.main, tiers=tiers)
-        status, output, _errors = carried_out(
+        status, output, _errors = capture_main(
             main, "--seed", "3", "--seeds", "100", "--seconds", "0.5", "--every"
         )
         self.assertEqual(status, 0, output)

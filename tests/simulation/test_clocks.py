@@ -45,24 +45,24 @@ class PlantedBugTests(SynchronousTestCase):
         self.assertTrue(any(self.fails(seed) for seed in range(8)))
 
     def test_ignoring_clock_drift_is_detected(self):
-        self.patch(clocks, "DRIFT_BOUND", 0.0)
+        self.patch(clocks, "DRIFT_RATE_MAX", 0.0)
         self.assertDetected()
 
     def test_ignoring_the_round_trip_error_is_detected(self):
-        self.patch(rounds._Trip, "error", 0.0)
+        self.patch(rounds._RoundTrip, "error", 0.0)
         self.assertDetected()
 
     def test_ignoring_the_pending_correction_is_detected(self):
-        self.patch(clocks.CorrectedClock, "left", lambda clock, now: 0.0)
+        self.patch(clocks.CorrectedClock, "remaining_correction", lambda clock, now: 0.0)
         self.assertTrue(self.fails(30))
 
     def test_averaging_over_outliers_is_detected(self):
-        self.patch(rounds, "agreeing", list)
+        self.patch(rounds, "largest_agreeing_group", list)
         self.patch(rounds, "median", fmean)
         self.assertDetected()
 
     def test_steering_the_board_time_too_fast_is_detected(self):
-        self.patch(rounds, "STEER", 0.01)
+        self.patch(rounds, "STEER_RATE_MAX", 0.01)
         self.assertDetected()
 
     def test_stepping_the_clock_instead_of_slewing_is_detected(self):

@@ -15,11 +15,11 @@ from bulletin.simulation import clocks
 from bulletin.simulation.command_line import (
     INTERRUPTED,
     Parser,
-    above_zero,
-    carry_out,
-    new_folder,
+    integer,
+    new_directory,
+    positive_number,
+    run_main,
     seed_range,
-    whole,
 )
 
 ROOT = Path(__file__).parent.parent.parent
@@ -27,16 +27,16 @@ ROOT = Path(__file__).parent.parent.parent
 
 class NumberTests(SynchronousTestCase):
     def test_valid_numbers_and_ranges_are_parsed(self):
-        self.assertEqual(whole(0)("0"), 0)
-        self.assertEqual(whole(1, 7)("7"), 7)
-        self.assertEqual(above_zero()("0.5"), 0.5)
+        self.assertEqual(integer(0)("0"), 0)
+        self.assertEqual(integer(1, 7)("7"), 7)
+        self.assertEqual(positive_number()("0.5"), 0.5)
         self.assertEqual(seed_range("3:5"), range(3, 5))
 
     def test_invalid_numbers_and_ranges_are_rejected(self):
         for parse, texts in (
-            (whole(1, 7), ("0", "8", "", "x", "1.0", "-1", "1_0", "٣", "²", "9" * 5000)),
-            (whole(0), ("-1", " 1")),
-            (above_zero(10), ("0", "-1", "nan", "inf", "1e999", "10.1", "", "soon")),
+            (integer(1, 7), ("0", "8", "", "x", "1.0", "-1", "1_0", "٣", "²", "9" * 5000)),
+            (integer(0), ("-1", " 1")),
+            (positive_number(10), ("0", "-1", "nan", "inf", "1e999", "10.1", "", "soon")),
             (seed_range, ("", "5", "5:", ":5", "5:5", "5:4", "-1:2", "a:b", "1:2:3")),
         ):
             for text in texts:
@@ -46,7 +46,7 @@ class NumberTests(SynchronousTestCase):
 class ParserTests(SynchronousTestCase):
     def test_usage_error_is_reported_in_one_line(self):
         parser = Parser("python -m x", None)
-        parser.add_argument("--servers", type=whole(1, 7))
+        parser.add_argument("--servers", type=integer(1, 7))
         for argv in (["--servers", "9"], ["--serv", "1"], ["--servers"]):
             with redirect_stderr(StringIO()) as captured:
                 error = self.assertRaises(SystemExit, parser.parse_args, argv)
@@ -64,11 +64,11 @@ class InterruptTests(SynchronousTestCase):
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         for number in (signal.SIGINT, signal.SIGTERM):
             with redirect_stderr(StringIO()) as captured:
-                self.assertEqual(carry_out(lambda number=number: signal.raise_signal(number)), INTERRUPTED)
+                self.assertEqual(run_main(lambda number=number: signal.raise_signal(number)), INTERRUPTED)
             self.assertEqual(captured.getvalue(), "interrupted\n")
 
     def test_uninterrupted_command_keeps_its_exit_status(self):
-        self.assertEqual(carry_out(lambda: 1), 1)
+        self.assertEqual(run_main(lambda: 1), 1)
 
     def test_closed_stdout_ends_the_command_silently(self):
         """With ``| head -1``, only the exit status shows that the command did not finish."""
@@ -112,9 +112,9 @@ class InterruptTests(SynchronousTestCase):
 class FolderTests(SynchronousTestCase):
     def test_existing_directory_is_rejected(self):
         folder = Path(self.mktemp())
-        self.assertEqual(new_folder(str(folder)), folder)
+        self.assertEqual(new_directory(str(folder)), folder)
         folder.mkdir()
-        self.assertRaises(ArgumentTypeError, new_folder, str(folder))
+        self.assertRaises(ArgumentTypeError, new_directory, str(folder))
 
 
 class ClockCommandTests(SynchronousTestCase):

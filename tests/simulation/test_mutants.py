@@ -3,13 +3,13 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.simulation import mutants
-from tests.simulation.commands import carried_out
+from tests.simulation.commands import capture_main
 
 
 class CommandTests(SynchronousTestCase):
     def run_mutants(self, *argv: str) -> tuple[int, list[str], str]:
         """Run the command and return its exit status, output lines and standard error."""
-        status, output, errors = carried_out(mutants.main, *argv)
+        status, output, errors = capture_main(mutants.main, *argv)
         return status, output.splitlines(), errors
 
     def test_exit_status_is_0_when_all_bugs_are_found(self) -> None:

@@ -11,8 +11,8 @@ from bulletin.core.board.search import SearchQuery
 from bulletin.simulation.store import SimulatedDisk, SimulatedStore
 from bulletin.storage.environment import StoreEnvironment
 from bulletin.storage.filesystem import SystemFiles
-from bulletin.storage.store import Store, Tuning
-from tests.support.fake_server_core import Scribe, document
+from bulletin.storage.store import SqliteStore, StoreTuning
+from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 from tests.support.simulated_disk.disk import SimulatedDisk as SimulatedMachineDisk
 from tests.support.simulated_disk.host import Host
 from tests.support.unsynced_files import UnsyncedFiles
@@ -63,13 +63,13 @@ class Harness:
         self.store = None
 
     def bootstrap(self, member):
-        opened = self.call(self.store.found, document(member, *self.peer_ids))
+        opened = self.call(self.store.bootstrap, bootstrap_document(member, *self.peer_ids))
         self.journal = opened.journal
         return opened
 
     def begin(self):
         """Start and bootstrap a server, and return a fake core for it."""
-        return Scribe(self.bootstrap(self.start().member), self.window)
+        return FakeServerCore(self.bootstrap(self.start().member), self.window)
 
     def write(self, record=None, applied=None):
         """Write a log record, rows or both, and wait until they are synced and readable. Return False on failure."""
@@ -81,7 +81,10 @@ class Harness:
             self.loop.run(lambda: synced or self.failures)
         if applied is None:
             return bool(synced)
-        return self.call(self.store.write, applied, self.journal.term_of(applied.marks.applied)) is not None
+        return (
+            self.call(self.store.write, applied, self.journal.term_of(applied.applied_state.applied))
+            is not None
+        )
 
     def page(self, query):
         return self.call(self.store.page, query)
@@ -121,19 +124,19 @@ class SqliteHarness(Harness):
         self.tuning = {"window": window, "reserve": 4096, "search": False, **tuning}
 
     @classmethod
-    def hasty(cls, case, directory=None):
+    def unsynced(cls, case, directory=None):
         """Return a harness whose store skips fsync."""
         harness = cls(case, files=UnsyncedFiles())
         harness.directory = directory or harness.directory
         return harness
 
     def make(self):
-        return Store(
+        return SqliteStore(
             self.directory,
             "server-1",
             call_from_thread=self.loop.call_from_thread,
             failed=self.failures.append,
-            tuning=Tuning(**self.tuning),
+            tuning=StoreTuning(**self.tuning),
             environment=StoreEnvironment(self.files),
             has_journal=self.has_journal,
         )
@@ -231,12 +234,12 @@ class SimulatedHarness(Harness):
             self.disk.stop_after(*self.crash)
             self.crash = None
         environment = self.loop.host.environment
-        return Store(
+        return SqliteStore(
             self.directory,
             "server-1",
             call_from_thread=self.loop.call_from_thread,
             failed=self.failures.append,
-            tuning=Tuning(**self.tuning),
+            tuning=StoreTuning(**self.tuning),
             environment=attrs.evolve(
                 environment,
                 log_files=lambda directory, *_: MountedLogFiles(environment.files, directory.path),

@@ -7,13 +7,13 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreError
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.storage import database, offline_reader
 from bulletin.storage.backup import back_up
 from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.restore import restore
 from tests.storage.stores import SqliteHarness
-from tests.support.fake_server_core import CLUSTER, Scribe
+from tests.support.fake_server_core import CLUSTER, FakeServerCore
 
 TABLES = ("streams", "heads", "posts", "conversations", "operations", "sessions")
 
@@ -39,7 +39,7 @@ def tables(path, uri=""):
 
 class BackupTestCase(SynchronousTestCase):
     def setUp(self):
-        self.disk = SqliteHarness.hasty(self)
+        self.disk = SqliteHarness.unsynced(self)
         self.core = self.disk.begin()
         self.directory = Path(self.mktemp())
         self.directory.mkdir()
@@ -58,7 +58,7 @@ class BackupTestCase(SynchronousTestCase):
     def assert_fails_cleanly(self, function, *arguments):
         """Assert that a call fails and leaves no files behind, and return the error."""
         before = sorted(self.directory.rglob("*"))
-        error = self.assertRaises(Complaint, function, *arguments)
+        error = self.assertRaises(UserError, function, *arguments)
         self.assertEqual(sorted(self.directory.rglob("*")), before)
         return error
 
@@ -68,14 +68,14 @@ class NewestServerTests(SynchronousTestCase):
         """A partitioned leader keeps appending entries that are never committed, while the others elect a new leader."""
         data = Path(self.mktemp())
         for name, term, posts in (("cut-off", 2, 9), ("elected", 3, 2)):
-            disk = SqliteHarness.hasty(self, data / name)
+            disk = SqliteHarness.unsynced(self, data / name)
             core = disk.begin()
             disk.journal.save_vote(term, b"")
             core.term = term
             for number in range(posts):
                 disk.write(core.persist([core.login(f"{number}")]))
             disk.stop()
-        self.assertEqual(offline_reader.newest_server(data).name, "elected")
+        self.assertEqual(offline_reader.find_newest_server(data).name, "elected")
 
 
 class RestoredServerTests(BackupTestCase):
@@ -83,7 +83,7 @@ class RestoredServerTests(BackupTestCase):
         """Only the first start after a restore may create the log."""
         self.back_up()
         self.disk.stop()
-        restored = SqliteHarness.hasty(self, self.directory / "new")
+        restored = SqliteHarness.unsynced(self, self.directory / "new")
         restore(self.file, restored.directory, "server-1", ignore_progress)
         restored.start()
         restored.stop()
@@ -186,13 +186,13 @@ class RestoreTests(BackupTestCase):
 
     def test_restored_board_has_a_new_id_and_accepts_posts(self):
         self.restore()
-        disk = SqliteHarness.hasty(self, self.new)
+        disk = SqliteHarness.unsynced(self, self.new)
         opened = disk.start()
         (member,) = opened.document.members
-        self.assertEqual((member.member, member.name), (opened.member, "one"))
+        self.assertEqual((member.id, member.name), (opened.id, "one"))
         self.assertNotEqual(opened.document.cluster, CLUSTER)
         self.assertEqual(opened.notes, ())
-        core = Scribe(opened, seed=1)
+        core = FakeServerCore(opened, seed=1)
         disk.write(core.persist([core.post("geral", "new")]), core.apply())
         self.assertEqual(core.answers[-1][1].seq, 31)
         disk.stop()

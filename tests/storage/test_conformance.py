@@ -6,11 +6,11 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreBusy
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.store.snapshots import SnapshotChunk
 from tests.storage.stores import MemoryHarness, SqliteHarness
-from tests.support.fake_server_core import Scribe, document
+from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 
 
 def channel(name, since=None, before=None, limit=50):
@@ -50,8 +50,10 @@ class Conformance:
     def test_bootstrap_document_survives_a_restart(self):
         opened = self.disk.start()
         founded = self.disk.bootstrap(opened.member)
-        expected = document(opened.member, *self.disk.peer_ids)
-        self.assertEqual((founded.document, founded.term, founded.board.marks.applied), (expected, 1, 1))
+        expected = bootstrap_document(opened.member, *self.disk.peer_ids)
+        self.assertEqual(
+            (founded.document, founded.term, founded.board.applied_state.applied), (expected, 1, 1)
+        )
         journal = founded.journal
         self.assertEqual((journal.first, journal.last, journal.term), (2, 1, 1))
         again = self.reopen()
@@ -94,11 +96,11 @@ class Conformance:
         self.disk.write(core.persist(commands[:3]), core.apply())
         self.disk.write(core.persist(commands[3:]), core.apply())
         opened = self.reopen()
-        self.assertEqual(opened.board.marks, core.board.marks())
-        again = Board(opened.board)
+        self.assertEqual(opened.board.applied_state, core.board.applied_state())
+        again = StateMachine(opened.board)
         for kind in StreamKind:
             self.assertEqual(list(again.heads(kind)), list(core.board.heads(kind)))
-        restarted_core = Scribe(opened)
+        restarted_core = FakeServerCore(opened)
         restarted_core.random = core.random
         more = [core.post("geral", "outra vez"), commands[3]]
         for one in (core, restarted_core):
@@ -117,7 +119,7 @@ class Conformance:
         self.assertEqual([block.number for block in opened.board.operations], [2])
         (sessions,) = opened.board.sessions
         self.assertEqual(len(msgpack.unpackb(sessions.packed)), 16)
-        self.assertEqual(Board(opened.board, 4).marks(), core.board.marks())
+        self.assertEqual(StateMachine(opened.board, 4).applied_state(), core.board.applied_state())
 
     # Pages
 
@@ -160,7 +162,7 @@ class Conformance:
             core.edit("geral", 6, ""),
         ]
         self.disk.write(core.persist([*changes, core.remove("geral", 3)]), core.apply())
-        self.assertEqual(core.board.settings.gone("geral"), 3)
+        self.assertEqual(core.board.settings.purged_seq("geral"), 3)
         for _ in range(2):
             page = self.disk.page(attrs.evolve(channel("geral"), gone=3))
             self.assertEqual([post.message for post in page.posts], ["4", "cinco", "", "7"])
@@ -168,7 +170,7 @@ class Conformance:
             self.assertEqual([post.seq for post in self.disk.page(channel("geral")).posts], [4, 5, 6, 7])
             self.disk.stop()
             opened = self.disk.start()
-            self.assertEqual(Board(opened.board).settings.gone("geral"), 3)
+            self.assertEqual(StateMachine(opened.board).settings.purged_seq("geral"), 3)
 
     def test_channel_keeps_its_head_after_all_posts_are_removed(self):
         core = self.disk.begin()
@@ -177,11 +179,11 @@ class Conformance:
             commands = [core.post("geral", f"texto {number}"), core.remove("geral", number)]
             self.disk.write(core.persist(commands), core.apply())
             self.disk.stop()
-            board = Board(self.disk.start().board)
+            board = StateMachine(self.disk.start().board)
             head = board.head(StreamKind.CHANNEL, "geral")
             self.assertEqual(head, core.board.head(StreamKind.CHANNEL, "geral"))
             self.assertEqual(head.seq, number)
-            self.assertEqual(board.settings.gone("geral"), number)
+            self.assertEqual(board.settings.purged_seq("geral"), number)
             self.assertEqual(self.disk.page(attrs.evolve(channel("geral"), gone=number)).posts, ())
             self.assertEqual(self.disk.page(channel("geral")).posts, ())
 
@@ -285,13 +287,13 @@ class Conformance:
         other.bootstrap(member)
         chunk_count, offset = 0, 0
         while offset is not None:
-            chunk = self.disk.call(self.disk.store.copy, offset)
-            self.assertEqual(Piece.of(chunk.encode()), chunk)
-            offset = other.call(other.store.take, chunk)
+            chunk = self.disk.call(self.disk.store.read_snapshot_chunk, offset)
+            self.assertEqual(SnapshotChunk.decode(chunk.encode()), chunk)
+            offset = other.call(other.store.accept_snapshot_chunk, chunk)
             chunk_count += 1
         self.assertGreater(chunk_count, 2)
-        installed = other.call(other.store.install)
-        self.assertEqual(Board(installed.board).marks(), core.board.marks())
+        installed = other.call(other.store.install_snapshot)
+        self.assertEqual(StateMachine(installed.board).applied_state(), core.board.applied_state())
         self.assertEqual(
             (installed.journal.first, installed.journal.last), (core.last_index + 1, core.last_index)
         )
@@ -304,13 +306,13 @@ class Conformance:
     def test_snapshot_corrupted_in_transit_is_requested_again(self):
         core = self.disk.begin()
         self.disk.write(core.persist([core.login("ana")]), core.apply())
-        chunk = self.disk.call(self.disk.store.copy, 0)
+        chunk = self.disk.call(self.disk.store.read_snapshot_chunk, 0)
         other = self.harness()
         self.addCleanup(other.stop)
         other.bootstrap(other.start().member)
         corrupted = attrs.evolve(chunk, data=chunk.data[:-1] + bytes([chunk.data[-1] ^ 1]))
-        self.assertEqual(other.call(other.store.take, corrupted), 0)
-        self.assertIsNone(other.call(other.store.take, chunk))
+        self.assertEqual(other.call(other.store.accept_snapshot_chunk, corrupted), 0)
+        self.assertIsNone(other.call(other.store.accept_snapshot_chunk, chunk))
 
     # Closing
 
@@ -322,7 +324,7 @@ class Conformance:
             self.disk.store.write(core.apply(), 1, lambda n=number: done.append(n))
         opened = self.reopen()
         self.assertEqual(done, list(range(20)))
-        self.assertEqual(opened.board.marks.applied, 21)
+        self.assertEqual(opened.board.applied_state.applied, 21)
 
 
 class MemoryConformanceTests(Conformance, SynchronousTestCase):

@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.store.errors import StoreDamaged, StoreError
-from bulletin.storage.tables import VERSION
+from bulletin.storage.tables import SCHEMA_VERSION
 from tests.storage.stores import SqliteHarness
 
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
@@ -20,7 +20,7 @@ class DamageTestCase(SynchronousTestCase):
     peer_ids = SqliteHarness.peer_ids
 
     def setUp(self):
-        self.disk = SqliteHarness.hasty(self)
+        self.disk = SqliteHarness.unsynced(self)
         self.disk.peer_ids = self.peer_ids
         core = self.disk.begin()
         for number in range(40):
@@ -127,7 +127,7 @@ class QuarantineTests(DamageTestCase):
 
     def test_data_marked_as_damaged_is_quarantined(self):
         self.disk.start()
-        self.disk.store.distrust("it differs")
+        self.disk.store.mark_damaged("it differs")
         self.disk.stop()
         self.assert_quarantined_on_start()
 
@@ -153,7 +153,7 @@ class QuarantineTests(DamageTestCase):
         self.assertEqual(self.database.read_bytes(), before)
 
     def test_data_of_a_newer_version_is_refused_but_not_quarantined(self):
-        self.change("UPDATE meta SET value = ? WHERE key = 'compatible'", VERSION + 1)
+        self.change("UPDATE meta SET value = ? WHERE key = 'compatible'", SCHEMA_VERSION + 1)
         self.assertIn("newer", str(self.assertRaises(StoreError, self.disk.start)))
         self.disk.store = None
         self.assertFalse(self.damaged.exists())

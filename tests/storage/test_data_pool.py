@@ -8,19 +8,19 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreError
 from bulletin.storage import data_pool as pool_module
-from bulletin.storage.data_pool import take_place
+from bulletin.storage.data_pool import claim_slot
 from bulletin.storage.database import create, open_writer
 from bulletin.storage.directory import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
-from bulletin.storage.server_directory import DATABASE
-from bulletin.storage.tables import found
+from bulletin.storage.server_directory import DATABASE_FILE
+from bulletin.storage.tables import write_bootstrap
 from tests.storage.system_calls import record_syncs
-from tests.support.fake_server_core import document
+from tests.support.fake_server_core import bootstrap_document
 
 
 def claim_and_report(path, start, results, end):
     start.wait()
-    results.put(take_place(Path(path)).name)
+    results.put(claim_slot(Path(path)).name)
     end.wait()
 
 
@@ -31,7 +31,7 @@ class PoolTests(SynchronousTestCase):
         self.addCleanup(lambda: [slot.release() for slot in self.claimed])
 
     def claim(self):
-        slot = take_place(self.pool)
+        slot = claim_slot(self.pool)
         self.claimed.append(slot)
         return slot
 
@@ -43,11 +43,11 @@ class PoolTests(SynchronousTestCase):
 
     def create_database(self, name, cluster=b""):
         """Create the database of a cluster member or, without ``cluster``, of a server waiting to join."""
-        path = self.pool / name / DATABASE
+        path = self.pool / name / DATABASE_FILE
         create(path, b"m" * 16, name, SYSTEM_FILES)
         if cluster:
             with closing(open_writer(path)) as connection:
-                found(connection, document())
+                write_bootstrap(connection, bootstrap_document())
 
     def test_each_process_gets_its_own_directory_and_name(self):
         slots = [self.claim() for _ in range(3)]
@@ -85,7 +85,7 @@ class PoolTests(SynchronousTestCase):
         for name in names[1:3]:
             self.create_database(name, cluster=b"k" * 16)
         for name in names[1:3]:
-            (self.pool / name / DATABASE).write_bytes(b"junk")
+            (self.pool / name / DATABASE_FILE).write_bytes(b"junk")
         self.create_database(names[3])
         self.assertEqual([self.claim().name for _ in names], [names[1], names[2], names[3], names[0]])
 
@@ -105,7 +105,7 @@ class PoolTests(SynchronousTestCase):
         for file in (
             "servidor-1/lock",
             "servidor-1.lock",
-            f"servidor-1/{DATABASE}",
+            f"servidor-1/{DATABASE_FILE}",
         ):
             self.pool = Path(self.mktemp())
             names = [self.claim().name for _ in range(2)]
@@ -146,12 +146,12 @@ class PoolTests(SynchronousTestCase):
 
     def test_error_for_an_unusable_pool_names_its_path(self):
         self.pool.touch()
-        self.assertRaisesRegex(StoreError, re.escape(str(self.pool)), take_place, self.pool)
+        self.assertRaisesRegex(StoreError, re.escape(str(self.pool)), claim_slot, self.pool)
 
     def test_error_for_a_full_pool_names_the_limit(self):
         self.patch(pool_module, "DIRECTORIES_MAX", 2)
         self.claim(), self.claim()
-        self.assertRaisesRegex(StoreError, "All 2 ", take_place, self.pool)
+        self.assertRaisesRegex(StoreError, "All 2 ", claim_slot, self.pool)
 
     def test_concurrent_processes_get_distinct_directories_and_release_them_when_killed(self):
         for _ in range(2):  # in the second round, all directories exist and are free again

@@ -7,13 +7,13 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.storage import store
-from bulletin.storage.server_directory import DATABASE
+from bulletin.storage.server_directory import DATABASE_FILE
 from tests.storage.stores import SqliteHarness
 
 
 class LostDirectoryTests(SynchronousTestCase):
     def setUp(self):
-        self.disk = SqliteHarness.hasty(self)
+        self.disk = SqliteHarness.unsynced(self)
         self.patch(store, "CHECK_INTERVAL_SECONDS", 0.01)
         self.disk.begin()
         self.addCleanup(self.disk.stop)
@@ -54,5 +54,5 @@ class LostDirectoryTests(SynchronousTestCase):
         self.assert_store_fails()
 
     def test_store_fails_when_its_database_is_removed(self):
-        (self.disk.directory / DATABASE).unlink()
+        (self.disk.directory / DATABASE_FILE).unlink()
         self.assert_store_fails()

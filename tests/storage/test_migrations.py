@@ -14,12 +14,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreError
 from bulletin.storage import migrations
-from bulletin.storage.log_reader import entry_of
-from bulletin.storage.log_replay import apply
-from bulletin.storage.tables import VERSION, check
+from bulletin.storage.log_reader import read_entry
+from bulletin.storage.log_replay import apply_entry
+from bulletin.storage.tables import SCHEMA_VERSION, verify_tables
 from tests.storage.stores import SqliteHarness
 
 WINDOW = 40
@@ -30,7 +30,7 @@ GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 class UpgradeTests(SynchronousTestCase):
     def disk(self, version):
         """Return a harness on a data directory that this version wrote."""
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         disk.window = disk.tuning["window"] = WINDOW
         with tarfile.open(Path(__file__).with_name(f"version-{version}.tar.xz")) as packed:
             packed.extractall(disk.directory, filter="data")
@@ -40,8 +40,8 @@ class UpgradeTests(SynchronousTestCase):
         path = str(disk.directory / "board.sqlite")
         connection = apsw.Connection(path, flags=apsw.SQLITE_OPEN_READONLY)
         self.addCleanup(connection.close)
-        self.assertEqual(connection.pragma("user_version"), VERSION)
-        check(connection, WINDOW)
+        self.assertEqual(connection.pragma("user_version"), SCHEMA_VERSION)
+        verify_tables(connection, WINDOW)
 
     def test_migration_keeps_edits_deletions_and_removals(self):
         for version, remaining, digest in ((6, 20, "c1566623950bbb8a"), (7, 0, "86df442cce3e7ed7")):
@@ -49,7 +49,7 @@ class UpgradeTests(SynchronousTestCase):
             opened = disk.start()
             self.assertEqual(opened.notes, ())
             journal = opened.journal
-            self.assertEqual((opened.board.marks.applied, journal.first, journal.last), (23, 24, 24))
+            self.assertEqual((opened.board.applied_state.applied, journal.first, journal.last), (23, 24, 24))
             posts = disk.page(GENERAL).posts
             texts = [f"texto {number}" for number in range(11, 21)]
             texts[1:4] = "editado", "de novo", ""
@@ -61,9 +61,9 @@ class UpgradeTests(SynchronousTestCase):
             self.assertEqual([post.message for post in disk.page(inbox).posts], texts)
             outro = attrs.evolve(GENERAL, stream="outro")
             self.assertEqual(len(disk.page(outro).posts), remaining)
-            board = Board(opened.board, WINDOW)
-            apply(board, entry_of(journal, 24))
-            self.assertEqual(board.marks().digest.hex()[:16], digest)
+            board = StateMachine(opened.board, WINDOW)
+            apply_entry(board, read_entry(journal, 24))
+            self.assertEqual(board.applied_state().digest.hex()[:16], digest)
             disk.stop()
             self.assert_intact(disk)
             names = {path.name for path in disk.directory.iterdir()} - {"lock"}
@@ -85,7 +85,7 @@ class UpgradeTests(SynchronousTestCase):
         self.assert_intact(disk)
 
     def test_attachments_from_version_9_are_searchable_by_name(self):
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         core = disk.begin()
         commands = core.channel("geral"), *core.post_with_file("geral", "vejam", "ab" * 16, "plano.pdf")
         disk.write(core.persist(commands), core.apply())
@@ -100,7 +100,7 @@ class UpgradeTests(SynchronousTestCase):
 
     def test_interrupted_migration_is_repeated_at_the_next_start(self):
         disk = self.disk(7)
-        patch = self.patch(migrations, "amend_post", lambda *_: 1 // 0)
+        patch = self.patch(migrations, "replace_post_text", lambda *_: 1 // 0)
         self.assertRaises(ZeroDivisionError, disk.start)
         patch.restore()
         disk.start()

@@ -8,12 +8,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreError
-from bulletin.storage.log_reader import entry_of
-from bulletin.storage.log_replay import apply
+from bulletin.storage.log_reader import read_entry
+from bulletin.storage.log_replay import apply_entry
 from tests.storage.stores import SimulatedHarness
-from tests.support.fake_server_core import Scribe
+from tests.support.fake_server_core import FakeServerCore
 from tests.support.simulated_disk.power_loss import everything, nothing, some
 
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
@@ -21,10 +21,10 @@ GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 
 def replayed_state(opened, window=131_072):
     """Return the applied state after replaying the log on top of the tables that a store loaded."""
-    board = Board(opened.board, window)
-    for index in range(opened.board.marks.applied + 1, opened.journal.last + 1):
-        apply(board, entry_of(opened.journal, index))
-    return board.marks()
+    board = StateMachine(opened.board, window)
+    for index in range(opened.board.applied_state.applied + 1, opened.journal.last + 1):
+        apply_entry(board, read_entry(opened.journal, index))
+    return board.applied_state()
 
 
 class PowerLossTests(SynchronousTestCase):
@@ -66,7 +66,7 @@ class PowerLossTests(SynchronousTestCase):
     def test_acknowledged_writes_survive_a_power_loss(self):
         """Every acknowledged entry is in the log or the tables, and the log continues where the tables end."""
         disk, core = self.running_server()
-        boards = {core.last_index: core.board.marks()}
+        boards = {core.last_index: core.board.applied_state()}
         self.acknowledged = core.last_index
 
         def work():
@@ -75,7 +75,7 @@ class PowerLossTests(SynchronousTestCase):
                 disk.write(record)
                 self.acknowledged = core.last_index
                 applied = core.apply()
-                boards[core.last_index] = core.board.marks()
+                boards[core.last_index] = core.board.applied_state()
                 if number % 3:
                     disk.write(None, applied)
                 else:
@@ -97,7 +97,7 @@ class PowerLossTests(SynchronousTestCase):
         def verify(harness, opened, where, _acknowledged):
             self.assertEqual(opened.member, member, where)
             opened = harness.bootstrap(member) if opened.document is None else opened
-            self.assertEqual((opened.journal.last, opened.board.marks.applied), (1, 1), where)
+            self.assertEqual((opened.journal.last, opened.board.applied_state.applied), (1, 1), where)
 
         self.assertGreater(self.check_every_crash_point(disk, lambda: disk.bootstrap(member), verify), 20)
 
@@ -107,18 +107,23 @@ class PowerLossTests(SynchronousTestCase):
         disk, core = self.running_server()
         for text in "abc":
             source.write(source_core.persist([source_core.post("geral", text)]), source_core.apply())
-        boards = {core.last_index: core.board.marks(), source_core.last_index: source_core.board.marks()}
+        boards = {
+            core.last_index: core.board.applied_state(),
+            source_core.last_index: source_core.board.applied_state(),
+        }
         offset = 0
         while offset is not None:
-            offset = disk.call(disk.store.take, source.call(source.store.copy, offset))
+            offset = disk.call(
+                disk.store.accept_snapshot_chunk, source.call(source.store.read_snapshot_chunk, offset)
+            )
 
         def verify(harness, opened, where, _acknowledged):
             self.assertEqual(replayed_state(opened), boards[opened.journal.last], where)
-            core = Scribe(opened)
+            core = FakeServerCore(opened)
             self.assertTrue(harness.write(core.persist([core.post("geral", "x")]), core.apply()))
 
         self.assertGreater(
-            self.check_every_crash_point(disk, lambda: disk.call(disk.store.install), verify), 20
+            self.check_every_crash_point(disk, lambda: disk.call(disk.store.install_snapshot), verify), 20
         )
 
     def test_migration_survives_a_power_loss(self):

@@ -4,14 +4,14 @@ from pathlib import Path
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.membership import FoundingDocument, Seat
-from bulletin.core.reference.registration import Record
+from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.storage.reference_state import FILE_NAME, RankStore
+from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
 
 CLUSTER = bytes(range(16))
-DOCUMENT = FoundingDocument(CLUSTER, (Seat(bytes(16), "a", "tcp://a:1", 1),)).encode()
-RECORD = Record((("a", 1), ("servidor é", 2)), DOCUMENT, CLUSTER)
+DOCUMENT = BootstrapDocument(CLUSTER, (Member(bytes(16), "a", "tcp://a:1", 1),)).encode()
+RECORD = ReferenceRecord((("a", 1), ("servidor é", 2)), DOCUMENT, CLUSTER)
 
 
 class RankStoreTests(SynchronousTestCase):
@@ -20,7 +20,7 @@ class RankStoreTests(SynchronousTestCase):
         self.path = self.directory / FILE_NAME
 
     def open(self):
-        store = RankStore(self.directory)
+        store = ReferenceStore(self.directory)
         record = store.open()
         self.addCleanup(store.close)
         return store, record
@@ -32,7 +32,7 @@ class RankStoreTests(SynchronousTestCase):
         return self.path.read_bytes()
 
     def test_new_directory_has_an_empty_record(self):
-        self.assertEqual(self.open()[1], Record())
+        self.assertEqual(self.open()[1], ReferenceRecord())
 
     def test_written_record_is_read_back(self):
         self.write_record()
@@ -40,7 +40,7 @@ class RankStoreTests(SynchronousTestCase):
 
     def test_two_references_do_not_share_a_directory(self):
         self.open()
-        self.assertRaises(StoreBusy, RankStore(self.directory).open)
+        self.assertRaises(StoreBusy, ReferenceStore(self.directory).open)
 
     def test_failed_write_reports_the_system_error(self):
         store, _ = self.open()
@@ -56,9 +56,9 @@ class RankStoreTests(SynchronousTestCase):
         (self.directory / (FILE_NAME + ".new")).write_bytes(b"half")
         store, record = self.open()
         self.assertEqual(record, RECORD)
-        store.write(Record())
+        store.write(ReferenceRecord())
         store.close()
-        self.assertEqual(self.open()[1], Record())
+        self.assertEqual(self.open()[1], ReferenceRecord())
 
     def test_file_of_a_newer_version_is_refused(self):
         data = self.write_record()
@@ -85,7 +85,7 @@ class RankStoreTests(SynchronousTestCase):
             data = bytearray(intact)
             data[offset] ^= flip
             self.path.write_bytes(bytes(intact[:offset] if truncate else data))
-            error = self.assertRaises(StoreError, RankStore(self.directory).open)
+            error = self.assertRaises(StoreError, ReferenceStore(self.directory).open)
             self.assertIn(str(self.path), str(error))
 
         damage()

@@ -6,12 +6,12 @@ from pathlib import Path
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.reference.registration import Record
-from bulletin.language import Complaint
+from bulletin.core.reference.registration import ReferenceRecord
+from bulletin.language import UserError
 from bulletin.storage.filesystem import SystemFiles
-from bulletin.storage.offline_reader import servers_in
-from bulletin.storage.reference_state import RankStore
-from bulletin.storage.rescue import InUse, best_of, look, rescue
+from bulletin.storage.offline_reader import find_server_directories
+from bulletin.storage.reference_state import ReferenceStore
+from bulletin.storage.rescue import DirectoryInUse, inspect_server, most_up_to_date, rescue
 from tests.storage.stores import SqliteHarness
 
 
@@ -24,14 +24,14 @@ class RescueTests(SynchronousTestCase):
         self.data = Path(self.mktemp())
         self.server("one", posts=4, applied=3)
         self.server("two", posts=9, applied=2)
-        reference = RankStore(self.data / "reference")
+        reference = ReferenceStore(self.data / "reference")
         reference.open()
-        reference.write(Record())
+        reference.write(ReferenceRecord())
         reference.close()
 
     def server(self, name, posts, applied):
         """Create a stopped server whose log has posts that are not applied to its tables."""
-        disk = SqliteHarness.hasty(self, self.data / name)
+        disk = SqliteHarness.unsynced(self, self.data / name)
         core = disk.begin()
         disk.write(core.persist([core.channel("geral")]), core.apply())
         for number in range(posts):
@@ -40,24 +40,24 @@ class RescueTests(SynchronousTestCase):
         disk.stop()
 
     def inspect_all(self):
-        return [look(path) for path in servers_in(self.data)]
+        return [inspect_server(path) for path in find_server_directories(self.data)]
 
     def rescue(self):
-        best = best_of(self.inspect_all())
+        best = most_up_to_date(self.inspect_all())
         return rescue(best, best.directory, best.name, self.data, ignore_progress)
 
     def test_rescue_prefers_the_latest_term_then_the_longest_log(self):
         one, two = self.inspect_all()
         self.assertEqual((one.contents.posts, two.contents.posts), (4, 9))
-        self.assertIs(best_of([one, two]), two)
+        self.assertIs(most_up_to_date([one, two]), two)
         later = attrs.evolve(one, end=(one.end[0] + 1, 1))
-        self.assertIs(best_of([later, two]), later)
+        self.assertIs(most_up_to_date([later, two]), later)
 
     def test_rescued_server_becomes_the_only_member(self):
         aside = self.rescue()
         self.assertEqual({path.name for path in aside}, {"one.old", "two.old", "reference.old"})
-        self.assertEqual(servers_in(self.data), [self.data / "two"])
-        disk = SqliteHarness.hasty(self, self.data / "two")
+        self.assertEqual(find_server_directories(self.data), [self.data / "two"])
+        disk = SqliteHarness.unsynced(self, self.data / "two")
         opened = disk.start()
         self.assertEqual([stream.seq for stream in opened.board.streams if stream.name == "geral"], [9])
         self.assertEqual(len(opened.document.members), 1)
@@ -67,25 +67,25 @@ class RescueTests(SynchronousTestCase):
     def test_failed_rescue_changes_nothing(self):
         before = sorted(self.data.rglob("*"))
         self.patch(SystemFiles, "free", lambda _files, _directory: 1 << 20)
-        self.assertRaises(Complaint, self.rescue)
+        self.assertRaises(UserError, self.rescue)
         self.assertEqual(sorted(self.data.rglob("*")), before)
 
     def test_rescue_refuses_mixed_boards_and_running_servers(self):
         one, two = self.inspect_all()
         other = attrs.evolve(one, document=attrs.evolve(one.document, cluster=bytes(16)))
-        self.assertRaises(Complaint, best_of, [other, two])
-        disk = SqliteHarness.hasty(self, self.data / "one")
+        self.assertRaises(UserError, most_up_to_date, [other, two])
+        disk = SqliteHarness.unsynced(self, self.data / "one")
         disk.start()
-        self.assertRaises(InUse, look, self.data / "one")
-        self.assertRaises(InUse, rescue, two, two.directory, "two", self.data, ignore_progress)
+        self.assertRaises(DirectoryInUse, inspect_server, self.data / "one")
+        self.assertRaises(DirectoryInUse, rescue, two, two.directory, "two", self.data, ignore_progress)
         disk.stop()
 
     def test_quarantined_data_is_found_only_when_named_explicitly(self):
         """Quarantined data must not make a backup fail, but an operator can still rescue it by naming its directory."""
         damaged = self.data / "one" / "damaged"
         shutil.copytree(self.data / "two", damaged)
-        self.assertEqual(servers_in(self.data), [self.data / "one", self.data / "two"])
-        self.assertEqual(servers_in(damaged), [damaged])
+        self.assertEqual(find_server_directories(self.data), [self.data / "one", self.data / "two"])
+        self.assertEqual(find_server_directories(damaged), [damaged])
 
     def test_damaged_log_is_read_up_to_the_damage(self):
         """The entries before the damage are used, and the number of lost entries is reported."""
@@ -93,5 +93,5 @@ class RescueTests(SynchronousTestCase):
         data = path.read_bytes()
         end = len(data.rstrip(b"\0"))
         path.write_bytes(data[: end - 50] + b"?" + data[end - 49 :])
-        disk = look(self.data / "two")
-        self.assertEqual((disk.contents.posts, disk.lacks), (8, 1))
+        disk = inspect_server(self.data / "two")
+        self.assertEqual((disk.contents.posts, disk.unreadable_entries), (8, 1))

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.model import Post
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.storage import search
-from bulletin.storage.server_directory import SEARCH
+from bulletin.storage.server_directory import SEARCH_INDEX_FILE
 from tests.storage.stores import MemoryHarness, SqliteHarness
 
 WORDS = ("bom", "dia", "Olá", "olaria", "e", "会", "会議", "ol-bo", "👍", '"', "OL")
@@ -84,9 +84,9 @@ class SearchTestsMixin:
         self.assertEqual(visible(inbox="geral"), "12")
         self.assertEqual(visible(channel="outro", inbox="ana"), "2")
         self.assertEqual(visible(channel="ana", inbox="ana"), "")
-        self.assertEqual(visible(hidden=frozenset({"geral", "nenhum"})), "2")
-        self.assertEqual(visible(hidden=frozenset({"geral"}), channel="geral"), "")
-        self.assertEqual(visible(hidden=frozenset({"geral", "outro"}), inbox="ana"), "34")
+        self.assertEqual(visible(hidden_inbox=frozenset({"geral", "nenhum"})), "2")
+        self.assertEqual(visible(hidden_inbox=frozenset({"geral"}), channel="geral"), "")
+        self.assertEqual(visible(hidden_inbox=frozenset({"geral", "outro"}), inbox="ana"), "34")
 
     def test_search_does_not_match_the_old_text_of_edited_or_deleted_posts(self):
         self.write(*(self.core.post("geral", f"café {number}") for number in range(4)))
@@ -143,7 +143,7 @@ class SqliteSearchTests(SearchTestsMixin, SynchronousTestCase):
         return SqliteHarness(self, search=True)
 
     def index(self):
-        return self.disk.directory / SEARCH
+        return self.disk.directory / SEARCH_INDEX_FILE
 
     def test_index_file_is_readable_only_by_its_owner(self):
         self.search_texts("x")

@@ -24,13 +24,16 @@ class InstallTests(SynchronousTestCase):
     def receive(self):
         offset = 0
         while offset is not None:
-            offset = self.disk.call(self.disk.store.take, self.source.call(self.source.store.copy, offset))
+            offset = self.disk.call(
+                self.disk.store.accept_snapshot_chunk,
+                self.source.call(self.source.store.read_snapshot_chunk, offset),
+            )
 
     def test_received_snapshot_is_renamed_to_become_the_database(self):
         """Renaming means that the receiver needs no third copy on disk or in memory."""
         self.receive()
         received = (self.disk.directory / "incoming.sqlite").stat().st_ino
-        self.disk.call(self.disk.store.install)
+        self.disk.call(self.disk.store.install_snapshot)
         self.assertEqual((self.disk.directory / "board.sqlite").stat().st_ino, received)
         self.assertEqual(
             {path.name for path in self.disk.directory.glob("*.sqlite")} - {"search.sqlite"}, {"board.sqlite"}
@@ -39,10 +42,10 @@ class InstallTests(SynchronousTestCase):
     def test_pending_trim_does_not_touch_the_log_after_a_snapshot_is_installed(self):
         self.receive()
         journal, late = self.disk.journal, []
-        journal.come = lambda *call: late.append(call)
+        journal.dispatch = lambda *call: late.append(call)
         journal.trim(journal.last, erased=journal.last)
         journal.sync()
-        installed = self.disk.call(self.disk.store.install)
+        installed = self.disk.call(self.disk.store.install_snapshot)
         ((function, *arguments),) = late
         function(*arguments)
         self.disk.stop()
@@ -52,9 +55,9 @@ class InstallTests(SynchronousTestCase):
 
     def test_close_waits_for_a_snapshot_installation(self):
         self.receive()
-        self.disk.store.install(self.fail)
+        self.disk.store.install_snapshot(self.fail)
         self.disk.stop()
-        self.assertEqual(self.disk.start().board.marks.applied, self.source_core.last_index)
+        self.assertEqual(self.disk.start().board.applied_state.applied, self.source_core.last_index)
 
     def test_a_failed_installation_is_reported_and_keeps_the_old_tables(self):
         self.receive()
@@ -63,35 +66,40 @@ class InstallTests(SynchronousTestCase):
             raise OSError(errno.EIO, "Input/output error")
 
         self.patch(self.disk.files, "rename", fail)
-        self.assertIsNone(self.disk.call(self.disk.store.install))
+        self.assertIsNone(self.disk.call(self.disk.store.install_snapshot))
         self.disk.stop()
-        self.assertEqual(self.disk.start().board.marks.applied, self.receiver_core.last_index)
+        self.assertEqual(self.disk.start().board.applied_state.applied, self.receiver_core.last_index)
 
     def test_search_index_reflects_an_installed_snapshot(self):
         self.assertEqual(len(self.disk.search("banana").posts), 1)
         self.receive()
-        self.disk.call(self.disk.store.install)
+        self.disk.call(self.disk.store.install_snapshot)
         found = [len(self.disk.search(word).posts) for word in ("banana", "laranja", "manga")]
         self.assertEqual(found, [0, 1, 1])
 
     def test_an_abandoned_transfer_frees_its_space(self):
         self.receive()
-        self.disk.call(self.disk.store.take, None)
+        self.disk.call(self.disk.store.accept_snapshot_chunk, None)
         self.assertFalse((self.disk.directory / "incoming.sqlite").exists())
 
     def test_a_snapshot_that_is_too_old_is_replaced(self):
-        old = self.source.call(self.source.store.copy, 0)
+        old = self.source.call(self.source.store.read_snapshot_chunk, 0)
         self.write(self.source_core.post("geral", "later"))
-        self.assertEqual(self.source.call(self.source.store.copy, 0), old)
-        new = self.source.call(lambda done: self.source.store.copy(10**9, done, old.index + 1))
+        self.assertEqual(self.source.call(self.source.store.read_snapshot_chunk, 0), old)
+        new = self.source.call(lambda done: self.source.store.read_snapshot_chunk(10**9, done, old.index + 1))
         self.assertEqual((new.index, new.offset), (old.index + 1, 0))
 
     def test_snapshot_corrupted_on_the_senders_disk_is_recreated(self):
-        self.source.call(self.source.store.copy, 0)
+        self.source.call(self.source.store.read_snapshot_chunk, 0)
         with (self.source.directory / "copy.sqlite").open("r+b") as file:
             file.seek(5000)
             file.write(b"rot")
-        self.assertIsNone(self.disk.call(self.disk.store.take, self.source.call(self.source.store.copy, 0)))
+        self.assertIsNone(
+            self.disk.call(
+                self.disk.store.accept_snapshot_chunk,
+                self.source.call(self.source.store.read_snapshot_chunk, 0),
+            )
+        )
         self.assertEqual(self.disk.failures, [])
 
     def test_a_start_removes_a_partial_snapshot_that_fills_the_disk(self):
@@ -99,7 +107,7 @@ class InstallTests(SynchronousTestCase):
         self.disk.stop()
         partial = self.disk.directory / "incoming.sqlite"
         self.patch(self.disk.files, "free", lambda _path: 0 if partial.exists() else 2**30)
-        self.assertEqual(self.disk.start().board.marks.applied, self.receiver_core.last_index)
+        self.assertEqual(self.disk.start().board.applied_state.applied, self.receiver_core.last_index)
 
     def test_snapshot_files_are_readable_only_by_their_owner(self):
         self.receive()

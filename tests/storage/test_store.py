@@ -26,7 +26,7 @@ TABLES = (
 
 class ErasureTests(SynchronousTestCase):
     def test_no_deleted_text_stays_in_the_database(self):
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         core = disk.begin()
         texts = [f"{number:03}-segredo " * length for number, length in enumerate((1, 300, 4000))]
         commands = [core.channel("geral"), *(core.post("geral", text) for text in texts)]
@@ -44,7 +44,7 @@ class ErasureTests(SynchronousTestCase):
 
     def test_deleted_text_is_purged_from_the_wal_while_the_server_runs(self):
         self.patch(store, "ERASE_DELAY_SECONDS", 0.05)
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         core = disk.begin()
         for commands in (
             [core.channel("geral"), core.post("geral", "segredo 1"), core.post("geral", "segredo 2")],
@@ -60,7 +60,7 @@ class ErasureTests(SynchronousTestCase):
         disk.stop()
 
     def test_space_of_removed_posts_is_reused(self):
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         disk.window = disk.tuning["window"] = 1000
         core = disk.begin()
         disk.write(core.persist([core.login("ana"), core.channel("geral")]), core.apply())
@@ -78,7 +78,7 @@ class ErasureTests(SynchronousTestCase):
 
 class InUseTests(SynchronousTestCase):
     def test_start_fails_while_another_program_holds_a_write_transaction(self):
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         disk.begin()
         disk.stop()
         with closing(apsw.Connection(str(disk.directory / "board.sqlite"))) as shell:
@@ -88,7 +88,7 @@ class InUseTests(SynchronousTestCase):
         disk.stop()
 
     def test_start_succeeds_while_another_program_reads_the_database(self):
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         disk.begin()
         with closing(apsw.Connection(str(disk.directory / "board.sqlite"))) as shell:
             self.assertTrue(shell.execute("BEGIN; SELECT count(*) FROM sqlite_schema").get)
@@ -115,7 +115,7 @@ class BatchingTests(SynchronousTestCase):
         return dump
 
     def run_with(self, seed):
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         disk.window = disk.tuning["window"] = 30
         core = disk.begin()
         random = Random(seed)
@@ -157,7 +157,7 @@ class BatchingTests(SynchronousTestCase):
 
 class CheckpointTests(SynchronousTestCase):
     def test_write_ahead_log_stays_bounded(self):
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         core = disk.begin()
         wal = disk.directory / "board.sqlite-wal"
         sizes = []
@@ -171,7 +171,7 @@ class CheckpointTests(SynchronousTestCase):
 
     def test_start_reuses_the_existing_wal_file(self):
         """An SQLite shell may have the file open, and would checkpoint an outdated one into the database on exit."""
-        disk = SqliteHarness.hasty(self)
+        disk = SqliteHarness.unsynced(self)
         disk.begin()
         disk.stop()
         wal = disk.directory / "board.sqlite-wal"

@@ -19,7 +19,7 @@ from bulletin.core.wire.replies import (
     SettingsShown,
 )
 from tests.support.command_test_case import CommandTestCase
-from tests.support.fake_board import WALL, FakeBoard
+from tests.support.fake_board import WALL_TIME, FakeBoard
 
 
 class CannedAccountBoard(FakeBoard):
@@ -43,16 +43,16 @@ class CannedAccountBoard(FakeBoard):
     def answer(self, body):
         incoming = requests.read(body)
         if self.expired_token is not None and incoming.token == self.expired_token:
-            return replies.refuse(incoming.heading, Refusal(Code.NOT_AUTHORIZED), 9, WALL)
+            return replies.refuse(incoming.header, Refusal(Code.NOT_AUTHORIZED), 9, WALL_TIME)
         return super().answer(body)
 
     def apply(self, request, id_):
         match request:
-            case requests.Enter() if self.overloaded:
+            case requests.PasswordLogin() if self.overloaded:
                 return Refusal(Code.OVERLOADED)
             case requests.Login(user) if user in self.passwords:
                 return Refusal(Code.NOT_AUTHORIZED)
-            case requests.Enter(user, password, new):
+            case requests.PasswordLogin(user, password, new):
                 if self.passwords.setdefault(user, password) != password:
                     return Refusal(Code.WRONG_PASSWORD)
                 self.passwords[user] = new or password
@@ -61,13 +61,13 @@ class CannedAccountBoard(FakeBoard):
                 return SettingsShown({"senha": user in self.passwords, **self.settings})
             case requests.ShowSettings():
                 return SettingsShown({TOPIC: "", PRIVATE: False, ROLE: {}, MUTED: {}, **self.settings})
-            case requests.Set():
+            case requests.SetSetting():
                 return Noted()
             case requests.React():
                 return Amended(request.seq)
             case requests.Publish(user) if user in self.settings.get(MUTED, ()):
                 return Refusal(Code.MUTED)
-            case requests.Amend(_, inbox, stream, seq):
+            case requests.EditPost(_, inbox, stream, seq):
                 if inbox:
                     known = stream in self.users
                     near = stream.lower() if stream.lower() in self.users else None

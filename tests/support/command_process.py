@@ -11,7 +11,7 @@ from twisted.internet.protocol import ProcessProtocol
 
 from bulletin.transport.sockets import Publisher, Router
 from tests.support.fake_board import FakeBoard
-from tests.transport.loopback import Loopback
+from tests.transport.loopback import LoopbackTestCase
 
 TWISTD = "import sys; from twisted.scripts.twistd import run; sys.argv[0] = 'twistd'; run()"
 
@@ -40,11 +40,11 @@ class ChildProcess(ProcessProtocol):
         return self.out.decode().splitlines()
 
     @property
-    def complaints(self):
+    def stderr_lines(self):
         return self.err.decode().splitlines()
 
 
-class CommandProcessTestCase(Loopback):
+class CommandProcessTestCase(LoopbackTestCase):
     """Runs commands as child processes, in a temporary directory that must stay empty."""
 
     timeout = 60
@@ -109,7 +109,7 @@ class CommandProcessTestCase(Loopback):
 
     async def end(self, run):
         await run.ended
-        return run.status, run.lines, run.complaints
+        return run.status, run.lines, run.stderr_lines
 
 
 def read_available(descriptor):

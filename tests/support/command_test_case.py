@@ -4,10 +4,10 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.commands import Options
-from bulletin.cli.foreground import Client
-from bulletin.cli.output import Show
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.output import Printer
 from bulletin.core.clocks import Instant
-from tests.support.fake_board import WALL, FakeBoard, MemorySockets, Screen
+from tests.support.fake_board import WALL_TIME, CapturedConsole, FakeBoard, MemorySockets
 
 
 class CommandTestCase(SynchronousTestCase):
@@ -30,15 +30,15 @@ class CommandTestCase(SynchronousTestCase):
         self.session += 1
         options = Options({"BULLETIN_USER": "ana", "BULLETIN_BROKER": brokers, **self.environment})
         options.parseOptions(arguments)
-        self.screen = Screen()
-        show = Show(console or self.screen.console, options.language, options["json"])
-        self.client = Client(
+        self.screen = CapturedConsole()
+        show = Printer(console or self.screen.console, options.language, options["json"])
+        self.client = CommandRunner(
             options,
             show,
             random_bytes=lambda size: self.session.to_bytes(size, "big"),
             sockets=self.sockets,
             reactor=self.clock,
-            instant=lambda: Instant(self.clock.seconds(), WALL + self.clock.seconds()),
+            instant=lambda: Instant(self.clock.seconds(), WALL_TIME + self.clock.seconds()),
         )
         self.client.done.addCallback(self.statuses.append)
         self.client.startService()

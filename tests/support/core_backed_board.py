@@ -1,14 +1,14 @@
 """The real broker and server logic in memory, in place of `FakeBoard`, for tests that depend on the board's rules."""
 
-from bulletin.core.board.settings import PAGE
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.wire import replies, requests
-from tests.support.fake_board import WALL
-from tests.support.memory_cluster import Cluster
+from tests.support.fake_board import WALL_TIME
+from tests.support.memory_cluster import MemoryCluster
 
-ADDRESS = "http://10.0.0.1:5559"
+BOARD_URL = "http://10.0.0.1:5559"
 
 
-class CoreBoard(Cluster):
+class CoreBoard(MemoryCluster):
     """A single-server board that answers the same interface as `FakeBoard`.
 
     :ivar seen: the requests received through `answer`.
@@ -26,9 +26,9 @@ class CoreBoard(Cluster):
         incoming = requests.read(body)
         self.seen.append(incoming)
         if refusal := self.refuses(incoming.request):
-            return replies.refuse(incoming.heading, refusal, 9, WALL)
+            return replies.refuse(incoming.header, refusal, 9, WALL_TIME)
         route = b"raw %d" % len(self.seen)
-        self.dispatcher.client((route,), [body], self.now)
+        self.dispatcher.receive_from_client((route,), [body], self.now)
         self.dispatcher.turn_ended()
         self.until(lambda: route in self._bodies)
         return self._bodies.pop(route)
@@ -58,7 +58,7 @@ class CoreBoard(Cluster):
         self.settings.set(setting, "", which, value)
 
     def with_page(self):
-        self.configure(PAGE, ADDRESS)
+        self.configure(PAGE_URL, BOARD_URL)
         return self
 
     def posts(self, channel="geral", **data):
@@ -70,4 +70,4 @@ class CoreBoard(Cluster):
     @property
     def file_bytes(self):
         """The total size of the stored uploads."""
-        return sum(self.settings.files.used.values())
+        return sum(self.settings.files.bytes_used.values())

@@ -3,12 +3,12 @@
 import attrs
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import MUTED, PASSWORD, PRIVATE, READ, ROLE, TOKEN, TOPIC
+from bulletin.core.board.settings import MUTED, PASSWORD, PRIVATE, READ_MARKER, ROLE, TOKEN, TOPIC
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
 from bulletin.core.wire.replies import Amended, LoggedIn, Noted, PublishedPage, SettingsShown
-from tests.support.fake_board import WALL, FakeBoard
+from tests.support.fake_board import WALL_TIME, FakeBoard
 
 
 class BoardWithAccounts(FakeBoard):
@@ -39,10 +39,10 @@ class BoardWithAccounts(FakeBoard):
         user = getattr(request, "user", "")
         authenticated = self.token is not None and self.token == self.token_of(user)
         expired = self.token is not None and self.token not in map(self.token_of, self.passwords)
-        if expired and not isinstance(request, requests.Enter):
+        if expired and not isinstance(request, requests.PasswordLogin):
             return Refusal(Code.NOT_AUTHORIZED)
         if user in self.passwords and isinstance(request, requests.Write):
-            if isinstance(request, requests.Enter):
+            if isinstance(request, requests.PasswordLogin):
                 if request.password != self.passwords[user]:
                     return Refusal(Code.WRONG_PASSWORD)
             elif not authenticated:
@@ -50,17 +50,17 @@ class BoardWithAccounts(FakeBoard):
         if self.invite and user and not authenticated and isinstance(request, requests.ShowSettings):
             return Refusal(Code.NOT_AUTHORIZED)
         if self.invite and user and user not in self.passwords and isinstance(request, requests.Write):
-            if not isinstance(request, requests.Enter):
+            if not isinstance(request, requests.PasswordLogin):
                 return Refusal(Code.NOT_AUTHORIZED)
             if request.invite != self.invite:
                 return Refusal(Code.WRONG_INVITE)
         if isinstance(request, requests.Publish | requests.Send):
             self.secrets[id_] = request.secret
         match request:
-            case requests.Enter(user, password, new):
+            case requests.PasswordLogin(user, password, new):
                 self.passwords[user] = new or password
                 return LoggedIn(self.register(self.users, user), self.token_of(user))
-            case requests.Amend(user, inbox, name, seq, message, secret):
+            case requests.EditPost(user, inbox, name, seq, message, secret):
                 stream = Stream(StreamKind.INBOX if inbox else StreamKind.CHANNEL, name)
                 own_ids = [
                     post.id for post in self.posts.get(stream, ()) if self.secrets.get(post.id) == secret
@@ -68,7 +68,7 @@ class BoardWithAccounts(FakeBoard):
                 if authenticated or (
                     secret and any(post.id in own_ids for post in self.posts[stream][seq - 1 : seq])
                 ):
-                    return self.amend(stream, seq, message)
+                    return self.edit_or_delete(stream, seq, message)
                 return Refusal(Code.NOT_AUTHORIZED)
             case requests.React(user, _, name, seq, emoji, removes):
                 posts = self.posts[Stream(StreamKind.CHANNEL, name)]
@@ -78,10 +78,10 @@ class BoardWithAccounts(FakeBoard):
                 return Amended(seq)
             case requests.Publish(user, channel) if self.settings.get((MUTED, channel, user)):
                 return Refusal(Code.MUTED)
-            case requests.Set(user, setting, channel, which, value):
-                owner = channel or user * (setting in {READ, TOKEN})
+            case requests.SetSetting(user, setting, channel, which, value):
+                owner = channel or user * (setting in {READ_MARKER, TOKEN})
                 self.settings[setting, owner, which] = (
-                    value if setting != MUTED or value is None else WALL + value
+                    value if setting != MUTED or value is None else WALL_TIME + value
                 )
                 return Noted()
             case requests.ShowSettings(_, user, channel):
@@ -97,13 +97,13 @@ class BoardWithAccounts(FakeBoard):
     def token_of(self, user):
         return f"bib_{user}{self.passwords[user]}" if user in self.passwords else None
 
-    def amend(self, stream, seq, message):
+    def edit_or_delete(self, stream, seq, message):
         posts = self.posts.get(stream)
         if posts is None:
             return Refusal(Code.NO_SUCH_CHANNEL, "canal")
         if len(posts) < seq or posts[seq - 1].deleted:
             return Refusal(Code.NO_SUCH_POST)
-        changes = {"edited": WALL, "message": message} if message else {"deleted": True}
+        changes = {"edited": WALL_TIME, "message": message} if message else {"deleted": True}
         posts[seq - 1] = attrs.evolve(posts[seq - 1], **changes)
         return Amended(seq)
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from bulletin.cli.output import Console
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.validation import look
+from bulletin.core.board.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import replies, requests
@@ -22,10 +22,10 @@ from bulletin.core.wire.replies import (
     Receipt,
     UserNames,
 )
-from bulletin.transport.bounds import Counters
+from bulletin.transport.bounds import SocketCounters
 from tests.support.memory_sockets import Transport
 
-WALL = 1_700_000_000.0
+WALL_TIME = 1_700_000_000.0
 NAMES_PER_PAGE = 3
 
 
@@ -45,26 +45,28 @@ class FakeBoard:
         self.files = {}
         self.refusal = None
         self.seen = []
-        self.first = {}
+        self.results_by_id = {}
 
     def answer(self, body):
         incoming = requests.read(body)
         self.seen.append(incoming)
-        heading = incoming.heading
+        heading = incoming.header
         if self.refusal is not None:
-            return replies.refuse(heading, self.refusal, 9, WALL)
-        if heading.id not in self.first:
-            self.first[heading.id] = self.apply(incoming.request, heading.id)
-        result = self.first[heading.id]
+            return replies.refuse(heading, self.refusal, 9, WALL_TIME)
+        if heading.id not in self.results_by_id:
+            self.results_by_id[heading.id] = self.apply(incoming.request, heading.id)
+        result = self.results_by_id[heading.id]
         write = replies.refuse if isinstance(result, Refusal) else replies.write
-        return write(heading, result, 9, WALL)
+        return write(heading, result, 9, WALL_TIME)
 
     def apply(self, request, id_):
         match request:
             case requests.Login(user, careful):
-                return self.similar(self.users, user, careful) or LoggedIn(self.register(self.users, user))
+                return self.refuse_if_similar(self.users, user, careful) or LoggedIn(
+                    self.register(self.users, user)
+                )
             case requests.CreateChannel(_, channel, careful):
-                similar = self.similar(self.channels, channel, careful)
+                similar = self.refuse_if_similar(self.channels, channel, careful)
                 return similar or ChannelCreated(self.register(self.channels, channel))
             case requests.ListUsers(_, after):
                 return UserNames(*self.names(self.users, after))
@@ -93,11 +95,13 @@ class FakeBoard:
             case _:
                 return Refusal(Code.UNKNOWN_OPERATION)
 
-    def similar(self, names, name, careful):
+    def refuse_if_similar(self, names, name, careful):
         """Return a refusal if a new name looks like an existing one or, with ``careful``, differs only in case."""
         if name not in names:
             for other in names:
-                if look(other) == look(name) or (careful and look(other).casefold() == look(name).casefold()):
+                if visible_form(other) == visible_form(name) or (
+                    careful and visible_form(other).casefold() == visible_form(name).casefold()
+                ):
                     field = "user" if names is self.users else "canal"
                     return Refusal(Code.SIMILAR_NAME, field, similar=other)
         return None
@@ -128,10 +132,10 @@ class FakeBoard:
                 id_,
                 user,
                 message,
-                WALL,
+                WALL_TIME,
                 None,
                 100 + seq,
-                WALL + seq,
+                WALL_TIME + seq,
                 None,
                 **fields,
             )
@@ -179,7 +183,7 @@ class Output(io.BytesIO):
         return self.file.fileno()
 
 
-class Screen:
+class CapturedConsole:
     """A console that captures its output for assertions."""
 
     def __init__(self):
@@ -191,20 +195,20 @@ class Screen:
         return self.out.getvalue().decode().splitlines()
 
     @property
-    def complaints(self):
+    def stderr_lines(self):
         return self.err.getvalue().decode().splitlines()
 
 
 class MemorySockets:
     """Replaces the client's ZeroMQ sockets, and connects them to a `FakeBoard`.
 
-    :ivar away: the endpoints at which nothing listens.
+    :ivar unreachable: the endpoints at which nothing listens.
     :ivar silent: the endpoints that accept requests but never reply.
     """
 
     def __init__(self, board):
         self.board = board
-        self.away = set()
+        self.unreachable = set()
         self.silent = set()
         self.dealers = []
         self.subscribers = []
@@ -238,7 +242,7 @@ class MemoryDealer:
         (self.endpoint,) = connect
         self.linked = linked
         self.bound = ()
-        self.counters = Counters()
+        self.counters = SocketCounters()
         self._sockets, self._received, self._turn_ended = sockets, received, turn_ended
         self.sent = []
         self._unanswered = []
@@ -246,10 +250,10 @@ class MemoryDealer:
     def send(self, *parts):
         self.sent.append(parts)
         self._unanswered.append(parts)
-        self.counters.sent += self.endpoint not in self._sockets.away
+        self.counters.sent += self.endpoint not in self._sockets.unreachable
 
     def turn(self):
-        if self.endpoint in self._sockets.away | self._sockets.silent or not self._unanswered:
+        if self.endpoint in self._sockets.unreachable | self._sockets.silent or not self._unanswered:
             return False
         unanswered, self._unanswered = self._unanswered, []
         for (body,) in unanswered:
@@ -264,7 +268,7 @@ class MemorySubscriber:
         self.connected = connect
         self.linked = linked
         self.bound = ()
-        self.counters = Counters()
+        self.counters = SocketCounters()
         self.topics = []
         self._received, self._turn_ended = received, turn_ended
 

@@ -9,12 +9,12 @@ PREFIX = b"\xaa" * 8
 WALL = 1_700_000_000.0
 
 
-def body(operation="login", **fields):
+def request_body(operation="login", **fields):
     """Return a client's request body, in MessagePack and the native dialect."""
     return codec.pack({"opcao": operation, "dados": {"user": "ana", "clock": 5, **fields}})
 
 
-def opened(reply):
+def outer_map_of(reply):
     """Decode a reply in either encoding, and return its outer map."""
     bounds = {"bytes_max": 10**7, "nesting_max": 12, "items_max": 10**5}
     return codec.unpack_json(reply, **bounds) if reply[:1] == b"{" else codec.unpack(reply, **bounds)
@@ -22,11 +22,11 @@ def opened(reply):
 
 def data_of(reply):
     """Return the inner map of a reply in either dialect."""
-    outer = opened(reply)
+    outer = outer_map_of(reply)
     return outer.get("dados") or outer["data"]
 
 
-def refused(reply):
+def refusal_of(reply):
     """Return a refusal's error code, and whether the request definitely had no effect."""
     inner = data_of(reply)
     assert inner["status"] == "erro", inner
@@ -79,13 +79,15 @@ class DispatcherHarness:
 
     def send_request(self, client=b"c1", content=None, *, turn=True):
         """Send a request from a client."""
-        self.dispatcher.client((client, b""), [content or body("listar canais")], self.now)
+        self.dispatcher.receive_from_client(
+            (client, b""), [content or request_body("listar canais")], self.now
+        )
         if turn:
             self.dispatcher.turn_ended()
 
     def send_from_server(self, identity, message):
         """Send a message from a server."""
-        self.dispatcher.server(identity, wire.TO_BROKER.encode(message), self.now)
+        self.dispatcher.receive_from_server(identity, wire.TO_BROKER.encode(message), self.now)
         self.dispatcher.turn_ended()
 
     def heartbeat(self, identity, session=None, *, accepts=True, term=0):
@@ -101,7 +103,7 @@ class DispatcherHarness:
 
     def reply(self, identity, request, result=wire.SUCCESS, content=b"done", *, attempt=None):
         """Send a server's reply to one attempt of a request."""
-        row = wire.Reply(request.id, attempt or request.attempt, result, content)
+        row = wire.ForwardedReply(request.id, attempt or request.attempt, result, content)
         self.send_from_server(identity, wire.Replies((row,), 1, self.now.wall))
 
     @property

@@ -9,12 +9,12 @@ from twisted.internet.testing import MemoryReactorClock, StringTransport
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.client.connection import Reach
+from bulletin.client.connection import ConnectionSettings
 from bulletin.core.clocks import Instant
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, Web
 from bulletin.runtime.option_types import HostPort
-from tests.support.fake_board import WALL, FakeBoard, MemorySockets
+from tests.support.fake_board import WALL_TIME, FakeBoard, MemorySockets
 
 HOST = "127.0.0.1:5559"
 
@@ -102,12 +102,12 @@ class WebTestCase(SynchronousTestCase):
         self.board = self.make_board()
         self.sockets = MemorySockets(self.board)
         self.web = Web(
-            Reach(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), REQUEST_TIMEOUT_SECONDS),
+            ConnectionSettings(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), REQUEST_TIMEOUT_SECONDS),
             HostPort("127.0.0.1", 5559),
             self.origin_check,
             sockets=self.sockets,
             reactor=self.reactor,
-            instant=lambda: Instant(self.reactor.seconds(), WALL + self.reactor.seconds()),
+            instant=lambda: Instant(self.reactor.seconds(), WALL_TIME + self.reactor.seconds()),
         )
         self.web.startService()
         self.addCleanup(self.web.stopService)

@@ -7,7 +7,7 @@ from typing import Any
 
 import attrs
 
-from bulletin.core.etcd.keys import GRANT, KEEP, RANGE, TXN, Json
+from bulletin.core.etcd.keys import LEASE_GRANT_PATH, LEASE_KEEPALIVE_PATH, RANGE_PATH, TXN_PATH, Json
 
 _NO_LEASE = {"error": "no lease", "message": "requested lease not found", "code": 5}
 
@@ -60,18 +60,20 @@ class MemoryEtcd:
     def ask(self, path: str, body: Json) -> Json:
         """Return the response to a request. For a watch, use :meth:`watch`."""
         self._expire()
-        if self.write_error and (path == GRANT or (path == TXN and "request_put" in str(body))):
+        if self.write_error and (
+            path == LEASE_GRANT_PATH or (path == TXN_PATH and "request_put" in str(body))
+        ):
             return {"error": self.write_error, "message": self.write_error, "code": 8}
-        if path == TXN:
+        if path == TXN_PATH:
             return self._txn(body)
         response: Json = {"header": self._header()}
-        if path == RANGE:
+        if path == RANGE_PATH:
             return {"error": "compacted", "code": 11} if int(body["revision"]) < self.compacted else response
-        if path == GRANT:
+        if path == LEASE_GRANT_PATH:
             lease = str(next(self._numbers))
             self._leases[lease] = _Lease(float(body["TTL"]), self._now() + float(body["TTL"]))
             return response | {"ID": lease, "TTL": body["TTL"]}
-        assert path == KEEP, path
+        assert path == LEASE_KEEPALIVE_PATH, path
         lease = body["ID"]
         held = self._leases.get(lease)
         if held is None:

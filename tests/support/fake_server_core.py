@@ -4,39 +4,49 @@ from random import Random
 
 import attrs
 
-from bulletin.core.board.commands import Amendment, Change, Command, Extras, Kind, Piece, Proof, Scope, encode
-from bulletin.core.board.rows import Applied
-from bulletin.core.board.settings import GONE
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.commands import (
+    AuthMethod,
+    Command,
+    CommandKind,
+    IdScope,
+    PostEdit,
+    PostExtras,
+    SettingChange,
+    UploadPiece,
+    encode,
+)
+from bulletin.core.board.rows import WriteBatch
+from bulletin.core.board.settings import PURGED
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
-from bulletin.core.log.membership import FoundingDocument, Seat
-from bulletin.core.raft.journal import pack
-from bulletin.core.store.interface import Opened
+from bulletin.core.log.membership import BootstrapDocument, Member
+from bulletin.core.raft.journal import pack_record
+from bulletin.core.store.interface import OpenedStore
 
 CLUSTER = b"cluster-16-bytes"
 
 
-def document(*members, users_max=100_000):
+def bootstrap_document(*members, users_max=100_000):
     members = members or (b"member--16-bytes",)
-    return FoundingDocument(
+    return BootstrapDocument(
         CLUSTER,
         tuple(
-            Seat(member, f"server-{number}", f"tcp://127.0.0.1:{5560 + number}", number)
+            Member(member, f"server-{number}", f"tcp://127.0.0.1:{5560 + number}", number)
             for number, member in enumerate(members, 1)
         ),
         users_max=users_max,
     )
 
 
-class Scribe:
+class FakeServerCore:
     """Builds commands, packs them into log entries, and applies them to produce rows for a store."""
 
-    def __init__(self, opened: Opened, window: int = 131_072, seed: int = 0):
-        self.board = Board(opened.board, window)
+    def __init__(self, opened: OpenedStore, window: int = 131_072, seed: int = 0):
+        self.board = StateMachine(opened.board, window)
         self.random = Random(seed)
         self.term = max(1, opened.term)
-        self.last_index = opened.board.marks.applied
-        self.clock = opened.board.marks.clock
+        self.last_index = opened.board.applied_state.applied
+        self.clock = opened.board.applied_state.clock
         self.unapplied = {}
         self.answers = []
         """This lists each applied command with its answer, in order."""
@@ -46,18 +56,18 @@ class Scribe:
         self.last_index += 1
         self.unapplied[self.last_index] = tuple(commands)
         packed = encode_batch(encode(command) for command in commands) if body is None else body
-        return pack(self.last_index, self.term, bytes([kind]) + packed)
+        return pack_record(self.last_index, self.term, bytes([kind]) + packed)
 
-    def apply(self) -> Applied:
+    def apply(self) -> WriteBatch:
         """Apply all pending entries, and return the rows to store."""
         outcomes = []
         for index, commands in self.unapplied.items():
             for offset, command in enumerate(commands, 1):
                 outcomes.append(self.board.apply(position_of(index, offset), self.term, encode(command)))
                 self.answers.append((command, outcomes[-1].answer))
-            self.board.applied_entry(index)
+            self.board.finish_entry(index)
         self.unapplied = {}
-        return self.board.applied(outcomes)
+        return self.board.write_batch(outcomes)
 
     # Commands
 
@@ -65,10 +75,10 @@ class Scribe:
         self.clock += 1
         return Command(
             kind=kind,
-            scope=Scope.USER,
+            scope=IdScope.USER,
             id=id_ or f"{self.random.getrandbits(64):016x}",
             user=user,
-            proof=Proof.OPEN,
+            auth=AuthMethod.UNAUTHENTICATED,
             target=target,
             message=message,
             timestamp=1_700_000_000.25 + self.clock,
@@ -80,35 +90,35 @@ class Scribe:
         )
 
     def login(self, user):
-        return self._command(Kind.LOGIN, user)
+        return self._command(CommandKind.LOGIN, user)
 
     def channel(self, name, user="ana"):
-        return self._command(Kind.CREATE_CHANNEL, user, name)
+        return self._command(CommandKind.CREATE_CHANNEL, user, name)
 
     def post(self, channel, text, user="ana", **fields):
-        return self._command(Kind.PUBLISH, user, channel, text, **fields)
+        return self._command(CommandKind.PUBLISH, user, channel, text, **fields)
 
     def send(self, receiver, text, user="ana", **fields):
-        return self._command(Kind.SEND, user, receiver, text, **fields)
+        return self._command(CommandKind.SEND, user, receiver, text, **fields)
 
     def post_with_file(self, channel, text, file, name):
         """Return the two commands that upload an empty file and post it as an attachment."""
-        piece = attrs.evolve(self._command(Kind.UPLOAD, "ana", file), detail=Piece(1, 0).pack())
-        extras = Extras(files=([file, name, "text/plain", 0, 0],))
+        piece = attrs.evolve(self._command(CommandKind.UPLOAD, "ana", file), detail=UploadPiece(1, 0).pack())
+        extras = PostExtras(files=([file, name, "text/plain", 0, 0],))
         return piece, attrs.evolve(self.post(channel, text), detail=extras.pack())
 
     def edit(self, channel, seq, text, user="ana"):
         """Return a command that edits a channel post, or deletes it if the text is empty."""
-        command = self._command(Kind.AMEND, user, channel, text)
-        return attrs.evolve(command, proof=Proof.TOKEN, detail=Amendment(False, seq, user).pack())
+        command = self._command(CommandKind.EDIT, user, channel, text)
+        return attrs.evolve(command, auth=AuthMethod.TOKEN, detail=PostEdit(False, seq, user).pack())
 
     def remove(self, channel, last):
         """Return a command that removes a channel's posts up to and including ``last``."""
-        command = self._command(Kind.SET, "")
-        change = Change(GONE, channel, "", last)
+        command = self._command(CommandKind.SET, "")
+        change = SettingChange(PURGED, channel, "", last)
         return attrs.evolve(
             command,
-            scope=Scope.BROKER,
-            proof=Proof.ADMINISTRATOR,
+            scope=IdScope.BROKER,
+            auth=AuthMethod.ADMINISTRATOR,
             detail=change.pack(),
         )

@@ -12,17 +12,17 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.chat import service, terminal
 from bulletin.cli.chat.renderer import Renderer, Style, plain
 from bulletin.cli.commands import Options
-from bulletin.cli.foreground import Client
-from bulletin.cli.output import CONTINUED, Show
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.output import CONTINUATION_PREFIX, Printer
 from bulletin.core.clocks import Instant
 from tests.support.fake_accounts import BoardWithAccounts
-from tests.support.fake_board import WALL, MemorySockets, Screen
+from tests.support.fake_board import WALL_TIME, CapturedConsole, MemorySockets
 
 BROKER = "tcp://127.0.0.1:1"
 PROXY = "tcp://127.0.0.1:2"
 
 
-class Seen:
+class FakeTerminal:
     """A fake terminal that records errors, the unsent texts shown with them, and all other lines.
 
     :param names: the answers to the prompts for a user name.
@@ -61,8 +61,8 @@ class Seen:
             line = plain(row)
             if row[0][0] != Style.ERROR:
                 self.lines.append(line)
-            elif line.startswith(CONTINUED):
-                self.unsent_texts.append(line.removeprefix(CONTINUED))
+            elif line.startswith(CONTINUATION_PREFIX):
+                self.unsent_texts.append(line.removeprefix(CONTINUATION_PREFIX))
             else:
                 self.errors.append(line)
 
@@ -101,7 +101,7 @@ class SessionTestCase(SynchronousTestCase):
         notice = Renderer.notice
 
         def record_notice(renderer, sentence, **values):
-            self.notices.append(renderer.words(sentence, **values))
+            self.notices.append(renderer.translate(sentence, **values))
             notice(renderer, sentence, **values)
 
         self.patch(Renderer, "notice", record_notice)
@@ -119,30 +119,30 @@ class SessionTestCase(SynchronousTestCase):
         self.sockets.dealers.clear()
         self.sockets.subscribers.clear()
         self.notices.clear()
-        self.output = Screen()
+        self.output = CapturedConsole()
         options = Options({"XDG_STATE_HOME": str(self.folder)})
         options.parseOptions(
             ["--broker", BROKER, "--proxy", PROXY, "--lang", language, "--user", user or "x", "interactive"]
         )
         options["user"] = user
-        options.command = attrs.evolve(options.command, run=service.talk)
-        self.client = Client(
+        options.command = attrs.evolve(options.command, run=service.run_session)
+        self.client = CommandRunner(
             options,
-            Show(self.output.console, options.language),
+            Printer(self.output.console, options.language),
             random_bytes=self.random_bytes,
             sockets=self.sockets,
             reactor=self.clock,
-            instant=lambda: Instant(self.clock.seconds(), WALL + self.clock.seconds()),
+            instant=lambda: Instant(self.clock.seconds(), WALL_TIME + self.clock.seconds()),
         )
         self.up = connected
-        self.sockets.away = set() if connected else {BROKER}
+        self.sockets.unreachable = set() if connected else {BROKER}
         self.client.startService()
         if connected:
             self.set_connected(True)
 
     def begin(self, user="ana", *names, language="en", connected=True):
         """Start a session at a terminal. ``names`` are the answers to its prompts for a user name."""
-        self.screen = Seen(*names)
+        self.screen = FakeTerminal(*names)
         self.patch(service, "at_terminal", lambda: True)
         self.patch(terminal, "open_terminal", lambda *_: self.screen)
         self.start(user, language, connected)
@@ -161,7 +161,7 @@ class SessionTestCase(SynchronousTestCase):
         self.patch(service, "at_terminal", lambda: False)
         self.patch(
             service,
-            "standard_input",
+            "read_standard_input",
             lambda _: lambda: succeed(on_line(self.unread_input.pop(0))) if self.unread_input else end,
         )
         self.start(user, language)
@@ -190,7 +190,7 @@ class SessionTestCase(SynchronousTestCase):
     def set_connected(self, up):
         """Connect or disconnect the broker and the proxy."""
         self.up = up
-        self.sockets.away = set() if up else {BROKER}
+        self.sockets.unreachable = set() if up else {BROKER}
         for socket in [*self.sockets.dealers, *self.sockets.subscribers]:
             socket.linked(up)
 

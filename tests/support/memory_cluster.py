@@ -14,13 +14,13 @@ import msgpack
 
 from bulletin.core.broker import Dispatcher, Envelope
 from bulletin.core.clocks import Instant, LamportClock
-from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.reference.registration import Record
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.server import Server as Core
+from bulletin.core.server.server import ServerCore as Core
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
@@ -31,10 +31,10 @@ TICK = 0.05
 WALL = 1_700_000_000.0
 
 
-class Server:
+class MemoryServer:
     """A simulated server process with its disk. It is also the transport and the operator log of its core."""
 
-    def __init__(self, cluster: "Cluster", number: int) -> None:
+    def __init__(self, cluster: "MemoryCluster", number: int) -> None:
         self.cluster = cluster
         self.name = f"s{number}"
         self.endpoint = f"tcp://127.0.0.1:{5560 + number}"
@@ -83,8 +83,8 @@ class Server:
             rng=Random(self.cluster.rng.getrandbits(64)),
             soon=partial(self._soon, self.life),
             now=lambda: self.cluster.now,
-            voice=self,
-            links=self,
+            operator_log=self,
+            transport=self,
             derive=self._derive,
             etcd=self.etcd(),
         )
@@ -137,8 +137,8 @@ class Server:
         return sum("copied all data" in text for text in self.events)
 
     @property
-    def leads(self) -> bool:
-        return self.running and self.core.replica is not None and self.replica.log.leads
+    def is_leader(self) -> bool:
+        return self.running and self.core.replica is not None and self.replica.log.is_leader
 
     def input(self, function: Callable[..., None], *arguments: Any) -> None:
         """Deliver an input now, or when the process resumes if it is paused."""
@@ -168,22 +168,22 @@ class Server:
 
     # The operator log
 
-    def say(self, text: str, *, urgent: bool) -> None:
+    def log_notice(self, text: str, *, urgent: bool) -> None:
         self.events.append(text)
 
-    def malformed(self, sender: str) -> None:
+    def log_malformed(self, sender: str) -> None:
         raise AssertionError(f"a message of {sender} could not be read")
 
-    def broken(self) -> None:
+    def log_exception(self) -> None:
         raise  # noqa: PLE0704 - called while the exception is being handled
 
-    def stop(self, message: str) -> None:
+    def stop_with_error(self, message: str) -> None:
         self.fatal = message
         self.kill()
 
     # The transport
 
-    def reach(self, peers: Iterable[Any]) -> None:
+    def connect_peers(self, peers: Iterable[Any]) -> None:
         for peer in peers:
             self.peer_endpoints[peer.member] = peer.endpoint
 
@@ -216,7 +216,7 @@ class Server:
         self.cluster.in_order(("disk", self.name, life), 0.0005, 0.004, arrive)
 
 
-class Asked:
+class ClientCall:
     """A client's request, and its reply once that has arrived."""
 
     def __init__(self, at: float) -> None:
@@ -234,7 +234,7 @@ class Asked:
         return self.answered_at is not None and self.data["status"] in {"OK", "sucesso"}
 
 
-class Cluster:
+class MemoryCluster:
     """A whole board in memory.
 
     :param seed: determines everything that happens.
@@ -242,8 +242,8 @@ class Cluster:
     :param loss: the probability that a frame between servers is lost.
     """
 
-    make_server: type[Server] = Server
-    retain_seconds: float = RETAIN_SECONDS
+    make_server: type[MemoryServer] = MemoryServer
+    retain_seconds: float = LOG_RETENTION_SECONDS
 
     def __init__(
         self,
@@ -267,14 +267,14 @@ class Cluster:
         self.cut: set[frozenset[str]] = set()
         self.blocked: set[str] = set()
         """The servers that peers can't connect to, although they can connect to their peers."""
-        self.reference = Coordinator(Record((), None, None), LamportClock(), Random(seed), self.now)
+        self.reference = Coordinator(ReferenceRecord((), None, None), LamportClock(), Random(seed), self.now)
         self.reference_up = True
         self.prefix = self.rng.randbytes(8)
         """The prefix of the request ids that the broker assigns."""
         self.dispatcher = Dispatcher(self.prefix, self.now, self._from_broker, self._answered)
         self.servers = [self.make_server(self, number) for number in range(1, size + 1)]
         self.names = {server.name: server for server in self.servers}
-        self._clients: dict[bytes, Asked] = {}
+        self._clients: dict[bytes, ClientCall] = {}
         self._tick_broker_and_reference()
 
     # Time
@@ -308,11 +308,11 @@ class Cluster:
 
     # Servers
 
-    def start(self, *servers: Server) -> None:
+    def start(self, *servers: MemoryServer) -> None:
         for server in servers or self.servers:
             server.start(self.size)
 
-    def add(self, name: str = "") -> Server:
+    def add(self, name: str = "") -> MemoryServer:
         """Start an additional server with an empty disk.
 
         :param name: the name of an existing server that it replaces, if any.
@@ -326,15 +326,15 @@ class Cluster:
         return server
 
     @property
-    def alive(self) -> list[Server]:
+    def alive(self) -> list[MemoryServer]:
         return [server for server in self.servers if server.running and not server.paused]
 
     @property
-    def leader(self) -> Server | None:
-        return next((server for server in self.alive if server.leads), None)
+    def leader(self) -> MemoryServer | None:
+        return next((server for server in self.alive if server.is_leader), None)
 
     def unready(self) -> list[str]:
-        return [reason for server in self.alive if (reason := server.core.unready()) is not None]
+        return [reason for server in self.alive if (reason := server.core.not_ready_reason()) is not None]
 
     def form(self) -> None:
         """Start all servers, and wait until they are ready and the broker knows it."""
@@ -347,11 +347,11 @@ class Cluster:
         self.until(lambda: not self.unready() and len({server.replica.applied for server in self.alive}) == 1)
 
     def digests(self) -> set[str]:
-        return {server.replica.board.marks().digest for server in self.alive}
+        return {server.replica.board.applied_state().digest for server in self.alive}
 
     # The network
 
-    def to_peer(self, sender: Server, endpoint: str, frame: bytes) -> None:
+    def to_peer(self, sender: MemoryServer, endpoint: str, frame: bytes) -> None:
         target = next((server for server in self.servers if server.endpoint == endpoint), None)
         if target is None:
             return
@@ -366,18 +366,18 @@ class Cluster:
             lambda: target.input(lambda: target.core.from_peer([frame])),
         )
 
-    def to_broker(self, sender: Server, frame: bytes) -> None:
+    def to_broker(self, sender: MemoryServer, frame: bytes) -> None:
         if frozenset((sender.name, "broker")) in self.cut:
             return
 
         def arrive() -> None:
-            self.dispatcher.server(connection, frame, self.now)
+            self.dispatcher.receive_from_server(connection, frame, self.now)
             self.dispatcher.turn_ended()
 
         connection = f"{sender.name}#{sender.life}".encode()
         self.in_order(("broker", sender.name), 0.0002, 0.001, arrive)
 
-    def to_reference(self, sender: Server, frame: bytes) -> None:
+    def to_reference(self, sender: MemoryServer, frame: bytes) -> None:
         def arrive() -> None:
             if self.reference_up:
                 self.reference.receive((sender.name.encode(),), [frame], self.now)
@@ -421,13 +421,15 @@ class Cluster:
 
     # Clients
 
-    def send(self, service: str, **data: Any) -> Asked:
+    def send(self, service: str, **data: Any) -> ClientCall:
         """Send a request without waiting for the reply."""
-        call = Asked(self.time)
+        call = ClientCall(self.time)
         self._sequence += 1
         route = self._sequence.to_bytes(8, "big")
         self._clients[route] = call
-        self.dispatcher.client((route,), [msgpack.packb({"service": service, "data": data})], self.now)
+        self.dispatcher.receive_from_client(
+            (route,), [msgpack.packb({"service": service, "data": data})], self.now
+        )
         self.dispatcher.turn_ended()
         return call
 
@@ -437,7 +439,7 @@ class Cluster:
         self.until(lambda: call.answered_at is not None, 6.0)
         return call.data
 
-    def through(self, server: Server, service: str, **data: Any) -> dict[str, Any]:
+    def through(self, server: MemoryServer, service: str, **data: Any) -> dict[str, Any]:
         """Send a request through one particular server, by disconnecting the others from the broker meanwhile."""
         others = {frozenset((other.name, "broker")) for other in self.servers if other is not server}
         self.cut |= others

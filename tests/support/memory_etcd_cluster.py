@@ -5,41 +5,41 @@ from functools import partial
 from random import Random
 from typing import Any
 
-from bulletin.core.etcd.backend import Etcd
-from bulletin.core.etcd.keys import TXN, WATCH
-from bulletin.core.etcd.requests import Ask
+from bulletin.core.etcd.backend import EtcdBackend
+from bulletin.core.etcd.keys import TXN_PATH, WATCH_PATH
+from bulletin.core.etcd.requests import EtcdRequest
 from tests.support.fake_etcd import MemoryEtcd
-from tests.support.memory_cluster import Cluster, Server
+from tests.support.memory_cluster import MemoryCluster, MemoryServer
 
 MEMBERS = 3
 ADDRESSES = tuple(f"etcd{number}:2379" for number in range(MEMBERS))
 
 
-class EtcdServer(Server):
+class EtcdServer(MemoryServer):
     """A server whose log is in etcd."""
 
     cluster: "EtcdCluster"
     cancel_watch: Callable[[], None] | None = None
     """Cancels the server's current watch."""
 
-    def etcd(self) -> Etcd:
+    def etcd(self) -> EtcdBackend:
         rng = Random(self.cluster.rng.getrandbits(64))
-        return Etcd("board", ADDRESSES, rng, partial(self._send_to_etcd, self.life))
+        return EtcdBackend("board", ADDRESSES, rng, partial(self._send_to_etcd, self.life))
 
-    def _send_to_etcd(self, life: int, request: Ask) -> None:
+    def _send_to_etcd(self, life: int, request: EtcdRequest) -> None:
         """Deliver a request and its response after random delays, unless the etcd member is unreachable."""
-        cluster, connection = self.cluster, ("etcd", self.name, life, request.place, request.path)
+        cluster, connection = self.cluster, ("etcd", self.name, life, request.member_number, request.path)
         broken: list[Any] = []
 
         def arrive() -> None:
             if not cluster.reaches(self, request) or cluster.rng.random() < cluster.delay_probability:
                 # A paused member applies the request late.
-                if cluster.delay_probability and request.path == TXN:
+                if cluster.delay_probability and request.path == TXN_PATH:
                     cluster.after(
                         cluster.rng.uniform(0.0, 15.0), cluster.etcd.ask, request.path, request.body
                     )
                 return
-            if request.path != WATCH:
+            if request.path != WATCH_PATH:
                 respond(cluster.etcd.ask(request.path, request.body))
                 return
             if self.cancel_watch is not None:
@@ -59,7 +59,7 @@ class EtcdServer(Server):
         cluster.in_order((*connection, "to"), 0.0005, 0.003, arrive)
 
 
-class EtcdCluster(Cluster):
+class EtcdCluster(MemoryCluster):
     """A cluster of servers that share one fake etcd."""
 
     make_server = EtcdServer
@@ -74,5 +74,7 @@ class EtcdCluster(Cluster):
         """The names of the servers that can't reach any etcd member."""
         super().__init__(seed, size, **more)
 
-    def reaches(self, server: Server, request: Ask) -> bool:
-        return request.place % MEMBERS not in self.silent and server.name not in self.cut_off_from_etcd
+    def reaches(self, server: MemoryServer, request: EtcdRequest) -> bool:
+        return (
+            request.member_number % MEMBERS not in self.silent and server.name not in self.cut_off_from_etcd
+        )

@@ -1,6 +1,6 @@
 """Fake ZeroMQ sockets for a role. They record what the role sends, and the test delivers what it receives."""
 
-from bulletin.transport.bounds import Counters, Full
+from bulletin.transport.bounds import QueueFull, SocketCounters
 
 
 class Socket:
@@ -18,7 +18,7 @@ class Socket:
     ):
         self.listen, self.connect = tuple(listen), tuple(connect)
         self.bound = tuple(endpoint.replace(":0", ":40001") for endpoint in self.listen)
-        self.counters = Counters()
+        self.counters = SocketCounters()
         self.received, self.turn_ended = received, turn_ended
         self.sent = []
         self.full = False
@@ -32,7 +32,7 @@ class Socket:
         assert self.open, "sent after the end"
         if self.full:
             self.counters.dropped += 1
-            raise Full("full")
+            raise QueueFull("full")
         self.sent.append(parts)
 
     def close(self):

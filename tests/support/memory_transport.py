@@ -1,6 +1,6 @@
 """Provides in-memory fakes of the roles' sockets, on a network that the test controls.
 
-Nothing is delivered by itself: a test calls `Network.deliver`, or gives the network a `task.Clock` and
+Nothing is delivered by itself: a test calls `MemoryNetwork.deliver`, or gives the network a `task.Clock` and
 advances it. Messages arrive in the order of sending, in turns of at most 64 per socket, each followed by the
 socket's ``turn_ended``, so every run is deterministic. Pass ``sockets=network.sockets`` to a role.
 """
@@ -10,14 +10,20 @@ from collections import Counter, deque
 import attrs
 
 from bulletin.core.limits import PUBLICATION_BYTES_MAX
-from bulletin.transport.bounds import BETWEEN_ROLES, FACING_CLIENTS, TOPIC_BYTES_MAX, Counters, Full
+from bulletin.transport.bounds import (
+    CLIENT_PORT_BOUNDS,
+    INTERNAL_BOUNDS,
+    TOPIC_BYTES_MAX,
+    QueueFull,
+    SocketCounters,
+)
 from bulletin.transport.endpoints import EndpointError
 
 MESSAGES_PER_TURN = 64
 TURNS_MAX = 100_000
 
 
-class Network:
+class MemoryNetwork:
     """Connects the in-memory sockets of one test.
 
     :param clock: if given, messages are delivered when the clock advances; otherwise only by `deliver`.
@@ -32,7 +38,7 @@ class Network:
         self._scheduled = False
         self._ports = 0
         self._identities = 0
-        self.sockets = Sockets(self)
+        self.sockets = MemorySockets(self)
 
     def deliver(self):
         """Deliver all messages in flight, and those sent in response, until none are left."""
@@ -67,7 +73,7 @@ class Network:
     def enqueue(self, link, sender, parts):
         """Queue a message for delivery, and return whether the queue had space."""
         receiver = link.other(sender)
-        if link.queued[receiver] >= sender.bounds.send_mark:
+        if link.queued[receiver] >= sender.bounds.send_high_water_mark:
             return False
         if not self.loses(sender, receiver, parts):
             link.queued[receiver] += 1
@@ -146,13 +152,13 @@ class MemoryTransport:
 class MemoryConnection:
     """Implements the behaviour that all in-memory sockets share."""
 
-    bounds = BETWEEN_ROLES
+    bounds = INTERNAL_BOUNDS
 
     def __init__(
         self, transport, *, listen=(), connect=(), received=None, turn_ended=None, bounds=None, identity=None
     ):
         self.network = transport.network
-        self.counters = Counters()
+        self.counters = SocketCounters()
         self.bounds = bounds or self.bounds
         self.received, self.turn_ended = received, turn_ended
         self.identity = identity
@@ -228,7 +234,7 @@ class MemoryConnection:
 class MemoryRouter(MemoryConnection):
     """Fakes `bulletin.transport.sockets.Router`."""
 
-    bounds = FACING_CLIENTS
+    bounds = CLIENT_PORT_BOUNDS
 
     def receive(self, parts, link):
         frames = [link.identity, *parts]
@@ -289,7 +295,7 @@ class MemoryDealer(MemoryReconnectingConnection):
             return
         if not self.open or len(self.backlog) >= self.max_backlog:
             self.counters.dropped += 1
-            raise Full
+            raise QueueFull
         self.backlog.append(parts)
         self.counters.backlog = len(self.backlog)
 
@@ -353,7 +359,7 @@ class MemoryFrontXSub(MemoryConnection):
     def __init__(self, transport, *, wanted=True, **arguments):
         super().__init__(transport, **arguments)
 
-    def want(self, wanted):
+    def set_subscribed(self, wanted):
         pass
 
     def is_subscribed_to(self, _topic):
@@ -384,10 +390,10 @@ class MemoryBackXPub(MemoryPublisher):
         return sum(len(link.other(self).topics) for link in self.links)
 
     def slow_subscribers(self):
-        return sum(link.queued[link.other(self)] >= self.bounds.send_mark for link in self.links)
+        return sum(link.queued[link.other(self)] >= self.bounds.send_high_water_mark for link in self.links)
 
 
-class Sockets:
+class MemorySockets:
     """Fakes `bulletin.transport.sockets.Sockets`, from which a role creates its sockets."""
 
     def __init__(self, network):

@@ -1,8 +1,8 @@
 """Test cases for mentions, shared by the web page and the terminal so that both behave alike."""
 
-PEOPLE = ("bia", "ana maria", "ana", "Ana Maria Luz", "test")
+USERS = ("bia", "ana maria", "ana", "Ana Maria Luz", "test")
 
-CALLED = {
+MENTIONS = {
     "Oi, @Ana!": {"ana"},
     "(@ana), @bia: oi": {"ana", "bia"},
     "*@ana* _@bia_ **@test**": {"ana", "bia", "test"},

@@ -6,13 +6,13 @@ from random import Random
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import Board
+from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.flood import message, targets
 
 
 class FloodTests(SynchronousTestCase):
     def test_every_port_of_every_role_is_a_target(self):
-        board = Board(Path(self.mktemp()), servers=3)
+        board = ProcessCluster(Path(self.mktemp()), servers=3)
         named = " ".join(" ".join(role.command) for role in board.roles)
         for target in targets(board):
             where = target.endpoint if target.what != "http" else target.endpoint.removeprefix("tcp://")

@@ -10,10 +10,10 @@ from bulletin.torture import reader
 from bulletin.torture.reader import (
     HistoryReader,
     UnreadableError,
-    channels,
+    channel_streams,
     check_page,
+    read_full_history,
     read_full_listing,
-    whole_history,
 )
 from bulletin.torture.recording import Change, Recording
 from bulletin.torture.registrar import USERS
@@ -104,7 +104,7 @@ class ReadingTests(SynchronousTestCase):
             {"status": "sucesso", "messages": [post(1), post(2)], "mais": True},
             {"status": "sucesso", "messages": [post(3)], "mais": False},
         )
-        stored = whole_history(caller, channels("geral"))
+        stored = read_full_history(caller, channel_streams("geral"))
         self.assertEqual(
             [(row.seq, row.text) for row in stored], [(n, text_digest(f"m{n}")) for n in (1, 2, 3)]
         )
@@ -120,4 +120,4 @@ class ReadingTests(SynchronousTestCase):
         self.assertRaises(UnreadableError, read_full_listing, FakeCaller(None), USERS)
 
     def test_unanswered_history_page_raises(self):
-        self.assertRaises(UnreadableError, whole_history, FakeCaller(None), channels("geral"))
+        self.assertRaises(UnreadableError, read_full_history, FakeCaller(None), channel_streams("geral"))

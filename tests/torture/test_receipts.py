@@ -3,8 +3,8 @@
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.commands import Scope
-from bulletin.core.board.dedup import Remembered, operation_key, operation_record
+from bulletin.core.board.commands import IdScope
+from bulletin.core.board.dedup import DedupWindow, operation_key, operation_record
 from bulletin.core.board.outcome import Answer
 from bulletin.core.log.interface import position_of
 from bulletin.torture.disk_check import DiskContents, DiskPost
@@ -21,11 +21,11 @@ RECEIPTS = [receipt(1, 3, 1), receipt(2, 5, 2), receipt(3, 6, 2)]
 
 def disk_with(receipts, window=100):
     """Return a disk that matches these receipts, with a deduplication window of the given size."""
-    remembered = Remembered(window, 0, ())
+    remembered = DedupWindow(window, 0, ())
     disk = DiskContents("server1", 6, remembered, len(receipts) > window)
     for one in receipts:
         answer = Answer("", "", one.id, False, one.seq, one.index, one.term, one.chain, one.clock - 2)
-        key = operation_key(Scope.USER, one.user, one.id)
+        key = operation_key(IdScope.USER, one.user, one.id)
         remembered.add(key, operation_record(bytes(8), answer, None))
         disk.posts[one.stream, one.seq] = DiskPost(
             one.chain, position_of(one.index, 1), one.id, one.clock - 2

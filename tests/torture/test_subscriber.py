@@ -7,7 +7,7 @@ import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture import subscriber as subscriber_module
-from bulletin.torture.reader import channels
+from bulletin.torture.reader import channel_streams
 from bulletin.torture.recording import Recording
 from bulletin.torture.subscriber import Subscriber
 from bulletin.torture.waiting import until
@@ -84,7 +84,7 @@ class SubscriberTests(SynchronousTestCase):
 
     def follow(self, *, reconnects):
         subscriber = Subscriber(
-            self.record, self.context, (BROKER, PROXY), "f0", channels("geral"), reconnects=reconnects
+            self.record, self.context, (BROKER, PROXY), "f0", channel_streams("geral"), reconnects=reconnects
         )
         subscriber.start()
         return subscriber

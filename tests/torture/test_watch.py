@@ -5,7 +5,7 @@ from types import SimpleNamespace
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.limits import MIB
-from bulletin.torture.watch import Monitor, memory
+from bulletin.torture.watch import Monitor, memory_bytes
 
 
 def page(*, index=7, digest="ab", term=3, leads=False, written=None, commit=None):
@@ -75,5 +75,5 @@ class MonitorTests(SynchronousTestCase):
         self.assertEqual(monitor.all_violations(), ["server2 used 2049 MiB; the limit is 2048 MiB"])
 
     def test_memory_is_positive_for_a_live_process_and_zero_for_a_missing_one(self):
-        self.assertGreater(memory("self", "VmRSS"), MIB)
-        self.assertEqual(memory(2**30, "VmRSS"), 0)
+        self.assertGreater(memory_bytes("self", "VmRSS"), MIB)
+        self.assertEqual(memory_bytes(2**30, "VmRSS"), 0)

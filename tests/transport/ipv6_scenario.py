@@ -10,7 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from bulletin.torture.cluster import TWISTD, Board
+from bulletin.torture.cluster import TWISTD, ProcessCluster
 
 
 class SameHost:
@@ -28,7 +28,7 @@ class SameHost:
 
 def main():
     with tempfile.TemporaryDirectory() as folder:
-        board = Board(Path(folder), servers=2, hosts=SameHost(sys.argv[1]))
+        board = ProcessCluster(Path(folder), servers=2, hosts=SameHost(sys.argv[1]))
         client = [*TWISTD, "bulletin-client", "--broker", board.broker_endpoint, "--user", "ana"]
         try:
             board.start()

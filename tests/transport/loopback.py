@@ -39,7 +39,7 @@ class ManualReactor(Clock):
         raise AssertionError("the reactor never became idle")
 
 
-class Loopback(TestCase):
+class LoopbackTestCase(TestCase):
     """Sets up real sockets on the loopback interface. Tests wait for conditions, never for a fixed time."""
 
     timeout = 2 * WAIT_TIMEOUT_SECONDS

@@ -10,7 +10,7 @@ ROOT = Path(__file__).parents[2]
 UNSHARE = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
-def run_alone(module, *arguments, prepare="true"):
+def run_in_namespaces(module, *arguments, prepare="true"):
     """Run a module in new namespaces, and return its standard output.
 
     :param prepare: a shell command to run in the namespaces first.

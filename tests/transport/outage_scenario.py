@@ -12,14 +12,14 @@ import zmq
 from twisted.internet import reactor
 from twisted.internet.task import LoopingCall
 
-from bulletin.torture.network import Network
-from bulletin.transport.bounds import FACING_SUBSCRIBERS
+from bulletin.torture.network import NamespaceNetwork
+from bulletin.transport.bounds import SUBSCRIBER_PORT_BOUNDS
 from bulletin.transport.sockets import ZEROMQ
-from tests.interop.running import Running
+from tests.interop.running import RunningProgram
 
 PORT = 5558
 LINKS = [("reader", "proxy"), ("proxy", "reader")]
-PROXY_BOUNDS = attrs.evolve(FACING_SUBSCRIBERS, keepalive_seconds=1, peer_timeout_milliseconds=2000)
+PROXY_BOUNDS = attrs.evolve(SUBSCRIBER_PORT_BOUNDS, keepalive_seconds=1, peer_timeout_milliseconds=2000)
 """These are the proxy's limits with shorter timeouts, so that the test takes less than a minute."""
 
 KEEPALIVE = {"tcp_keepalive": 1, "tcp_keepalive_idle": 1, "tcp_keepalive_intvl": 1, "tcp_keepalive_cnt": 3}
@@ -75,16 +75,16 @@ def read(endpoint):
 
 
 def main():
-    network = Network()
+    network = NamespaceNetwork()
     command = [sys.executable, "-m", "tests.transport.outage_scenario"]
-    proxy = Running([*network.prefix("proxy"), *command, "publish"])
-    reader = Running([*network.prefix("reader"), *command, f"tcp://{network.address('proxy')}:{PORT}"])
+    proxy = RunningProgram([*network.prefix("proxy"), *command, "publish"])
+    reader = RunningProgram([*network.prefix("reader"), *command, f"tcp://{network.address('proxy')}:{PORT}"])
     try:
         reader.wait_for("ours before", "with keepalive before", "plain before")
         proxy.wait_for("all are here")
         network.cut(LINKS)
         proxy.wait_for("all are gone")
-        network.mend(LINKS)
+        network.heal(LINKS)
         reader.wait_for("ours after", "with keepalive after")
     finally:
         proxy.end()

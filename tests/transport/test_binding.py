@@ -43,13 +43,13 @@ class WildcardTests(SynchronousTestCase):
 
     def test_plain_socket_wildcard_bind_accepts_ipv4_and_ipv6(self):
         with socket.socket(socket.AF_INET6) as page:
-            page.bind((binding.interface_of("*"), 0))
+            page.bind((binding.bind_address("*"), 0))
             page.listen()
             self.assert_reachable(page.getsockname()[1])
 
     def test_specific_host_maps_to_a_single_address(self):
-        self.assertEqual(binding.interface_of("[::1]"), "::1")
-        self.assertEqual(binding.interface_of("0.0.0.0"), "0.0.0.0")
-        self.assertEqual(binding.interface_of("localhost"), "127.0.0.1")
+        self.assertEqual(binding.bind_address("[::1]"), "::1")
+        self.assertEqual(binding.bind_address("0.0.0.0"), "0.0.0.0")
+        self.assertEqual(binding.bind_address("localhost"), "127.0.0.1")
         self.patch(socket, "getaddrinfo", lambda *_, **__: [(0, 0, 0, "", ("fd00::5", 0, 0, 0))])
-        self.assertEqual(binding.interface_of("mural"), "fd00::5")
+        self.assertEqual(binding.bind_address("mural"), "fd00::5")

@@ -14,11 +14,11 @@ from twisted.internet import reactor
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.transport.bounds import BETWEEN_ROLES, FACING_CLIENTS, Bounds, Full
+from bulletin.transport.bounds import CLIENT_PORT_BOUNDS, INTERNAL_BOUNDS, QueueFull, SocketBounds
 from bulletin.transport.connection import ROUNDS_PER_TURN, TURN_SECONDS, Connection, Transport
 from bulletin.transport.endpoints import EndpointError
 from bulletin.transport.sockets import Dealer, Publisher, Router
-from tests.transport.loopback import WAIT_TIMEOUT_SECONDS, Loopback, ManualReactor
+from tests.transport.loopback import WAIT_TIMEOUT_SECONDS, LoopbackTestCase, ManualReactor
 
 
 def ignore(*_arguments):
@@ -177,7 +177,7 @@ class ReadingTests(InprocTestCase):
 class SendingTests(InprocTestCase):
     def test_a_failed_send_loses_no_wakeup(self):
         """A send that fails with EAGAIN consumes the edge-triggered notification, although a reply is waiting."""
-        bounds = Bounds(send_mark=1, receive_mark=1)
+        bounds = SocketBounds(send_high_water_mark=1, receive_high_water_mark=1)
         dealer = Dealer(
             self.transport,
             connect=["inproc://peer"],
@@ -190,12 +190,12 @@ class SendingTests(InprocTestCase):
         peer.set(zmq.RCVHWM, 1)
         peer.bind("inproc://peer")
         self.reactor.settle()
-        with self.assertRaises(Full):
+        with self.assertRaises(QueueFull):
             for _ in range(1000):
                 dealer.send(b"x")
         self.reactor.settle()
         peer.send(b"answer")
-        self.assertRaises(Full, dealer.send, b"x")
+        self.assertRaises(QueueFull, dealer.send, b"x")
         self.reactor.settle()
         self.assertEqual(self.heard, [[b"answer"]])
 
@@ -250,20 +250,20 @@ class SendingTests(InprocTestCase):
         dealer = Dealer(self.transport, connect=["tcp://127.0.0.1:1"], received=ignore, max_backlog=3)
         for _ in range(3):
             dealer.send(b"x")
-        self.assertRaises(Full, dealer.send, b"x")
-        self.assertRaises(Full, dealer.send, b"x")
+        self.assertRaises(QueueFull, dealer.send, b"x")
+        self.assertRaises(QueueFull, dealer.send, b"x")
         self.assertEqual((dealer.counters.backlog, dealer.counters.dropped, dealer.counters.sent), (3, 2, 0))
 
     def test_the_backlog_is_bounded_in_bytes_too(self):
         """A single message may wait regardless of its size."""
-        bounds = Bounds(backlog_bytes=1000)
+        bounds = SocketBounds(backlog_bytes=1000)
         dealer = Dealer(self.transport, connect=["tcp://127.0.0.1:1"], received=ignore, bounds=bounds)
         dealer.send(bytes(2000))
-        self.assertRaises(Full, dealer.send, b"x")
+        self.assertRaises(QueueFull, dealer.send, b"x")
         self.assertEqual((dealer.counters.backlog, dealer.counters.dropped), (1, 1))
 
     def test_sent_messages_free_space_in_the_backlog(self):
-        bounds = Bounds(send_mark=1, backlog_bytes=1000)
+        bounds = SocketBounds(send_high_water_mark=1, backlog_bytes=1000)
         dealer = Dealer(self.transport, connect=["inproc://peer"], received=ignore, bounds=bounds)
         peer = self.transport.context.socket(zmq.DEALER)
         peer.linger = 0
@@ -271,7 +271,7 @@ class SendingTests(InprocTestCase):
         peer.bind("inproc://peer")
         self.reactor.settle()
         for _ in range(3):
-            with self.assertRaises(Full):
+            with self.assertRaises(QueueFull):
                 for _ in range(100):
                     dealer.send(bytes(100))
             self.assertEqual(dealer.counters.backlog, 10)
@@ -281,7 +281,7 @@ class SendingTests(InprocTestCase):
 
     def test_backlog_is_sent_in_order_once_the_queue_has_space(self):
         """This must not rely on the "writable" notification, which a read may have consumed."""
-        bounds = Bounds(send_mark=2)
+        bounds = SocketBounds(send_high_water_mark=2)
         dealer = Dealer(self.transport, connect=["inproc://peer"], received=ignore, bounds=bounds)
         peer = self.transport.context.socket(zmq.DEALER)
         peer.linger = 0
@@ -318,7 +318,7 @@ class ShutdownTests(InprocTestCase):
         router = Router(self.transport, received=ignore)
         publisher = Publisher(self.transport)
         self.transport.shutdown()
-        self.assertRaises(Full, dealer.send, b"x")
+        self.assertRaises(QueueFull, dealer.send, b"x")
         self.assertFalse(router.send_to((b"x",), b"y"))
         publisher.publish(b"x", b"y")
         for closed in (dealer, router, publisher):
@@ -379,11 +379,11 @@ class ShutdownTests(InprocTestCase):
 class OptionsTests(InprocTestCase):
     def test_bounds_are_applied_as_socket_options(self):
         """By default, txZMQ sets no high-water mark at all."""
-        for bounds in (BETWEEN_ROLES, FACING_CLIENTS):
+        for bounds in (INTERNAL_BOUNDS, CLIENT_PORT_BOUNDS):
             router = Router(self.transport, received=ignore, bounds=bounds)
             for option, value in (
-                (zmq.SNDHWM, bounds.send_mark),
-                (zmq.RCVHWM, bounds.receive_mark),
+                (zmq.SNDHWM, bounds.send_high_water_mark),
+                (zmq.RCVHWM, bounds.receive_high_water_mark),
                 (zmq.MAXMSGSIZE, bounds.frame_bytes),
                 (zmq.HANDSHAKE_IVL, bounds.handshake_timeout_milliseconds),
                 (zmq.RECONNECT_IVL, 100),
@@ -399,12 +399,16 @@ class OptionsTests(InprocTestCase):
 
     def test_clients_may_queue_a_hundred_frames_of_four_mebibytes(self):
         self.assertEqual(
-            (FACING_CLIENTS.receive_mark, FACING_CLIENTS.send_mark, FACING_CLIENTS.frame_bytes),
+            (
+                CLIENT_PORT_BOUNDS.receive_high_water_mark,
+                CLIENT_PORT_BOUNDS.send_high_water_mark,
+                CLIENT_PORT_BOUNDS.frame_bytes,
+            ),
             (100, 1000, 4 * 2**20),
         )
 
 
-class NetworkTests(Loopback):
+class NetworkTests(LoopbackTestCase):
     async def test_frame_size_limit_applies_to_the_first_bound_endpoint(self):
         """Options set after a bind do not affect that endpoint, so libzmq would accept a longer frame."""
         heard = []
@@ -412,7 +416,7 @@ class NetworkTests(Loopback):
             self.transport,
             listen=["tcp://127.0.0.1:0"],
             received=lambda envelope, body: (heard.append(body), router.send_to(envelope, b"")),
-            bounds=Bounds(frame_bytes=1000),
+            bounds=SocketBounds(frame_bytes=1000),
         )
         peer = self.peer(zmq.DEALER, router.endpoint)
         events = peer.get_monitor_socket(int(zmq.EVENT_DISCONNECTED))
@@ -442,7 +446,7 @@ class NetworkTests(Loopback):
             self.transport,
             listen=["tcp://127.0.0.1:0"],
             received=ignore,
-            bounds=Bounds(handshake_timeout_milliseconds=50),
+            bounds=SocketBounds(handshake_timeout_milliseconds=50),
         )
         raw = socket.create_connection(("127.0.0.1", int(router.endpoint.rpartition(":")[2])))
         self.addCleanup(raw.close)
@@ -455,7 +459,7 @@ class NetworkTests(Loopback):
             self.transport,
             listen=["tcp://127.0.0.1:0"],
             received=lambda envelope, _body: heard.append(envelope),
-            bounds=Bounds(send_mark=10, peer_timeout_milliseconds=100),
+            bounds=SocketBounds(send_high_water_mark=10, peer_timeout_milliseconds=100),
         )
         stopped = self.raw_dealer(router.endpoint)
         await self.until(lambda: b"READY" in _read_available(stopped))
@@ -486,7 +490,7 @@ class NetworkTests(Loopback):
             self.transport,
             listen=["tcp://127.0.0.1:0"],
             received=lambda _envelope, body: heard.append(body),
-            bounds=Bounds(receive_mark=1),
+            bounds=SocketBounds(receive_high_water_mark=1),
         )
         self.assertEqual(router.socket.get(zmq.HEARTBEAT_IVL), 0)
         router.batch = 1
@@ -573,7 +577,7 @@ class NetworkTests(Loopback):
 
 class ImportTests(SynchronousTestCase):
     def test_modules_used_by_options_do_not_install_a_reactor(self):
-        modules = "endpoints, binding, bounds, rate_limit"
+        modules = "endpoints, binding, bounds, rate_limited_log"
         program = f"import sys\nfrom bulletin.transport import {modules}\nprint('twisted.internet.reactor' in sys.modules)"
         result = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True)
         self.assertEqual(result.stdout, "False\n")

@@ -3,15 +3,15 @@
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.transport.bounds import BETWEEN_ROLES
+from bulletin.transport.bounds import INTERNAL_BOUNDS
 from bulletin.transport.connection import Transport
-from bulletin.transport.curve import Keys, encrypted
+from bulletin.transport.curve import CurveKeys, encrypted_endpoint
 from bulletin.transport.sockets import BackXPub, Dealer, FrontXSub, Publisher, Router, Subscriber
-from tests.transport.loopback import Loopback
+from tests.transport.loopback import LoopbackTestCase
 
 ANY = "tcp://127.0.0.1:0"
-KEYS, OTHER_KEYS = Keys(*zmq.curve_keypair()), Keys(*zmq.curve_keypair())
-PUBLIC = Keys(KEYS.public)
+KEYS, OTHER_KEYS = CurveKeys(*zmq.curve_keypair()), CurveKeys(*zmq.curve_keypair())
+PUBLIC = CurveKeys(KEYS.public)
 
 FAILED = (
     zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
@@ -24,7 +24,7 @@ def ignore(*_arguments):
     pass
 
 
-class CurveTestCase(Loopback):
+class CurveTestCase(LoopbackTestCase):
     def setUp(self):
         super().setUp()
         self.transport.keys = KEYS
@@ -59,7 +59,7 @@ class CurveTestCase(Loopback):
 
 class InternalPortTests(CurveTestCase):
     async def test_internal_port_admits_only_roles_with_the_secret_key(self):
-        router = self.router(bounds=BETWEEN_ROLES)
+        router = self.router(bounds=INTERNAL_BOUNDS)
         plain = self.context.socket(zmq.DEALER)
         plain.linger = 0
         monitor = plain.get_monitor_socket(FAILED)
@@ -110,11 +110,11 @@ class InternalPortTests(CurveTestCase):
         role = self.dealer(KEYS, endpoint, b"1")
         await self.until(lambda: role.locked_out)
         first.shutdown()
-        router = self.router(endpoint, bounds=BETWEEN_ROLES)
+        router = self.router(endpoint, bounds=INTERNAL_BOUNDS)
         await self.until(lambda: role.answers)
         router.close()
         await self.until(lambda: not role.connected)
-        self.router(endpoint, bounds=BETWEEN_ROLES)
+        self.router(endpoint, bounds=INTERNAL_BOUNDS)
         role.send(b"2")
         await self.until(lambda: len(role.answers) == 2)
         self.assertFalse(role.locked_out)
@@ -159,4 +159,4 @@ class EncryptedEndpointTests(SynchronousTestCase):
             ("tcp://*:0", "tcp://*:0"),
             ("ipc:///run/board", "ipc:///run/board-encrypted"),
         ):
-            self.assertEqual(encrypted(plain), other)
+            self.assertEqual(encrypted_endpoint(plain), other)

@@ -12,7 +12,7 @@ from bulletin.transport.endpoints import (
     parse_endpoint,
     parse_endpoints,
     parse_host_port,
-    with_port,
+    with_bound_port,
 )
 
 
@@ -169,7 +169,7 @@ class EndpointPartTests(SynchronousTestCase):
             ("tcp://10.0.0.1:5561", "tcp://10.0.0.1:5561"),
             ("ipc://peers:0", "ipc://peers:0"),
         ):
-            self.assertEqual(with_port(endpoint, "tcp://0.0.0.0:4321"), expected)
+            self.assertEqual(with_bound_port(endpoint, "tcp://0.0.0.0:4321"), expected)
 
     def test_host_names_are_distinguished_from_ip_addresses(self):
         for endpoint in ("tcp://servidor:1", "tcp://localhost:1", "tcp://a.example.:1"):

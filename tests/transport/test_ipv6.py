@@ -4,7 +4,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.transport.namespaces import run_alone
+from tests.transport.namespaces import run_in_namespaces
 
 
 class OnlyIpv6Tests(SynchronousTestCase):
@@ -15,7 +15,9 @@ class OnlyIpv6Tests(SynchronousTestCase):
         )  # for ::1, the C library would also return an IPv4 address
         configure_interface = "ip link set lo up && ip address add fd00::1/128 dev lo nodad"
         prepare = f"{configure_interface} && mount --bind {hosts.absolute()} /etc/hosts"
-        self.assertIn("ana: Bom dia!", run_alone("tests.transport.ipv6_scenario", host, prepare=prepare))
+        self.assertIn(
+            "ana: Bom dia!", run_in_namespaces("tests.transport.ipv6_scenario", host, prepare=prepare)
+        )
 
     def test_board_works_on_a_host_name_with_only_an_ipv6_address(self):
         self.assert_post_is_delivered("mural")

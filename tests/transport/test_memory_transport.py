@@ -6,11 +6,11 @@ from twisted.internet.defer import succeed
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 
-from bulletin.transport.bounds import Bounds, Full
+from bulletin.transport.bounds import QueueFull, SocketBounds
 from bulletin.transport.endpoints import EndpointError
 from bulletin.transport.sockets import ZEROMQ
-from tests.support.memory_transport import Network
-from tests.transport.loopback import Loopback
+from tests.support.memory_transport import MemoryNetwork
+from tests.transport.loopback import LoopbackTestCase
 
 ANY = "tcp://127.0.0.1:0"
 LATE = f"ipc://@bulletin-contract-{os.getpid()}"
@@ -52,7 +52,7 @@ class Contract:
         )
         dealer.send(b"1")
         dealer.send(b"2")
-        self.assertRaises(Full, dealer.send, b"3")
+        self.assertRaises(QueueFull, dealer.send, b"3")
         self.assertEqual((dealer.counters.backlog, dealer.counters.dropped), (2, 1))
         router = self.sockets.Router(
             self.transport,
@@ -136,18 +136,18 @@ class Contract:
             dealer.close()
             self.transport.shutdown()
         self.assertFalse(router.send_to((b"x",), b"y"))
-        self.assertRaises(Full, dealer.send, b"x")
+        self.assertRaises(QueueFull, dealer.send, b"x")
         publisher.publish(b"x", b"y")
         self.assertEqual(publisher.counters.dropped, 1)
 
 
-class ZeroMQContractTests(Contract, Loopback):
+class ZeroMQContractTests(Contract, LoopbackTestCase):
     sockets = ZEROMQ
 
 
 class InMemoryContractTests(Contract, TestCase):
     def setUp(self):
-        self.network = Network()
+        self.network = MemoryNetwork()
         self.sockets = self.network.sockets
         self.transport = self.sockets.Transport()
 
@@ -164,7 +164,7 @@ class MemoryNetworkTests(SynchronousTestCase):
 
     def setUp(self):
         self.clock = Clock()
-        self.network = Network(self.clock)
+        self.network = MemoryNetwork(self.clock)
         self.transport = self.network.sockets.Transport()
         self.heard = []
         self.router = self.network.sockets.Router(
@@ -172,7 +172,7 @@ class MemoryNetworkTests(SynchronousTestCase):
             listen=[ANY],
             received=lambda envelope, body: self.heard.append((envelope, body)),
             turn_ended=lambda: self.heard.append("end"),
-            bounds=Bounds(send_mark=2),
+            bounds=SocketBounds(send_high_water_mark=2),
         )
         self.dealer = self.network.sockets.Dealer(
             self.transport, connect=[self.router.endpoint], received=self.heard.append, identity=b"d"

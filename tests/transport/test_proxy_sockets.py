@@ -5,10 +5,10 @@ import zmq
 from bulletin.core.limits import PUBLICATION_BYTES_MAX
 from bulletin.transport.bounds import TOPIC_BYTES_MAX
 from bulletin.transport.sockets import TOPICS_PER_CONNECTION_MAX, BackXPub, FrontXSub, Publisher
-from tests.transport.loopback import Loopback
+from tests.transport.loopback import LoopbackTestCase
 
 
-class ProxyTestCase(Loopback):
+class ProxyTestCase(LoopbackTestCase):
     def setUp(self):
         super().setUp()
         self.create_proxy()
@@ -54,7 +54,7 @@ class PublicationTests(ProxyTestCase):
         front = FrontXSub(
             self.transport, listen=["tcp://127.0.0.1:0"], received=lambda *_: None, wanted=False
         )
-        back = BackXPub(self.transport, listen=["tcp://127.0.0.1:0"], subscribed=front.want)
+        back = BackXPub(self.transport, listen=["tcp://127.0.0.1:0"], subscribed=front.set_subscribed)
         notifications = [[], []]
         for events in notifications:
             Publisher(self.transport, connect=[front.endpoint], subscribed=events.append)

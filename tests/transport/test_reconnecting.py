@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.transport.connection import Transport
 from bulletin.transport.sockets import Dealer, Publisher, Router
-from tests.transport.loopback import Loopback, ManualReactor
+from tests.transport.loopback import LoopbackTestCase, ManualReactor
 
 IP_ENDPOINT = "tcp://10.0.0.1:5555"
 NAMED_ENDPOINT = "tcp://broker.invalid:5555"
@@ -15,7 +15,7 @@ def ignore(*_arguments):
     pass
 
 
-class ReconnectTests(Loopback):
+class ReconnectTests(LoopbackTestCase):
     async def connect_to_wrong_socket_type(self, kind, make):
         """Let a new socket connect to a peer of the wrong type, close that peer, and return the socket and endpoint."""
         context = zmq.Context()

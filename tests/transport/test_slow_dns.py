@@ -2,7 +2,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.transport.namespaces import run_alone
+from tests.transport.namespaces import run_in_namespaces
 
 
 class SlowNamesTests(SynchronousTestCase):
@@ -23,5 +23,5 @@ class SlowNamesTests(SynchronousTestCase):
         resolv_conf.write_text("nameserver 127.0.0.1\noptions timeout:30 attempts:2\n")
         prepare = f"ip link set lo up && mount --bind {resolv_conf.absolute()} /etc/resolv.conf"
         self.assertEqual(
-            run_alone("tests.transport.slow_dns_scenario", endpoints, prepare=prepare), "message\n"
+            run_in_namespaces("tests.transport.slow_dns_scenario", endpoints, prepare=prepare), "message\n"
         )

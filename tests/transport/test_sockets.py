@@ -8,11 +8,11 @@ import zmq
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.limits import REQUEST_BYTES_CUT
-from bulletin.transport.bounds import Bounds
+from bulletin.core.limits import REQUEST_BYTES_DISCONNECT
+from bulletin.transport.bounds import SocketBounds
 from bulletin.transport.connection import Transport
 from bulletin.transport.sockets import ENVELOPE_FRAMES_MAX, Dealer, Publisher, Router, Subscriber
-from tests.transport.loopback import Loopback, ManualReactor
+from tests.transport.loopback import LoopbackTestCase, ManualReactor
 
 
 def ignore(*_arguments):
@@ -31,7 +31,7 @@ class Echo(Router):
         self.send_to(envelope, *body or [b"nothing"])
 
 
-class FramingTests(Loopback):
+class FramingTests(LoopbackTestCase):
     async def test_request_without_a_delimiter_is_answered_without_one(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
@@ -125,7 +125,7 @@ class FramingTests(Loopback):
         self.assertEqual([body for _, body in echo.heard], [[b"1"], [b"3"]])
 
 
-class FailedSendTests(Loopback):
+class FailedSendTests(LoopbackTestCase):
     async def test_message_to_a_disconnected_peer_is_dropped_and_counted(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
@@ -139,7 +139,7 @@ class FailedSendTests(Loopback):
 
     async def test_peer_that_never_reads_does_not_block_other_peers(self):
         """Once its queue reaches the high-water mark, its messages are dropped and counted."""
-        echo = Echo(self.transport, bounds=Bounds(send_mark=10))
+        echo = Echo(self.transport, bounds=SocketBounds(send_high_water_mark=10))
         deaf = self.peer(zmq.DEALER, echo.endpoint, RCVHWM=1, RCVBUF=4096)
         deaf.send(b"x")
         ((envelope, _),) = await self.until(lambda: echo.heard)
@@ -152,17 +152,17 @@ class FailedSendTests(Loopback):
     async def test_only_a_frame_above_the_size_limit_closes_the_connection(self):
         echo = Echo(self.transport)
         peer = self.peer(zmq.DEALER, echo.endpoint)
-        peer.send(bytes(REQUEST_BYTES_CUT))
+        peer.send(bytes(REQUEST_BYTES_DISCONNECT))
         await self.until(lambda: echo.heard)
         monitor = peer.get_monitor_socket(int(zmq.EVENT_DISCONNECTED))
         self.addCleanup(monitor.close, 0)
-        peer.send(bytes(REQUEST_BYTES_CUT + 1))
+        peer.send(bytes(REQUEST_BYTES_DISCONNECT + 1))
         await self.heard(monitor)
         peer.disable_monitor()
         self.assertEqual(len(echo.heard), 1)
 
 
-class ConnectionStateTests(Loopback):
+class ConnectionStateTests(LoopbackTestCase):
     async def test_dealer_reports_when_its_peer_connects_and_disconnects(self):
         links = []
         other = Transport()
@@ -221,7 +221,7 @@ class ConnectionStateTests(Loopback):
         self.assertEqual((dealer.counters.backlog, dealer.counters.sent), (0, 5))
 
 
-class PublicationTests(Loopback):
+class PublicationTests(LoopbackTestCase):
     async def test_topic_and_body_are_two_frames(self):
         """The ``publish`` method of txZMQ would join them into one frame."""
         publisher = Publisher(self.transport, listen=["tcp://127.0.0.1:0"])
@@ -289,7 +289,9 @@ class PublicationTests(Loopback):
 
     async def test_publisher_drops_messages_for_a_stalled_subscriber(self):
         """The other subscribers still receive every message."""
-        publisher = Publisher(self.transport, listen=["tcp://127.0.0.1:0"], bounds=Bounds(send_mark=10))
+        publisher = Publisher(
+            self.transport, listen=["tcp://127.0.0.1:0"], bounds=SocketBounds(send_high_water_mark=10)
+        )
         stalled = self.peer(zmq.SUB, publisher.endpoint, RCVHWM=1, RCVBUF=4096, SUBSCRIBE=b"")
         quick = self.peer(zmq.SUB, publisher.endpoint, SUBSCRIBE=b"")
         await self.until(lambda: publisher.publish(b"t", b"hello") or (quick.poll(0) and stalled.poll(0)))

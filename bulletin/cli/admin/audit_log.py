@@ -7,12 +7,12 @@ from bulletin.cli.admin.control_client import fetch_settings
 from bulletin.cli.admin.policy import POLICY_NAMES
 from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.admin.users import DEVICE_NAME
-from bulletin.cli.moderation import FOR_EVER
-from bulletin.cli.output import moment
+from bulletin.cli.moderation import BAN_SECONDS
+from bulletin.cli.output import format_time
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
 from bulletin.language import Language
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.escape import escape_controls
 
 _MUTED_EVERYWHERE: Final = "silenciado-no-mural"
 _BANNED: Final = "silenciado-para-sempre"
@@ -28,7 +28,7 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.ADMINISTRATOR, False): N_("{by} took the rights of an administrator from {whom}"),
     (settings.PASSWORD, True): N_("{by} gave {whom} a new password"),
     (settings.PASSWORD, False): N_("{by} freed the name {whom}"),
-    (settings.PAGE, True): N_("{by} changed the address of the page: {value}"),
+    (settings.PAGE_URL, True): N_("{by} changed the address of the page: {value}"),
     (settings.TITLE, True): N_("{by} changed the title of {channel}"),
     (settings.TITLE, False): N_("{by} removed the title of {channel}"),
     (settings.ARCHIVED, True): N_("{by} archived {channel}"),
@@ -69,10 +69,10 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     ),
 )
 async def log(admin: Admin) -> None:
-    entries = (await fetch_settings(admin, acts=True))[settings.ACTS]
+    entries = (await fetch_settings(admin, acts=True))[settings.AUDIT_LOG]
     for entry in entries:
-        time, by, action, channel, which, value = (entry[field] for field in settings.ACT_FIELDS)
-        line = f"{moment(time)}  {describe_entry(entry, admin.show.language)}"
+        time, by, action, channel, which, value = (entry[field] for field in settings.AUDIT_ENTRY_FIELDS)
+        line = f"{format_time(time)}  {describe_entry(entry, admin.show.language)}"
         fields = {"time": time, "by": by or None, "act": action, "channel": channel or None}
         admin.show.result([line], **fields, which=which or None, value=value)
     if not entries:
@@ -81,22 +81,22 @@ async def log(admin: Admin) -> None:
 
 def describe_entry(entry: Mapping[str, Any], language: Language) -> str:
     """Return a one-line description of an audit log entry, with control characters escaped."""
-    time, by, action, channel, whom, value = (entry[field] for field in settings.ACT_FIELDS)
+    time, by, action, channel, whom, value = (entry[field] for field in settings.AUDIT_ENTRY_FIELDS)
     kind = action
     if action == settings.MUTED and not channel:
         kind = _MUTED_EVERYWHERE
-    elif action == settings.MUTED and value and value > time + FOR_EVER / 2:
+    elif action == settings.MUTED and value and value > time + BAN_SECONDS / 2:
         kind = _BANNED
     elif action == settings.WEBHOOK and not channel:
         kind = _LEGACY_WEBHOOK
     template = _TEMPLATES.get((kind, value)) or _TEMPLATES.get((kind, bool(value)))
-    description = language.say(
+    description = language.translate(
         template or N_("{by} changed the setting {what}"),
         by=by or DEVICE_NAME,
         what=action,
         whom=whom,
         channel=channel,
         value=POLICY_NAMES.get(value, value),
-        time=moment(value) if action == settings.MUTED and value else "",
+        time=format_time(value) if action == settings.MUTED and value else "",
     )
-    return harmless(description)
+    return escape_controls(description)

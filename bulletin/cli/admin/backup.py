@@ -8,19 +8,25 @@ from typing import Any, Final
 from twisted.internet.threads import deferToThread
 
 from bulletin.cli.admin.program import Admin, command
-from bulletin.cli.output import moment
+from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
 from bulletin.core import invocation
 from bulletin.core.errors import N_
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.runtime.option_types import NAME, Option
 from bulletin.storage.backup import back_up
-from bulletin.storage.log_replay import Contents
-from bulletin.storage.offline_errors import nothing_in
-from bulletin.storage.offline_reader import newest_server, servers_in
-from bulletin.storage.rescue import Disk, InUse, best_of, look, rescue as rescue_disk
-from bulletin.storage.restore import refuse_data, restore as restore_backup
-from bulletin.storage.server_directory import DAMAGED
+from bulletin.storage.log_replay import PostSummary
+from bulletin.storage.offline_errors import no_data_error
+from bulletin.storage.offline_reader import find_newest_server, find_server_directories
+from bulletin.storage.rescue import (
+    DirectoryInUse,
+    SurvivingData,
+    inspect_server,
+    most_up_to_date,
+    rescue as rescue_disk,
+)
+from bulletin.storage.restore import require_empty_directory, restore as restore_backup
+from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
 
 FIRST_SERVER_NAME: Final = "server1"
 """The name of the first server that ``bulletin-board`` starts."""
@@ -43,7 +49,7 @@ _SERVER_NAME: Final = Option(
 )
 async def backup(admin: Admin, file: str) -> None:
     path = parse_path(file)
-    server = newest_server(admin.options["data"])
+    server = find_newest_server(admin.options["data"])
     contents = await admin.run_in_thread(partial(back_up, server, path))
     admin.show.say(
         N_("{file} is complete: {contents}."), file=path, contents=_describe_contents(admin, contents)
@@ -88,29 +94,31 @@ async def restore(admin: Admin, file: str, name: str | None) -> None:
 async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes: bool) -> None:
     data: Path = admin.options["data"]
     directories = [data, *map(parse_path, others)]
-    servers = dict.fromkeys(server for directory in directories for server in servers_in(directory))
+    servers = dict.fromkeys(
+        server for directory in directories for server in find_server_directories(directory)
+    )
     if not servers:
-        raise nothing_in(*directories)
-    disks: list[Disk] = []
+        raise no_data_error(*directories)
+    disks: list[SurvivingData] = []
     for server in servers:
         try:
-            disks.append(await deferToThread(look, server))
-        except InUse:
+            disks.append(await deferToThread(inspect_server, server))
+        except DirectoryInUse:
             raise
-        except Complaint as error:
-            admin.print_item(error.sentence, **error.values)
+        except UserError as error:
+            admin.print_item(error.template, **error.values)
     if not disks:
-        raise Complaint(N_("No server's data is whole. Restore a backup."))
-    best = best_of(disks)
+        raise UserError(N_("No server's data is whole. Restore a backup."))
+    best = most_up_to_date(disks)
     _print_comparison(admin, disks, best)
     if not best.contents.posts:
-        raise Complaint(
+        raise UserError(
             N_("There is no post to go on with, so nothing was changed. Name the directory of another disk.")
         )
     if not yes:
         question = N_("Begin a new board with the data in {directory}? [y/N]")
         await admin.confirm(question, directory=best.directory)
-    local_disks = [disk for disk in (best, *disks) if disk.directory in servers_in(data)]
+    local_disks = [disk for disk in (best, *disks) if disk.directory in find_server_directories(data)]
     target, server_name = (
         (local_disks[0].directory, local_disks[0].name) if local_disks else _first_server(data, name)
     )
@@ -119,14 +127,14 @@ async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes
     admin.print_item(template, name=server_name)
     for path in old_directories:
         admin.print_item(N_("The old data is in {directory}. Delete it when all is well."), directory=path)
-    _print_next_steps(admin, is_single_server=target == data, has_voters=bool(best.roster.voters))
+    _print_next_steps(admin, is_single_server=target == data, has_voters=bool(best.membership.voters))
     admin.show.record(directory=str(target), name=server_name, aside=[str(path) for path in old_directories])
 
 
-def _print_comparison(admin: Admin, disks: list[Disk], best: Disk) -> None:
+def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingData) -> None:
     """Print what each disk holds, and what a rescue would lose."""
     for disk in disks:
-        directory, contents, lost_entries = str(disk.directory), disk.contents, disk.lacks
+        directory, contents, lost_entries = str(disk.directory), disk.contents, disk.unreadable_entries
         admin.print_item(
             N_("{directory} has {contents}."),
             directory=directory,
@@ -138,8 +146,10 @@ def _print_comparison(admin: Admin, disks: list[Disk], best: Disk) -> None:
             )
         fields = _json_fields(contents)
         admin.show.record(directory=directory, best=disk is best, lacks_entries=lost_entries, **fields)
-    members = len(best.roster.voters)
-    available = sum(best.roster.votes(disk.member) for disk in disks if disk.directory.name != DAMAGED)
+    members = len(best.membership.voters)
+    available = sum(
+        best.membership.is_voter(disk.member) for disk in disks if disk.directory.name != QUARANTINE_DIRECTORY
+    )
     template = N_(
         "These are {here} of {members} servers that have a vote. What only the others had is lost: it can be posts of the last moments."
     )
@@ -155,43 +165,43 @@ def _print_comparison(admin: Admin, disks: list[Disk], best: Disk) -> None:
     admin.print_item(template, here=available, members=members)
 
 
-def _describe_contents(admin: Admin, contents: Contents) -> str:
+def _describe_contents(admin: Admin, contents: PostSummary) -> str:
     language = admin.show.language
     if not contents.posts:
-        return language.say(N_("no posts"))
+        return language.translate(N_("no posts"))
     return language.count(
         "{number} post, received on {time}",
         "{number} posts, the last one received on {time}",
         contents.posts,
-        time=moment(contents.last),
+        time=format_time(contents.last),
     )
 
 
-def _json_fields(contents: Contents) -> dict[str, Any]:
+def _json_fields(contents: PostSummary) -> dict[str, Any]:
     return {"posts": contents.posts, "last_received": contents.last or None}
 
 
 def parse_path(text: str) -> Path:
     """Return the absolute path for a command-line argument.
 
-    :raises Complaint: its parent directory does not exist.
+    :raises UserError: its parent directory does not exist.
     """
     with suppress(OSError, RuntimeError):  # for example, an overlong name or "~unknown_user"
         path = Path(text).expanduser().absolute()
         if text and path.parent.is_dir():
             return path
-    raise Complaint(N_("{file} is in no directory. Create the directory first."), file=text or "''")
+    raise UserError(N_("{file} is in no directory. Create the directory first."), file=text or "''")
 
 
 def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
     """Return the directory and the name of the new board's first server.
 
-    :raises Complaint: the directory is meant for a whole board, and already holds data.
+    :raises UserError: the directory is meant for a whole board, and already holds data.
     """
     if name is not None:
         return data, name
     if data.is_dir():
-        refuse_data(data)
+        require_empty_directory(data)
     return data / FIRST_SERVER_NAME, FIRST_SERVER_NAME
 
 
@@ -214,4 +224,4 @@ def _print_next_steps(admin: Admin, *, is_single_server: bool, has_voters: bool 
         show.say(template)
         return
     show.say(N_("The other servers join without a vote. When they are ready, give each one its vote:"))
-    show.line("  " + admin.command("add", show.language.say(N_("SERVER"))))
+    show.line("  " + admin.command("add", show.language.translate(N_("SERVER"))))

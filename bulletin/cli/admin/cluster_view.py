@@ -6,13 +6,13 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.cli.admin.control_client import ServerState, states_here
+from bulletin.cli.admin.control_client import ServerState, fetch_local_states
 from bulletin.cli.admin.program import Admin
-from bulletin.client.cluster_status import Cluster, leader_of
+from bulletin.client.cluster_status import ClusterStatus, find_leader
 from bulletin.core.clocks import LamportClock
 from bulletin.core.errors import N_
-from bulletin.core.wire.reference import SILENCE, ClocksReply, MemberRow
-from bulletin.language import Complaint, Language
+from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ClocksReply, MemberRow
+from bulletin.language import Language, UserError
 from bulletin.runtime import key_options
 
 WRONG_KEYS: Final = N_(
@@ -76,21 +76,21 @@ class ClusterView:
 async def inspect_cluster(admin: Admin) -> ClusterView:
     """Query the local servers and the reference, and merge their answers.
 
-    :raises Complaint: no server runs on this machine, or none has joined a board.
+    :raises UserError: no server runs on this machine, or none has joined a board.
     :raises NoAnswer: no local server answers in time.
     """
-    local_servers = await states_here(admin)
+    local_servers = await fetch_local_states(admin)
     state = local_servers[0]
     name, reason = state["name"], state["reason"]
     if not state["servers"]:
         for role in state["roles"]:
             if role["wrong_key"]:
-                raise Complaint(WRONG_KEYS, server=name, **role)
-        raise Complaint(N_("{server} is not ready: {reason}"), server=name, reason=reason)
+                raise UserError(WRONG_KEYS, server=name, **role)
+        raise UserError(N_("{server} is not ready: {reason}"), server=name, reason=reason)
     reference = next(role["address"] for role in state["roles"] if role["role"] == "reference")
     if state["keys"] is not None:
-        admin.transport.keys = key_options.read(Path(state["keys"]))
-    clocks, members = await Cluster(admin, reference, LamportClock(), waits=True).ask()
+        admin.transport.keys = key_options.read_key_file(Path(state["keys"]))
+    clocks, members = await ClusterStatus(admin, reference, LamportClock(), wait_for_connection=True).fetch()
     rows = () if members is None else members.members
     servers = [_server_row(entry, local_servers, rows) for entry in state["servers"]]
     return ClusterView(
@@ -103,9 +103,9 @@ def _server_row(
 ) -> ServerRow:
     """Build a server's row from what the local servers know, and fill the gaps from the reference."""
     name, silent = entry["name"], entry["silent"]
-    fields = dict(entry, answers=None if silent is None else silent < SILENCE, problem=None)
+    fields = dict(entry, answers=None if silent is None else silent < HEARTBEAT_TIMEOUT_SECONDS, problem=None)
     if not any(server["leads"] for server in local_servers[0]["servers"]):
-        fields["leads"] = name == leader_of(rows)[1]
+        fields["leads"] = name == find_leader(rows)[1]
     # During a replacement two servers may share a name, and only one of them is alive.
     is_unique = sum(server["name"] == name for server in local_servers[0]["servers"]) == 1
     matches = [
@@ -133,4 +133,4 @@ def _server_row(
 def translate_problem(problem: str, language: Language) -> str:
     """Translate the reason why a role is not ready, and keep any figures that follow in parentheses."""
     message, separator, figures = problem.partition(". (")
-    return f"{language.say(f'{message}.')} ({figures}" if separator else language.say(problem)
+    return f"{language.translate(f'{message}.')} ({figures}" if separator else language.translate(problem)

@@ -9,18 +9,18 @@ from typing import Any
 from twisted.internet.defer import TimeoutError as DeferTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
 
-from bulletin.cli.admin.program import Admin, NoAnswer
-from bulletin.cli.output import refusal_words
-from bulletin.client.suggestions import near
+from bulletin.cli.admin.program import Admin, UnavailableError
+from bulletin.cli.output import describe_refusal
+from bulletin.client.suggestions import closest_match
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
-from bulletin.core.server.membership import Outcome
+from bulletin.core.server.membership import VoteOutcome
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSettings, Write, write
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.monitoring import http_client
-from bulletin.monitoring.control_socket import SOCKET
+from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 
 ServerState = Mapping[str, Any]
 """The reply of a local server to ``GET /state``; see :mod:`bulletin.roles.server.control`."""
@@ -29,14 +29,14 @@ ServerState = Mapping[str, Any]
 async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> AsyncIterator[str]:
     """Send a request to each server under ``--data`` in turn, and yield the replies.
 
-    :raises Complaint: no server is running.
-    :raises NoAnswer: no running server answers in time.
+    :raises UserError: no server is running.
+    :raises UnavailableError: no running server answers in time.
     """
     data, seconds = admin.options["data"], admin.options["timeout"]
     answered, timed_out = False, None
     for directory in _socket_directories(data):
         try:
-            answer = await http_client.ask(
+            answer = await http_client.send_request(
                 admin.reactor, directory, request, seconds, body=body, bytes_max=FRAME_BYTES_MAX
             )
         except (ConnectError, ConnectionClosed):  # a killed server leaves a stale socket behind
@@ -48,22 +48,24 @@ async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> Async
         yield answer.body
     if timed_out is not None and not answered:
         template = N_("The server in {directory} did not answer within {seconds:g} s. Check its log.")
-        raise NoAnswer(template, directory=timed_out, seconds=seconds)
+        raise UnavailableError(template, directory=timed_out, seconds=seconds)
     if not answered:
         template = N_(
             "No server runs with its data in {data}. Start it, or name the directory of another one: --data"
         )
-        raise Complaint(template, data=data)
+        raise UserError(template, data=data)
 
 
 def _socket_directories(data: Path) -> list[Path]:
     """Return the directories that have a control socket, among ``data`` and its subdirectories.
 
-    :raises Complaint: ``data`` is missing or unreadable.
+    :raises UserError: ``data`` is missing or unreadable.
     """
     try:
         return [
-            directory for directory in (data, *sorted(data.iterdir())) if (directory / SOCKET).is_socket()
+            directory
+            for directory in (data, *sorted(data.iterdir()))
+            if (directory / CONTROL_SOCKET_NAME).is_socket()
         ]
     except FileNotFoundError:
         template = N_(
@@ -73,10 +75,10 @@ def _socket_directories(data: Path) -> list[Path]:
         template = N_(
             "You may not read {data}. Run this command as the user of the server, such as with: sudo -u bulletin"
         )
-    raise Complaint(template, data=data)
+    raise UserError(template, data=data)
 
 
-async def states_here(admin: Admin) -> list[ServerState]:
+async def fetch_local_states(admin: Admin) -> list[ServerState]:
     """Return the states of the servers on this machine, best informed first."""
     states: list[ServerState] = [json.loads(body) async for body in _local_replies(admin, "GET /state")]
     return sorted(
@@ -88,17 +90,17 @@ async def states_here(admin: Admin) -> list[ServerState]:
     )
 
 
-async def set_vote(admin: Admin, member: str, *, votes: bool) -> Outcome:
+async def set_vote(admin: Admin, member: str, *, votes: bool) -> VoteOutcome:
     """Ask the leader to promote or demote a member. The caller must repeat this until the outcome is final."""
     request = f"POST /vote?member={member}&votes={'yes' if votes else 'no'}"
-    return Outcome(json.loads(await anext(_local_replies(admin, request)))["outcome"])
+    return VoteOutcome(json.loads(await anext(_local_replies(admin, request)))["outcome"])
 
 
-async def ask(admin: Admin, request: Write | Query) -> Result:
+async def send_request(admin: Admin, request: Write | Query) -> Result:
     """Send a client request with administrator rights, trying each local server until one handles it.
 
-    :raises Complaint: no server runs on this machine, or the board refuses the request.
-    :raises NoAnswer: no server can handle the request at the moment.
+    :raises UserError: no server runs on this machine, or the board refuses the request.
+    :raises UnavailableError: no server can handle the request at the moment.
     """
     id_ = token_hex(16)  # one id for all attempts makes them idempotent
     body = write(request, clock=0, timestamp=admin.now().wall, id=id_, encoding=Encoding.JSON)
@@ -110,11 +112,11 @@ async def ask(admin: Admin, request: Write | Query) -> Result:
         if refusal.retry_after is None:
             suggestion = None
             if refusal.code is Code.NO_SUCH_USER and isinstance(request, ShowSettings):
-                users = await ask(admin, ListUsers(ReadLevel.LOCAL, None))
+                users = await send_request(admin, ListUsers(ReadLevel.LOCAL, None))
                 assert isinstance(users, UserNames)
-                suggestion = near(request.user, users.names)
-            raise Complaint(refusal_words(refusal, received.sentence, admin.show.language, near=suggestion))
-    raise NoAnswer(refusal_words(refusal, "", admin.show.language))
+                suggestion = closest_match(request.user, users.names)
+            raise UserError(describe_refusal(refusal, received.message, admin.show.language, near=suggestion))
+    raise UnavailableError(describe_refusal(refusal, "", admin.show.language))
 
 
 async def fetch_settings(admin: Admin, user: str = "", *, acts: bool = False) -> Mapping[str, Any]:
@@ -122,6 +124,6 @@ async def fetch_settings(admin: Admin, user: str = "", *, acts: bool = False) ->
 
     :param acts: whether to return only the audit log.
     """
-    reply = await ask(admin, ShowSettings(ReadLevel.LINEARIZABLE, user, "", acts=acts))
+    reply = await send_request(admin, ShowSettings(ReadLevel.LINEARIZABLE, user, "", audit_log=acts))
     assert isinstance(reply, SettingsShown)
     return reply.settings

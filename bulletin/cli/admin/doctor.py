@@ -15,14 +15,14 @@ from bulletin.cli.admin.cluster_view import (
 )
 from bulletin.cli.admin.health_check import HealthReport, check_roles
 from bulletin.cli.admin.program import Admin, command
-from bulletin.cli.parser import DONE, REFUSED
-from bulletin.client.connection import NO_BOARD
-from bulletin.core.clocks import Standing, State
+from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
+from bulletin.client.connection import NO_ANSWER_MESSAGE
+from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import N_
-from bulletin.core.limits import FILES_ROOM, MIB
+from bulletin.core.limits import MIB, UPLOAD_FREE_BYTES_MIN
 from bulletin.core.wire.reference import NO_BROKER
-from bulletin.runtime.escape import harmless
-from bulletin.runtime.option_types import HostPort, Kind, Option
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import HostPort, Option, OptionType
 from bulletin.transport.endpoints import parse_host_port
 
 LAG_ENTRIES_MAX: Final = 10_000
@@ -47,7 +47,7 @@ _NO_CONNECTION: Final = {
     ),
 }
 
-_HTTP_ADDRESSES: Final = Kind(
+_HTTP_ADDRESSES: Final = OptionType(
     lambda text: tuple(HostPort(*parse_host_port(part.strip(), listen=False)) for part in text.split(","))
 )
 
@@ -81,17 +81,17 @@ async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
         }
         if problem := values.get("problem"):
             values["problem"] = translate_problem(problem, show.language)
-        description = harmless(show.language.say(finding.template, **values))
+        description = escape_controls(show.language.translate(finding.template, **values))
         show.record(code=finding.code, about=about, description=description)
         show.line(f"- {description}")
     if findings:
-        return REFUSED
+        return EXIT_REFUSED
     servers = sum(server.answers is not False for server in cluster.servers)
     template = N_("All is well. {leader} leads {servers} servers.")
     if servers == 1:
         template = N_("All is well, but {leader} is the only server. To be able to lose one, start more.")
-    show.say(template, leader=harmless(cluster.leader or ""), servers=servers)
-    return DONE
+    show.say(template, leader=escape_controls(cluster.leader or ""), servers=servers)
+    return EXIT_OK
 
 
 @attrs.frozen
@@ -123,7 +123,9 @@ def diagnose(cluster: ClusterView, reports: Sequence[HealthReport]) -> list[Find
         *_check_versions([*reports, *cluster.servers]),
     ]
     # If the broker is down, the other roles' reports of that are redundant.
-    redundant = {NO_BROKER, NO_BOARD} if any(finding.about == "broker" for finding in findings) else set()
+    redundant = (
+        {NO_BROKER, NO_ANSWER_MESSAGE} if any(finding.about == "broker" for finding in findings) else set()
+    )
     unique: dict[tuple[str, str], Finding] = {}
     for finding in sorted(findings, key=_severity):
         if finding.values.get("problem") not in redundant:
@@ -172,12 +174,14 @@ def _check_server(cluster: ClusterView, server: ServerRow) -> Iterator[Finding]:
             "The disk of {server} has {free} MiB free, and the server's data takes {used} MiB. A repair may need as much again. Make room."
         )
         yield Finding("disk_space", name, template, {"free": server.free // MIB, "used": server.used // MIB})
-    elif server.free is not None and server.free < FILES_ROOM and server.problem is None:
+    elif server.free is not None and server.free < UPLOAD_FREE_BYTES_MIN and server.problem is None:
         template = N_(
             "The disk of {server} has {free} MiB free. While this server leads, the board takes no files. Free space until it has "
             "{needed} MiB."
         )
-        yield Finding("disk_space", name, template, {"free": server.free // MIB, "needed": FILES_ROOM // MIB})
+        yield Finding(
+            "disk_space", name, template, {"free": server.free // MIB, "needed": UPLOAD_FREE_BYTES_MIN // MIB}
+        )
     if server.behind is not None and server.behind > LAG_ENTRIES_MAX:
         template = N_(
             "{server} is {entries} entries behind the leader. Check its disk, its CPU and its network."
@@ -239,14 +243,17 @@ def _check_clocks(cluster: ClusterView) -> Iterator[Finding]:
         if clock.name not in alive:
             continue
         # A server that has just started reports its first correction only in the next round.
-        is_new = clock.state is State.NEVER and clock.standing not in {Standing.SLOW, Standing.SILENT}
+        is_new = clock.state is SyncState.NEVER and clock.standing not in {
+            RoundResult.SLOW,
+            RoundResult.SILENT,
+        }
         if abs(clock.left) > CLOCK_ERROR_SECONDS_MAX:
             template = N_(
                 "The clock of {server} is {seconds:.1f} s wrong, and is corrected slowly. To correct it at once, restart the server. Then "
                 "find out why the clock of its machine was wrong."
             )
             yield Finding("clock", clock.name, template, {"seconds": abs(clock.left)})
-        elif clock.state is not State.IN_STEP and not is_new:
+        elif clock.state is not SyncState.IN_STEP and not is_new:
             template = N_(
                 "The clock of {server} is not checked. Check the network between its machine and the reference, and read the reference's log."
             )

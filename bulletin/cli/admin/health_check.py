@@ -14,7 +14,7 @@ from twisted.internet.error import ConnectError, ConnectionClosed
 from bulletin.cli.admin.program import Admin
 from bulletin.core.limits import MIB
 from bulletin.monitoring import http_client
-from bulletin.roles.supervisor.layout import HOST, PAGES
+from bulletin.roles.supervisor.layout import HEALTH_PORTS_FILE, HOST
 from bulletin.runtime.option_types import HostPort
 
 _VERSION: Final = re.compile(r'^bulletin_build_info\{version="([^"]*)"\}', re.MULTILINE)
@@ -44,7 +44,7 @@ async def check_roles(admin: Admin, extra_addresses: Iterable[HostPort]) -> list
     addresses = {str(address): address for address in extra_addresses}
     for directory in (data.parent, data):
         with suppress(OSError, ValueError, AttributeError):
-            ports = json.loads((directory / PAGES).read_bytes())
+            ports = json.loads((directory / HEALTH_PORTS_FILE).read_bytes())
             addresses |= {name: HostPort(HOST, port) for name, port in ports.items()}
     return [await _check_role(admin, name, address) for name, address in addresses.items()]
 
@@ -52,8 +52,10 @@ async def check_roles(admin: Admin, extra_addresses: Iterable[HostPort]) -> list
 async def _check_role(admin: Admin, name: str, address: HostPort) -> HealthReport:
     endpoint, seconds = (address.host, address.port), admin.options["timeout"]
     try:
-        ready = await http_client.ask(admin.reactor, endpoint, "GET /readyz", seconds)
-        metrics = await http_client.ask(admin.reactor, endpoint, "GET /metrics", seconds, bytes_max=MIB)
+        ready = await http_client.send_request(admin.reactor, endpoint, "GET /readyz", seconds)
+        metrics = await http_client.send_request(
+            admin.reactor, endpoint, "GET /metrics", seconds, bytes_max=MIB
+        )
     except (ConnectError, ConnectionClosed, DeferTimeoutError):
         return HealthReport(name, address)
     version = _VERSION.search(metrics.body)

@@ -4,8 +4,8 @@ from bulletin.cli.admin.backup import parse_path
 from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
-from bulletin.language import Complaint
-from bulletin.roles.supervisor.layout import KEYS
+from bulletin.language import UserError
+from bulletin.roles.supervisor.layout import KEYS_FILE
 from bulletin.runtime import key_options as board_keys
 
 
@@ -20,13 +20,13 @@ from bulletin.runtime import key_options as board_keys
 )
 async def keys(admin: Admin, file: str | None) -> None:
     show, data = admin.show, admin.options["data"]
-    path = data / KEYS if file is None else parse_path(file)
+    path = data / KEYS_FILE if file is None else parse_path(file)
     try:
         if file is None:
             data.mkdir(mode=0o700, parents=True, exist_ok=True)
-        key_pair = board_keys.read(path) if path.exists() else board_keys.create(path)
+        key_pair = board_keys.read_key_file(path) if path.exists() else board_keys.create_key_file(path)
     except OSError as error:
-        raise Complaint(N_("Cannot write {file}: {why}"), file=path, why=error.strerror) from None
+        raise UserError(N_("Cannot write {file}: {why}"), file=path, why=error.strerror) from None
     template = N_("The keys are in {file}. Keep this file secret. bulletin-board uses it at its next start.")
     if file is not None:
         template = N_(

@@ -2,23 +2,23 @@
 
 from typing import Final
 
-from bulletin.cli.admin.control_client import ask, fetch_settings
+from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.admin.users import new_secret
 from bulletin.cli.parser import Argument
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
-from bulletin.core.wire.requests import Set
-from bulletin.runtime.errors import Mistake
+from bulletin.core.wire.requests import SetSetting
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
 
-POLICY_NAMES: Final = {settings.OPEN: "open", settings.ACCOUNTS: "accounts", settings.INVITED: "invite"}
+POLICY_NAMES: Final = {settings.OPEN: "open", settings.ACCOUNTS: "accounts", settings.INVITE_ONLY: "invite"}
 """The command-line name of each policy, by its name on the wire."""
 
 _DESCRIPTIONS: Final = {
     settings.OPEN: N_("open: everybody can read and write."),
     settings.ACCOUNTS: N_("accounts: everybody can read. To write, people choose a password first."),
-    settings.INVITED: N_(
+    settings.INVITE_ONLY: N_(
         "invite: only people with a password can read and write. To choose one, they need the invitation code."
     ),
 }
@@ -35,14 +35,14 @@ _DESCRIPTIONS: Final = {
     Argument(N_("CODE"), "code", optional=True),
 )
 async def policy(admin: Admin, new_policy: str | None, code: str | None) -> None:
-    if code and new_policy != POLICY_NAMES[settings.INVITED]:
-        raise Mistake(N_("only invite takes a code, not {policy}"), policy=new_policy)
-    if new_policy == POLICY_NAMES[settings.INVITED]:
+    if code and new_policy != POLICY_NAMES[settings.INVITE_ONLY]:
+        raise UsageError(N_("only invite takes a code, not {policy}"), policy=new_policy)
+    if new_policy == POLICY_NAMES[settings.INVITE_ONLY]:
         code = code or new_secret()
-        await ask(admin, Set("", settings.INVITE, "", "", code))
+        await send_request(admin, SetSetting("", settings.INVITE, "", "", code))
     if new_policy is not None:
         chosen = next(each for each, name in POLICY_NAMES.items() if name == new_policy)
-        await ask(admin, Set("", settings.POLICY, "", "", chosen))
+        await send_request(admin, SetSetting("", settings.POLICY, "", "", chosen))
     current = (await fetch_settings(admin))[settings.POLICY]
     admin.show.say(_DESCRIPTIONS[current])
     if code is not None:

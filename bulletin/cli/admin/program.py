@@ -12,17 +12,17 @@ from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
 from bulletin.cli import parser
-from bulletin.cli.foreground_job import Foreground, Job, standard_console
-from bulletin.cli.output import Show
-from bulletin.cli.parser import JSON, NO_ANSWER, REFUSED, Command, Program
+from bulletin.cli.foreground_job import ForegroundService, Job, standard_console
+from bulletin.cli.output import Printer
+from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, Command, CommandParser
 from bulletin.client.options import LANG
 from bulletin.core import invocation
 from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreError
-from bulletin.language import Complaint
-from bulletin.runtime.escape import harmless
+from bulletin.language import UserError
+from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
-from bulletin.storage.offline_copy import Progress
+from bulletin.storage.offline_copy import ProgressCallback
 
 PROGRESS_INTERVAL_SECONDS: Final = 0.1
 """The minimum time between two updates of the progress display."""
@@ -33,7 +33,7 @@ COMMANDS: Final[list[Command]] = []
 """The registered commands, in the order of the help.
 
 A command's coroutine receives the `Admin` that runs it, and is cancelled on an interrupt. It may raise
-`Complaint` or `StoreError` (exit status 1), or `NoAnswer` (exit status 3).
+`UserError` or `StoreError` (exit status 1), or `UnavailableError` (exit status 3).
 """
 
 command = partial(parser.command, COMMANDS)
@@ -41,7 +41,7 @@ command = partial(parser.command, COMMANDS)
 T = TypeVar("T")
 
 
-class Options(Program):
+class Options(CommandParser):
     """The options of ``bulletin-admin``."""
 
     commands = COMMANDS
@@ -51,14 +51,14 @@ class Options(Program):
         LANG,
         JSON,
     )
-    about: ClassVar[str] = N_(
+    epilog: ClassVar[str] = N_(
         "Run it on the machine of a server, as a user who can read the server's directory. "
         "Exit status: 0 done, 1 refused or something is wrong, 2 wrong usage, 3 no answer in time, 130 interrupted. "
         "COMMAND --help explains a command."
     )
 
 
-class NoAnswer(Complaint):
+class UnavailableError(UserError):
     """No answer arrived in time. The message names the role and says what to do."""
 
 
@@ -71,19 +71,19 @@ class Admin(Job):
     label = "command"
     program = invocation.ADMIN
 
-    def __init__(self, options: Program, show: Show, **arguments: Any) -> None:
+    def __init__(self, options: CommandParser, show: Printer, **arguments: Any) -> None:
         super().__init__(show, **arguments)
         self.options = options
 
     async def run(self) -> int:
         try:
             return await self.options.run(self)
-        except NoAnswer as error:
-            self.show.notice(error.sentence, **error.values)
-            return NO_ANSWER
+        except UnavailableError as error:
+            self.show.notice(error.template, **error.values)
+            return EXIT_NO_ANSWER
         except StoreError as error:
-            self.show.console.complain(str(error))
-            return REFUSED
+            self.show.console.print_error(str(error))
+            return EXIT_REFUSED
 
     # Helpers for commands
 
@@ -93,19 +93,19 @@ class Admin(Job):
 
     def print_item(self, template: str, **values: object) -> None:
         """Translate a message, and print it as a list item."""
-        self.show.line("- " + harmless(self.show.language.say(template, **values)))
+        self.show.line("- " + escape_controls(self.show.language.translate(template, **values)))
 
     def print_table(self, headings: Sequence[str], rows: Iterable[Sequence[str]]) -> None:
         """Print a table with aligned columns.
 
         :param headings: the column headings, marked for translation.
         """
-        table = [[*map(self.show.language.say, headings)], *rows]
+        table = [[*map(self.show.language.translate, headings)], *rows]
         widths = [max(map(wcwidth.wcswidth, column)) for column in zip(*table, strict=True)]
         for row in table:
-            self.show.line(harmless("  ".join(map(wcwidth.ljust, row, widths)).rstrip()))
+            self.show.line(escape_controls("  ".join(map(wcwidth.ljust, row, widths)).rstrip()))
 
-    async def run_in_thread(self, work: Callable[[Progress], T]) -> T:
+    async def run_in_thread(self, work: Callable[[ProgressCallback], T]) -> T:
         """Run a long operation in a thread, and show its progress on a terminal.
 
         :param work: receives a progress callback. After Ctrl-C the callback raises ``InterruptedError``, and
@@ -120,7 +120,9 @@ class Admin(Job):
             if console.err.isatty() and time.monotonic() - shown_at >= PROGRESS_INTERVAL_SECONDS:
                 shown_at = time.monotonic()
                 fraction = min(done / total, 1.0) if total else 0.0
-                console.complain(f"{_CLEAR_LINE}{self.show.language.say(label)} {fraction:.0%}", end="")
+                console.print_error(
+                    f"{_CLEAR_LINE}{self.show.language.translate(label)} {fraction:.0%}", end=""
+                )
 
         try:
             return await deferToThread(work, progress)
@@ -129,10 +131,10 @@ class Admin(Job):
             raise
         finally:
             if shown_at:
-                console.complain(_CLEAR_LINE, end="")
+                console.print_error(_CLEAR_LINE, end="")
 
 
-def makeService(options: Options) -> Foreground:
+def makeService(options: Options) -> ForegroundService:
     """Create the service that runs one command in the foreground, like ``bulletin-client``."""
-    admin = Admin(options, Show(standard_console(), options.language, options["json"]))
-    return Foreground(admin, admin.done)
+    admin = Admin(options, Printer(standard_console(), options.language, options["json"]))
+    return ForegroundService(admin, admin.done)

@@ -17,11 +17,11 @@ from bulletin.cli.admin.cluster_view import (
     translate_problem,
 )
 from bulletin.cli.admin.control_client import set_vote
-from bulletin.cli.admin.program import Admin, NoAnswer, command
+from bulletin.cli.admin.program import Admin, UnavailableError, command
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
-from bulletin.core.server.membership import Outcome
-from bulletin.language import Complaint
+from bulletin.core.server.membership import VoteOutcome
+from bulletin.language import UserError
 from bulletin.transport.endpoints import TCP
 
 
@@ -35,7 +35,7 @@ from bulletin.transport.endpoints import TCP
 )
 async def servers(admin: Admin) -> None:
     cluster = await inspect_cluster(admin)
-    say, rows = admin.show.language.say, []
+    say, rows = admin.show.language.translate, []
     for server in cluster.servers:
         admin.show.record(**attrs.asdict(server))
         votes = say(N_("yes") if server.votes else N_("no"))
@@ -81,14 +81,14 @@ def _state_label(server: ServerRow) -> str:
 POLL_INTERVAL_SECONDS: Final = 0.25
 
 _REFUSAL_MESSAGES: Final = {
-    Outcome.NO_VOTES: N_(
+    VoteOutcome.NO_VOTES: N_(
         "The log of this board is in etcd, so no server has a vote. Start and stop servers as you like: they join and leave by themselves."
     ),
-    Outcome.SILENT: N_("{server} does not answer, so it gets no vote. Start it first."),
-    Outcome.MAJORITY: N_(
+    VoteOutcome.SILENT: N_("{server} does not answer, so it gets no vote. Start it first."),
+    VoteOutcome.MAJORITY: N_(
         "Refused: the remaining servers would not form a majority. Start the missing ones first, or replace them."
     ),
-    Outcome.UNKNOWN: N_("{server} has left the board. If it comes back, it joins again."),
+    VoteOutcome.UNKNOWN: N_("{server} has left the board. If it comes back, it joins again."),
 }
 
 
@@ -121,7 +121,7 @@ async def remove(admin: Admin, server: str) -> None:
     leaving = _servers_named(cluster, server)[-1]
     if [each for each in cluster.servers if each.votes] == [leaving]:
         template = N_("{server} is the only server with a vote. Give another one a vote first.")
-        raise Complaint(template, server=leaving.name)
+        raise UserError(template, server=leaving.name)
     await _change_vote(admin, leaving, votes=False)
     await _print_voters(admin)
 
@@ -140,7 +140,7 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
     cluster = await inspect_cluster(admin)
     leaving = _servers_named(cluster, old)[-1]
     if not leaving.votes:
-        raise Complaint(N_("{server} has no vote to hand over."), server=leaving.name)
+        raise UserError(N_("{server} has no vote to hand over."), server=leaving.name)
     others = [server for server in cluster.servers if server is not leaving and server.answers]
     if new is not None:
         candidates = [server for server in _servers_named(cluster, new)[:1] if server is not leaving]
@@ -151,10 +151,10 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
         template = N_(
             "There is no new server that could get the vote of {server}. Start one: it joins by itself."
         )
-        raise Complaint(template, server=leaving.name)
+        raise UserError(template, server=leaving.name)
     if len(candidates) > 1:
         template = N_("Name the server that is to get the vote of {server}: {servers}")
-        raise Complaint(template, server=leaving.name, servers=", ".join(each.name for each in candidates))
+        raise UserError(template, server=leaving.name, servers=", ".join(each.name for each in candidates))
     if candidates[0].votes and sum(server.votes for server in cluster.servers) % 2:
         # An even number of voters may mean an unfinished replacement, which only needs to demote the old
         # server.
@@ -163,7 +163,7 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
             "vote of {old}, run: {command}"
         )
         command_ = admin.command("remove", leaving.name)
-        raise Complaint(template, new=candidates[0].name, old=leaving.name, command=command_)
+        raise UserError(template, new=candidates[0].name, old=leaving.name, command=command_)
     await _change_vote(admin, candidates[0], votes=True)
     await _change_vote(admin, leaving, votes=False)
     await _print_voters(admin)
@@ -182,26 +182,28 @@ def _servers_named(cluster: ClusterView, name: str) -> list[ServerRow]:
             "There is no server {name}. The board has {servers}. A new server joins a few seconds after its start."
         )
         servers = ", ".join(sorted({server.name for server in cluster.servers}))
-        raise Complaint(template, name=name or "''", servers=servers)
+        raise UserError(template, name=name or "''", servers=servers)
     return sorted(exact or named, key=lambda server: (server.votes, server.silent or 0.0))
 
 
 async def _change_vote(admin: Admin, server: ServerRow, *, votes: bool) -> None:
     """Promote or demote a server, and wait until the change is complete.
 
-    :raises Complaint: the leader refuses the change.
-    :raises NoAnswer: the board has no leader.
+    :raises UserError: the leader refuses the change.
+    :raises UnavailableError: the board has no leader.
     """
     leader_seen_at, reported_catch_up = admin.now().monotonic, False
-    while (outcome := await set_vote(admin, server.member, votes=votes)) is not Outcome.DONE:
+    while (outcome := await set_vote(admin, server.member, votes=votes)) is not VoteOutcome.DONE:
         now = admin.now().monotonic
         if outcome in _REFUSAL_MESSAGES:
-            raise Complaint(_REFUSAL_MESSAGES[outcome], server=server.name)
-        if outcome is not Outcome.NO_LEADER:
+            raise UserError(_REFUSAL_MESSAGES[outcome], server=server.name)
+        if outcome is not VoteOutcome.NO_LEADER:
             leader_seen_at = now
         elif now - leader_seen_at >= admin.options["timeout"]:
-            raise NoAnswer(N_("The board has no leader, so no vote can change. Start the missing servers."))
-        if outcome is Outcome.BEHIND and not reported_catch_up:
+            raise UnavailableError(
+                N_("The board has no leader, so no vote can change. Start the missing servers.")
+            )
+        if outcome is VoteOutcome.BEHIND and not reported_catch_up:
             reported_catch_up = True
             template = N_("{server} copies the data first. You can wait, or run the command again later.")
             admin.show.notice(template, server=server.name)

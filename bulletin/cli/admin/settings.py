@@ -4,22 +4,24 @@ import re
 from typing import Final
 from urllib.parse import urlsplit
 
-from bulletin.cli.admin.control_client import ask, fetch_settings
+from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import Argument
-from bulletin.core.board.settings import FILE_MAX, OPEN_SPACE, OWN_SPACE, PAGE
+from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL, SHARED_QUOTA, USER_QUOTA
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
-from bulletin.core.wire.requests import Set
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.option_types import Kind, Option
-from bulletin.transport.endpoints import shown
+from bulletin.core.wire.requests import SetSetting
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.option_types import Option, OptionType
+from bulletin.transport.endpoints import quote_input
 
 
 def _parse_url(text: str) -> str:
     parts = urlsplit(text)
     if parts.scheme not in {"http", "https"} or not parts.hostname or parts.query or parts.fragment:
-        raise Mistake(N_("{given} is not an address such as https://board.example.org"), given=shown(text))
+        raise UsageError(
+            N_("{given} is not an address such as https://board.example.org"), given=quote_input(text)
+        )
     return text.rstrip("/")
 
 
@@ -30,12 +32,12 @@ def _parse_url(text: str) -> str:
         "Links to files and for webhooks begin with this address. bulletin-board sets its own one at each start, until you choose one with a "
         "name, such as https://board.example.org."
     ),
-    Argument(N_("ADDRESS"), "address", Kind(_parse_url), optional=True),
+    Argument(N_("ADDRESS"), "address", OptionType(_parse_url), optional=True),
 )
 async def page(admin: Admin, address: str | None) -> None:
     if address is not None:
-        await ask(admin, Set("", PAGE, "", "", address))
-    current = (await fetch_settings(admin))[PAGE]
+        await send_request(admin, SetSetting("", PAGE_URL, "", "", address))
+    current = (await fetch_settings(admin))[PAGE_URL]
     admin.show.say(
         N_("The address of the page is {address}") if current else N_("The page has no address yet."),
         address=current,
@@ -49,14 +51,14 @@ _UNITS: Final = "KMGT"
 def _parse_size(text: str) -> int:
     match = re.fullmatch(f"([1-9][0-9]{{0,8}})([{_UNITS}])(i?B)?", text.strip(), re.IGNORECASE)
     if match is None:
-        raise Mistake(N_("{given} is not a size. Write it like 500M or 2G"), given=shown(text))
+        raise UsageError(N_("{given} is not a size. Write it like 500M or 2G"), given=quote_input(text))
     return int(match[1]) << 10 * (_UNITS.find(match[2].upper()) + 1)
 
 
 _LIMITS: Final = {
-    "file-max": (FILE_MAX, N_("a file")),
-    "account-space": (OWN_SPACE, N_("all files of a name with a password")),
-    "open-space": (OPEN_SPACE, N_("all files of all other names together")),
+    "file-max": (FILE_SIZE_LIMIT, N_("a file")),
+    "account-space": (USER_QUOTA, N_("all files of a name with a password")),
+    "open-space": (SHARED_QUOTA, N_("all files of all other names together")),
 }
 """The setting and the description of each option of ``limits``."""
 
@@ -67,15 +69,17 @@ _LIMITS: Final = {
     N_(
         "Shows the limits of files, or changes those that you give, such as --file-max 500M. Files that are there already stay."
     ),
-    options=tuple(Option(name, Kind(_parse_size), description) for name, (_, description) in _LIMITS.items()),
+    options=tuple(
+        Option(name, OptionType(_parse_size), description) for name, (_, description) in _LIMITS.items()
+    ),
 )
 async def limits(admin: Admin, **sizes: int | None) -> None:
     for name, (setting, _) in _LIMITS.items():
         size = sizes[name.replace("-", "_")]
         if size is not None:
-            await ask(admin, Set("", setting, "", "", size))
+            await send_request(admin, SetSetting("", setting, "", "", size))
     current = await fetch_settings(admin)
-    say = admin.show.language.say
+    say = admin.show.language.translate
     rows = [
         (say(description), f"{current[setting] / MIB:g} MiB") for setting, description in _LIMITS.values()
     ]

@@ -5,21 +5,29 @@ from collections.abc import Iterable, Mapping
 from secrets import token_bytes
 from typing import Any, Final
 
-from bulletin.cli.admin.control_client import ask, fetch_settings
+from bulletin.cli.admin.control_client import fetch_settings, send_request
 from bulletin.cli.admin.program import Admin, command
-from bulletin.cli.moderation import seconds
-from bulletin.cli.output import moment
+from bulletin.cli.moderation import parse_duration
+from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.board import settings
 from bulletin.core.board.commands import Value
 from bulletin.core.errors import N_
 from bulletin.core.limits import TOKEN_DAYS_MAX
 from bulletin.core.wire.replies import LoggedIn, UserNames, Webhook, WebhookList
-from bulletin.core.wire.requests import Enter, ListUsers, ListWebhooks, Login, ReadLevel, RevokeWebhook, Set
-from bulletin.language import Complaint
-from bulletin.runtime.errors import Mistake
+from bulletin.core.wire.requests import (
+    ListUsers,
+    ListWebhooks,
+    Login,
+    PasswordLogin,
+    ReadLevel,
+    RevokeWebhook,
+    SetSetting,
+)
+from bulletin.language import UserError
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
-from bulletin.transport.endpoints import shown
+from bulletin.transport.endpoints import quote_input
 
 DEVICE_NAME: Final = "bulletin-admin"
 """The device name under which this program's logins appear in a user's list of devices."""
@@ -42,11 +50,13 @@ def new_secret() -> str:
 def _parse_value(action: str | None, argument: str | None) -> Value:
     """Return the value to which an action sets its setting."""
     if action == "mute":
-        return None if argument == "no" else seconds(argument or "")
+        return None if argument == "no" else parse_duration(argument or "")
     if action == "admin" and argument in {None, "no"}:
         return True if argument is None else None
     if argument is not None:
-        raise Mistake(N_("{action} takes no value, but got {given}"), action=action, given=shown(argument))
+        raise UsageError(
+            N_("{action} takes no value, but got {given}"), action=action, given=quote_input(argument)
+        )
     return None
 
 
@@ -83,7 +93,7 @@ async def users(
     match action:
         case "password":
             password = new_secret()  # a new password logs out all devices
-            await ask(admin, Enter(name, None, password, device=DEVICE_NAME, days=1))
+            await send_request(admin, PasswordLogin(name, None, password, device=DEVICE_NAME, days=1))
             admin.show.say(N_("The new password of {name} is {password}"), name=name, password=password)
             admin.show.record(user=name, new_password=password)
             return
@@ -96,15 +106,15 @@ async def users(
         case "admin":
             if value and not user["password"]:
                 template = N_("{name} has no password, so anybody can use the name. First run: {command}")
-                raise Complaint(template, name=name, command=admin.command("users", name, "password"))
+                raise UserError(template, name=name, command=admin.command("users", name, "password"))
     if action is not None:
-        await ask(admin, Set("", _SETTING_BY_ACTION[action], "", name, value))
+        await send_request(admin, SetSetting("", _SETTING_BY_ACTION[action], "", name, value))
         user = await _fetch_user(admin, name)
     _print_users(admin, [user])
 
 
 async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
-    reply = await ask(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", ""))
+    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", ""))
     assert isinstance(reply, WebhookList)
     return [webhook for webhook in reply.webhooks if webhook.name == name]
 
@@ -114,7 +124,7 @@ async def _change_webhook_name(
 ) -> None:
     """Free or mute a name that webhooks post under, which need not belong to a user."""
     if not free:
-        await ask(admin, Set("", settings.MUTED, "", name, value))
+        await send_request(admin, SetSetting("", settings.MUTED, "", name, value))
     else:
         if not yes:
             question = N_(
@@ -124,10 +134,10 @@ async def _change_webhook_name(
             await admin.confirm(question, name=name)
         for webhook in webhooks:
             if webhook.channel:
-                await ask(admin, RevokeWebhook("", webhook.channel, webhook.id))
+                await send_request(admin, RevokeWebhook("", webhook.channel, webhook.id))
     is_legacy = any(not webhook.channel for webhook in webhooks)
     if is_legacy and free:  # removing the password also revokes the name's tokens
-        await ask(admin, Set("", settings.PASSWORD, "", name, None))
+        await send_request(admin, SetSetting("", settings.PASSWORD, "", name, None))
     if is_legacy:
         _print_users(admin, [await _fetch_user(admin, name)])
     else:
@@ -138,11 +148,13 @@ async def _change_webhook_name(
 
 async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:
     """Create a token for a bot, whose password is set to a random value that is never shown."""
-    await ask(admin, Login(name, careful=True))  # registers the name if it is new
+    await send_request(admin, Login(name, careful=True))  # registers the name if it is new
     if (await _fetch_user(admin, name))["password"] and not yes:
         question = N_("The password and the tokens that {name} has will not work any more. Go on? [y/N]")
         await admin.confirm(question, name=name)
-    login = await ask(admin, Enter(name, None, new_secret(), device=DEVICE_NAME, days=TOKEN_DAYS_MAX))
+    login = await send_request(
+        admin, PasswordLogin(name, None, new_secret(), device=DEVICE_NAME, days=TOKEN_DAYS_MAX)
+    )
     assert isinstance(login, LoggedIn)
     admin.show.result([login.token], user=name, token=login.token)
 
@@ -168,7 +180,9 @@ async def _list_users(admin: Admin) -> None:
     users: list[UserRow] = []
     page = UserNames((), more=True)
     while page.more:
-        answer = await ask(admin, ListUsers(ReadLevel.LINEARIZABLE, page.names[-1] if page.names else None))
+        answer = await send_request(
+            admin, ListUsers(ReadLevel.LINEARIZABLE, page.names[-1] if page.names else None)
+        )
         assert isinstance(answer, UserNames)
         page, accounts, administrators = answer, set(answer.accounts), set(answer.administrators)
         rows = (
@@ -182,10 +196,10 @@ async def _list_users(admin: Admin) -> None:
 
 
 def _print_users(admin: Admin, users: Iterable[UserRow]) -> None:
-    say, rows = admin.show.language.say, []
+    say, rows = admin.show.language.translate, []
     for user in users:
         admin.show.record(**user)
-        until = "-" if user["muted_until"] is None else moment(user["muted_until"])
+        until = "-" if user["muted_until"] is None else format_time(user["muted_until"])
         yes_or_no = (say(N_("yes") if user[key] else N_("no")) for key in ("password", "administrator"))
         rows.append((user["user"], *yes_or_no, until))
     admin.print_table((N_("user"), N_("password"), N_("administrator"), N_("muted until")), rows)

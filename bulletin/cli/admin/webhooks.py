@@ -1,14 +1,14 @@
 """The ``webhooks`` command, which lists and revokes the webhooks of all channels."""
 
-from bulletin.cli.admin.control_client import ask
+from bulletin.cli.admin.control_client import send_request
 from bulletin.cli.admin.program import Admin, command
-from bulletin.cli.output import moment
+from bulletin.cli.output import format_time
 from bulletin.cli.parser import Argument
 from bulletin.client.options import TEXT
 from bulletin.core.errors import N_
 from bulletin.core.wire.replies import WebhookList
 from bulletin.core.wire.requests import ListWebhooks, ReadLevel, RevokeWebhook
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import Option, choice
 
 
@@ -25,8 +25,8 @@ from bulletin.runtime.option_types import Option, choice
 )
 async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: str | None) -> None:
     if action is not None and not id_:
-        raise Mistake(N_("revoke needs the ID of a webhook"))
-    reply = await ask(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
+        raise UsageError(N_("revoke needs the ID of a webhook"))
+    reply = await send_request(admin, ListWebhooks(ReadLevel.LINEARIZABLE, "", channel or ""))
     assert isinstance(reply, WebhookList)
     if id_:
         await _revoke(admin, reply, id_.strip().lower(), channel or "")
@@ -43,7 +43,13 @@ async def webhooks(admin: Admin, action: str | None, id_: str | None, channel: s
         admin.show.say(N_("There are no webhooks."))
         return
     rows = [
-        (webhook.id, webhook.channel or "-", webhook.name, webhook.creator or "-", moment(webhook.created))
+        (
+            webhook.id,
+            webhook.channel or "-",
+            webhook.name,
+            webhook.creator or "-",
+            format_time(webhook.created),
+        )
         for webhook in reply.webhooks
     ]
     admin.print_table(("ID", N_("channel"), N_("name"), N_("created by"), N_("created")), rows)
@@ -56,6 +62,6 @@ async def _revoke(admin: Admin, reply: WebhookList, id_: str, channel: str) -> N
     # decides.
     channels = [webhook.channel for webhook in reply.webhooks if webhook.id == id_] or [channel]
     for webhook_channel in channels:
-        await ask(admin, RevokeWebhook("", webhook_channel, id_))
+        await send_request(admin, RevokeWebhook("", webhook_channel, id_))
     admin.show.say(N_("The webhook is revoked. Its address no longer works."))
     admin.show.record(revoked=id_)

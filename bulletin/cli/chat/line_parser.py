@@ -9,21 +9,21 @@ import attrs
 
 from bulletin.cli import parser
 from bulletin.cli.commands import CHANNEL, COMMANDS as SHELL_COMMANDS, POST_TEXT, USER
-from bulletin.cli.parser import Argument, Command, Run
+from bulletin.cli.parser import Argument, Command, CommandFunction
 from bulletin.client.options import TEXT as ANY_TEXT
-from bulletin.client.suggestions import Directory, near
-from bulletin.core.board.validation import UNSEEN
+from bulletin.client.suggestions import NameCache, closest_match
+from bulletin.core.board.validation import BLANK_CHARACTERS
 from bulletin.core.errors import N_, PORTUGUESE
-from bulletin.language import Complaint, Language
-from bulletin.runtime.escape import harmless
-from bulletin.runtime.option_types import Kind
+from bulletin.language import Language, UserError
+from bulletin.runtime.escape import escape_controls
+from bulletin.runtime.option_types import OptionType
 
 OPTIONAL_CHANNEL: Final = attrs.evolve(CHANNEL, optional=True)
 OPTIONAL_USER: Final = attrs.evolve(USER, optional=True)
 TEXT: Final = POST_TEXT
 OPTIONAL_TEXT: Final = attrs.evolve(TEXT, optional=True)
-POST: Final = Argument(N_("#NUMBER"), "seq", Kind(int), optional=True)
-COUNT: Final = Argument(N_("NUMBER"), "number", Kind(int), optional=True)
+POST: Final = Argument(N_("#NUMBER"), "seq", OptionType(int), optional=True)
+COUNT: Final = Argument(N_("NUMBER"), "number", OptionType(int), optional=True)
 """An optional count, which is parsed from the end of the line before any other argument."""
 
 COMPLETIONS_MAX: Final = 50
@@ -35,7 +35,7 @@ COMMANDS: Final[list[Command]] = [each for each in SHELL_COMMANDS if each.portug
 
 def command(
     portuguese: str, name: str, summary: str, *arguments: Argument, **options: Any
-) -> Callable[[Run], Run]:
+) -> Callable[[CommandFunction], CommandFunction]:
     """Return a decorator that registers a slash command. See `Command` for the parameters."""
     options = {"portuguese": portuguese, "listed": True, **options}
     return parser.command(COMMANDS, name, summary, "", *arguments, **options)
@@ -43,7 +43,7 @@ def command(
 
 def all_names(command: Command) -> tuple[str, ...]:
     """Return the Portuguese name, the English name and the aliases of a command, without duplicates."""
-    return tuple(dict.fromkeys((command.portuguese, command.name, *command.further)))
+    return tuple(dict.fromkeys((command.portuguese, command.name, *command.aliases)))
 
 
 def commands_by_name() -> dict[str, Command]:
@@ -54,17 +54,17 @@ def commands_by_name() -> dict[str, Command]:
 def find_command(word: str, language: Language) -> Command:
     """Return the command with this name, ignoring case and accents.
 
-    :raises Complaint: there is no such command. The message suggests the closest match.
+    :raises UserError: there is no such command. The message suggests the closest match.
     """
     folded, commands = _fold(word), commands_by_name()
     if folded in commands:
         return commands[folded]
-    similar = near(folded, commands)
+    similar = closest_match(folded, commands)
     if similar is not None:
         template = N_("There is no command {word}. Do you mean {near}?")
-        raise Complaint(template, word=f"/{word}", near=f"/{similar}")
+        raise UserError(template, word=f"/{word}", near=f"/{similar}")
     help_ = slash_name(commands["help"], language)
-    raise Complaint(N_("There is no command {word}. {help} lists the commands."), word=f"/{word}", help=help_)
+    raise UserError(N_("There is no command {word}. {help} lists the commands."), word=f"/{word}", help=help_)
 
 
 def slash_name(command: Command, language: Language) -> str:
@@ -92,14 +92,14 @@ class ParsedCommand:
     values: dict[str, Any]
 
 
-def understand(line: str, language: Language) -> ParsedCommand | str | None:
+def parse_line(line: str, language: Language) -> ParsedCommand | str | None:
     """Parse a line into a command or a text to post, or return None if it is blank.
 
     A line that starts with a slash is a command; two slashes escape a text that starts with one. Whitespace
     before the slash is ignored: pasted text often has some, and a private message must never become a public
     post.
 
-    :raises Complaint: the command is unknown, or its arguments are invalid.
+    :raises UserError: the command is unknown, or its arguments are invalid.
     """
     line = line.rstrip("\r\n")  # pasted text often ends with a newline
     stripped = _strip_indent(line)
@@ -130,7 +130,9 @@ def split_pasted(text: str) -> list[str]:
             parts[-1] += "\n" + line
         else:
             parts.append(line)
-            in_text = command is None or any(argument.free or argument.many for argument in command.arguments)
+            in_text = command is None or any(
+                argument.is_text or argument.many for argument in command.arguments
+            )
     return parts
 
 
@@ -151,7 +153,7 @@ def _fold(word: str) -> str:
 
 
 def _strip_indent(line: str) -> str:
-    return re.sub(rf"\A[{UNSEEN}]+", "", line)
+    return re.sub(rf"\A[{BLANK_CHARACTERS}]+", "", line)
 
 
 def _split_first_word(text: str) -> tuple[str, str]:
@@ -188,7 +190,7 @@ def _parse_arguments(command: Command, rest: str, language: Language) -> dict[st
             values[COUNT.key], rest = int(match[1]), rest[: match.start()]
     for argument in arguments:
         is_last = argument is arguments[-1]
-        if argument.free or argument.many:
+        if argument.is_text or argument.many:
             value, rest = rest, ""
         elif argument is POST:
             mark = "#?" if is_last else "#"  # a text may begin with a number
@@ -201,7 +203,7 @@ def _parse_arguments(command: Command, rest: str, language: Language) -> dict[st
             values[argument.key] = (parsed,) if argument.many else parsed
         missing |= not value and not argument.optional
     if missing or rest.strip():
-        raise Complaint(N_("Type it like this: {usage}"), usage=usage(command, language))
+        raise UserError(N_("Type it like this: {usage}"), usage=usage(command, language))
     return values
 
 
@@ -231,7 +233,7 @@ def partial_name(before: str) -> tuple[str, str] | None:
     return (key, prefix) if is_name else None
 
 
-def complete(before: str, names: Directory, language: Language) -> Iterator[Completion]:
+def complete(before: str, names: NameCache, language: Language) -> Iterator[Completion]:
     """Yield the completions for the text before the cursor.
 
     In the text of a post, user names are completed after ``@``. Names with control characters are not
@@ -246,12 +248,12 @@ def complete(before: str, names: Directory, language: Language) -> Iterator[Comp
         for word in dict.fromkeys([*localized, *commands]):
             if word.startswith(_fold(before[1:])):
                 suffix = " " if commands[word].arguments else ""
-                summary = language.say(commands[word].phrase)
+                summary = language.translate(commands[word].summary)
                 yield Completion(f"/{word}{suffix}", -len(before), f"/{word}", summary)
     elif partial is not None or mention is not None:
         key, prefix = partial or (None, mention[1] if mention else "")
         known = names.channels if key == CHANNEL.key else names.users
-        for name in known.beginning(prefix.removeprefix('"'), COMPLETIONS_MAX):
-            if harmless(name) == name:
+        for name in known.starting_with(prefix.removeprefix('"'), COMPLETIONS_MAX):
+            if escape_controls(name) == name:
                 text = f"{quote_name(name)} " if key == USER.key else name
                 yield Completion(text, -len(prefix), name)

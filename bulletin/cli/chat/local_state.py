@@ -64,7 +64,7 @@ class ReadState:
     ignored: set[str] = attrs.Factory(set)
 
 
-class State:
+class LocalState:
     """Reads and writes the state files of one user of one board.
 
     :param folder: the directory of the files, which is created on the first write.
@@ -86,7 +86,7 @@ class State:
 
     # Unsent messages: each session has its own file, with one JSON object per line.
 
-    def take_over(self, session: str) -> tuple[list[OutboxEntry], list[Path]]:
+    def adopt_outboxes(self, session: str) -> tuple[list[OutboxEntry], list[Path]]:
         """Move the unsent entries of other sessions into this session's file.
 
         The session that wrote them may still be running. Then both send them, and the board deduplicates
@@ -107,7 +107,7 @@ class State:
                 else:
                     entries[entry.id] = entry
         if files:
-            self.keep(session, entries.values())
+            self.save_outbox(session, entries.values())
         for _, path, _ in files:
             if path in unreadable:
                 path.replace(path.with_suffix(".unreadable"))
@@ -115,7 +115,7 @@ class State:
                 path.unlink(missing_ok=True)
         return list(entries.values()), [path.with_suffix(".unreadable") for path in dict.fromkeys(unreadable)]
 
-    def keep(self, session: str, entries: Iterable[OutboxEntry]) -> None:
+    def save_outbox(self, session: str, entries: Iterable[OutboxEntry]) -> None:
         """Save the unsent entries of a session durably, or delete its file if there are none."""
         path = self._folder / f"outbox-{self._key}-{session}.json"
         text = "".join(json.dumps(_to_record(entry), ensure_ascii=False) + "\n" for entry in entries)
@@ -126,7 +126,7 @@ class State:
 
     # Read positions
 
-    def seen(self) -> ReadState:
+    def load_read_state(self) -> ReadState:
         """Return the state that the last session saved, or an empty one if it is missing or corrupt."""
         try:
             record = json.loads(self._read_state_path.read_bytes())
@@ -141,7 +141,7 @@ class State:
             self._read_state_path.replace(self._read_state_path.with_suffix(".unreadable"))
             return ReadState()
 
-    def remember(self, state: ReadState) -> None:
+    def save_read_state(self, state: ReadState) -> None:
         """Save the state for the next session, unless it is unchanged."""
         channels = {name: last for name, last in state.last.items() if name is not None}
         text = json.dumps(

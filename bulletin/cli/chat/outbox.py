@@ -11,18 +11,18 @@ from functools import partial
 import attrs
 from twisted.internet.defer import Deferred, succeed
 
-from bulletin.cli.chat.local_state import OutboxEntry, QueuedRequest, State
+from bulletin.cli.chat.local_state import LocalState, OutboxEntry, QueuedRequest
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.chat.subscriptions import Subscriptions
-from bulletin.cli.moderation import say_until
-from bulletin.client.connection import NoAnswer, Refused, without_effect
+from bulletin.cli.moderation import report_mute_expiry
+from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.validation import look
+from bulletin.core.board.validation import visible_form
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code
 from bulletin.core.wire.replies import ChannelCreated, Posted, Reply
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
-from bulletin.language import Complaint
+from bulletin.language import UserError
 
 
 class Outbox:
@@ -35,7 +35,7 @@ class Outbox:
     """
 
     def __init__(
-        self, board: RetryingClient, subscriptions: Subscriptions, state: State, *, exact: bool
+        self, board: RetryingClient, subscriptions: Subscriptions, state: LocalState, *, exact: bool
     ) -> None:
         self.channel: str | None = None
         """The current channel, in which typed text is posted."""
@@ -63,11 +63,11 @@ class Outbox:
     def require_channel(self) -> str:
         """Return the current channel.
 
-        :raises Complaint: the user is not in a channel.
+        :raises UserError: the user is not in a channel.
         """
         if self.channel is None:
             template = N_("You are not in a channel. Enter one with {join}")
-            raise Complaint(template, join=self._renderer.usage("join"))
+            raise UserError(template, join=self._renderer.usage("join"))
         return self.channel
 
     def announce_channel(self) -> None:
@@ -86,7 +86,7 @@ class Outbox:
     def adopt_unsent(self) -> None:
         """Add the entries that earlier sessions left unsent to the queue."""
         try:
-            entries, unreadable = self._state.take_over(self._session_id)
+            entries, unreadable = self._state.adopt_outboxes(self._session_id)
         except OSError as error:
             self._report_save_error(error)
             return
@@ -113,7 +113,7 @@ class Outbox:
                 self.discard(entries)
                 for entry in entries:
                     self._report_unsent(
-                        entry.request, self._renderer.words(N_("It was written for another board."))
+                        entry.request, self._renderer.translate(N_("It was written for another board."))
                     )
 
     def start(self) -> None:
@@ -153,7 +153,7 @@ class Outbox:
 
     def _save(self) -> None:
         try:
-            self._state.keep(self._session_id, self.entries.values())
+            self._state.save_outbox(self._session_id, self.entries.values())
         except OSError as error:
             self._report_save_error(error)
         self._renderer.redraw()
@@ -200,7 +200,7 @@ class Outbox:
                     await self._on_posted(Stream(StreamKind.INBOX, receiver), seq)
 
     async def _on_created(self, channel: str, *, existing: bool) -> None:
-        self._board.names.channels.learn(channel)
+        self._board.names.channels.add(channel)
         template = N_("Channel {channel} exists already.") if existing else N_("Channel {channel} created.")
         self._renderer.notice(template, channel=channel)
         is_followed = await self._board.run_and_report(self._subscriptions.follow(channel))
@@ -214,7 +214,7 @@ class Outbox:
         if self._subscriptions.is_following(stream):
             shown = self._board.start(self._subscriptions.until_shown(stream, seq))
             if (
-                await self._board.wait_at_most(self._board.link.reach.timeout, shown)
+                await self._board.wait_at_most(self._board.link.settings.timeout, shown)
                 or self._board.is_interactive
             ):
                 return
@@ -230,19 +230,19 @@ class Outbox:
         """Tell the user why an entry was refused, and what to do."""
         refusal = refused.refusal
         near = None if refusal.similar else await self._board.near(refused)
-        reason = self._renderer.explain(Refused(without_effect(refusal), refused.sentence), near)
+        reason = self._renderer.explain(Refused(as_definite(refusal), refused.sentence), near)
         self._report_unsent(request, reason, definite=refusal.definite)
         if isinstance(request, CreateChannel):
             channel, similar = request.channel, refusal.similar
             if channel == self.channel:  # further text was meant for the new channel
                 self.set_channel(None)
-            if similar is not None and look(similar) != look(channel):
+            if similar is not None and visible_form(similar) != visible_form(channel):
                 self._confirmed_channel = channel
                 template = N_("To create {channel} all the same, type the command again.")
                 self._renderer.notice(template, channel=channel)
         elif refusal.code is Code.MUTED and self._board.is_interactive:
             channel = request.channel if isinstance(request, Publish) else ""
-            await say_until(self._board, self._renderer, channel, self._renderer.now().wall)
+            await report_mute_expiry(self._board, self._renderer, channel, self._renderer.now().wall)
 
     def _report_unsent(self, request: QueuedRequest, reason: str, *, definite: bool = True) -> None:
         """Report that an entry was not sent, and show its text so that it can be copied."""

@@ -2,10 +2,10 @@
 
 from typing import Final
 
-from bulletin.cli.foreground import Client
-from bulletin.core.wire.requests import PRESENT_SECONDS, Present
+from bulletin.cli.foreground import CommandRunner
+from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS, Present
 
-PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENT_SECONDS
+PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user without a heartbeat for this long is considered offline."""
 
 GREETED_USERS_MAX: Final = 20
@@ -21,11 +21,11 @@ class Presence:
     :param client: provides the connection and the timers.
     """
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: CommandRunner) -> None:
         self._client = client
         self._last_heard: dict[str, float] = {}
         self._next_heartbeat = 0.0
-        client.link.hear_presence(self._on_heartbeat)
+        client.link.subscribe_to_presence(self._on_heartbeat)
         client.every(GREETING_DELAY_SECONDS, self._tick)
 
     def online_users(self) -> list[str]:
@@ -39,7 +39,7 @@ class Presence:
     def _tick(self) -> None:
         now = self._client.now().monotonic
         if now >= self._next_heartbeat:
-            self._next_heartbeat = now + PRESENT_SECONDS
+            self._next_heartbeat = now + PRESENCE_INTERVAL_SECONDS
             # A failure is ignored, because the next heartbeat follows soon.
             self._client.link.call(Present(self._client.board.user), lambda _: None)
 

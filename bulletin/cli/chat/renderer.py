@@ -11,18 +11,18 @@ from twisted.internet.defer import Deferred
 
 from bulletin.cli.chat.line_parser import commands_by_name, quote_name, slash_name, usage
 from bulletin.cli.chat.local_state import QueuedRequest
-from bulletin.cli.output import CONTINUED, Show, moment, paragraphs, refusal_words
+from bulletin.cli.output import CONTINUATION_PREFIX, Printer, describe_refusal, escaped_lines, format_time
 from bulletin.client.connection import Refused
-from bulletin.client.suggestions import Directory
+from bulletin.client.suggestions import NameCache
 from bulletin.core.board.model import StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import USERS_MAX
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import CreateChannel, Publish
-from bulletin.language import Complaint
-from bulletin.runtime.errors import Mistake, whole
-from bulletin.runtime.escape import harmless
+from bulletin.language import UserError
+from bulletin.runtime.errors import UsageError, as_sentence
+from bulletin.runtime.escape import escape_controls
 
 LINES_MAX: Final = 20
 CHARACTERS_MAX: Final = 1500
@@ -30,7 +30,7 @@ CHARACTERS_MAX: Final = 1500
 
 SUMMARY_WIDTH_MAX: Final = 60
 
-INDENT: Final = " " * len(CONTINUED)
+INDENT: Final = " " * len(CONTINUATION_PREFIX)
 """The indent of wrapped lines."""
 
 _CODE_OR_LINK: Final = re.compile(
@@ -83,13 +83,13 @@ def plain(row: Row) -> str:
 
 def one_line(text: str) -> str:
     """Return a text as a single line, truncated with an ellipsis if it is too long."""
-    text = " ".join(paragraphs(text))
+    text = " ".join(escaped_lines(text))
     if wcwidth.wcswidth(text) <= SUMMARY_WIDTH_MAX:
         return text
     return wcwidth.clip(text, 0, SUMMARY_WIDTH_MAX - 1) + "…"
 
 
-class Renderer(Show):
+class Renderer(Printer):
     """Prints the output of a chat session.
 
     :param show: provides the console, the language and the time zone.
@@ -98,12 +98,12 @@ class Renderer(Show):
     :param screen: the terminal, or None if a script reads the output.
     """
 
-    def __init__(self, show: Show, user: str, now: Callable[[], Instant], screen: Screen | None) -> None:
+    def __init__(self, show: Printer, user: str, now: Callable[[], Instant], screen: Screen | None) -> None:
         super().__init__(show.console, show.language, zone=show.zone)
         self.now = now
         self.screen = screen
         self.user = user
-        self.known_names = Directory()
+        self.known_names = NameCache()
         """The cache of user and channel names."""
         self.shows_clocks = screen is None
         """Whether posts are shown with their Lamport clocks."""
@@ -134,12 +134,12 @@ class Renderer(Show):
         self._print(self._rows(text, Style.NOTICE))
 
     def notice(self, sentence: str, **values: object) -> None:
-        self._print(self._rows(self.words(sentence, **values), Style.NOTICE), is_notice=True)
+        self._print(self._rows(self.translate(sentence, **values), Style.NOTICE), is_notice=True)
 
     def error(self, template: str, **values: object) -> None:
         """Print an error, and count it for a script's exit status."""
         self.error_count += 1
-        self._print(self._rows(self.words(template, **values), Style.ERROR), is_notice=True)
+        self._print(self._rows(self.translate(template, **values), Style.ERROR), is_notice=True)
 
     def redraw(self) -> None:
         """Redraw the prompt and the pending entries above it."""
@@ -149,14 +149,14 @@ class Renderer(Show):
     def echo(self, text: str) -> None:
         """Print a typed command, because the terminal erases the input line."""
         if self.screen is not None:
-            self._print([((Style.DETAIL, harmless(text)),)])
+            self._print([((Style.DETAIL, escape_controls(text)),)])
 
-    def report_user_error(self, error: Complaint) -> None:
-        """Print the message of a `Complaint` as an error."""
-        if isinstance(error, Mistake):
-            self.error("{why}", why=whole(self.language.tell(error)))
+    def report_user_error(self, error: UserError) -> None:
+        """Print the message of a `UserError` as an error."""
+        if isinstance(error, UsageError):
+            self.error("{why}", why=as_sentence(self.language.translate_error(error)))
         else:
-            self.error(error.sentence, **error.values)
+            self.error(error.template, **error.values)
 
     def report_unsent(self, text: str, template: str, **values: object) -> None:
         """Print why a text was not sent, followed by the text so that it can be copied."""
@@ -164,7 +164,7 @@ class Renderer(Show):
         lines, is_complete = self._truncate(text)
         if text:
             shown = [*lines, *([] if is_complete else "…")]
-            self._print([((Style.ERROR, CONTINUED + line),) for line in shown], is_notice=True)
+            self._print([((Style.ERROR, CONTINUATION_PREFIX + line),) for line in shown], is_notice=True)
 
     def explain(self, refused: Refused, near: str | None = None) -> str:
         """Return why the board refused a request, and what to do about it.
@@ -176,7 +176,7 @@ class Renderer(Show):
             refusal.code is Code.FORBIDDEN and not self.is_authenticated
         )
         if self.screen is None or not needs_login:
-            return refusal_words(refusal, refused.sentence, self.language, near=near)
+            return describe_refusal(refusal, refused.sentence, self.language, near=near)
         advice = (
             N_(
                 "Your password was changed, or another device ended this login. To log in again, type {password}"
@@ -186,7 +186,7 @@ class Renderer(Show):
                 "Only a name with a password can do this. To log in with yours, or to choose one, type {password}"
             )
         )
-        return self.words(advice, password=self.command("password"))
+        return self.translate(advice, password=self.command("password"))
 
     # Posts
 
@@ -214,7 +214,9 @@ class Renderer(Show):
         is_channel, is_for_user = post.kind is StreamKind.CHANNEL, self._is_for_user(post)
         partner = post.stream if post.user == self.user else post.user
         where = (
-            (Style.CHANNEL, harmless(post.stream)) if is_channel else (Style.PRIVATE, f"@{harmless(partner)}")
+            (Style.CHANNEL, escape_controls(post.stream))
+            if is_channel
+            else (Style.PRIVATE, f"@{escape_controls(partner)}")
         )
         clock = f" L{post.clock}" if self.shows_clocks else ""
         reply_mark = f" ↩ #{post.reply}" if post.reply else ""
@@ -222,47 +224,47 @@ class Renderer(Show):
         header: Row = (
             where,
             (Style.DETAIL, f" #{post.seq} {self.format_timestamp(post.received)}{clock} "),
-            (Style.OWN if post.user == self.user else author_style, harmless(post.user)),
+            (Style.OWN if post.user == self.user else author_style, escape_controls(post.user)),
             (Style.TEXT, f"{reply_mark}: "),
         )
-        lines, is_complete = self._truncate(self.text(post), full=full)
+        lines, is_complete = self._truncate(self.post_text(post), full=full)
         style = Style.PRIVATE if is_for_user else Style.TEXT
         rows: list[Row] = []
         for line in lines:
-            prefix: Row = ((Style.DETAIL, CONTINUED),) if rows else header
+            prefix: Row = ((Style.DETAIL, CONTINUATION_PREFIX),) if rows else header
             first, *others = self._wrap(line, wcwidth.wcswidth(plain(prefix)), INDENT)
             rows += [(*prefix, (style, first)), *(((style, other),) for other in others)]
         for emoji, users in post.reactions:
-            rows.append(((Style.DETAIL, f"    {emoji} {harmless(', '.join(users))}"),))
+            rows.append(((Style.DETAIL, f"    {emoji} {escape_controls(', '.join(users))}"),))
         if not is_complete:
             command = (
                 f"{self.command('history')} {quote_name(post.stream)}"
                 if is_channel
                 else self.command("inbox")
             )
-            hint = self.words(N_("(too long; for the whole text, type {command})"), command=command)
-            rows.append(((Style.DETAIL, CONTINUED + hint),))
+            hint = self.translate(N_("(too long; for the whole text, type {command})"), command=command)
+            rows.append(((Style.DETAIL, CONTINUATION_PREFIX + hint),))
         self._print(rows, bell=new and is_for_user)
 
     def format_timestamp(self, seconds: float) -> str:
         """Format a timestamp. At a terminal, omit the date if it is today."""
-        time, now = moment(seconds, self.zone), moment(self.now().wall, self.zone)
+        time, now = format_time(seconds, self.zone), format_time(self.now().wall, self.zone)
         day = len("2026-01-01 ")
         return time[day:] if self.screen is not None and time[:day] == now[:day] else time
 
-    def more(self, option: str, cursor: int) -> None:
+    def next_page_hint(self, option: str, cursor: int) -> None:
         """Print nothing, because slash commands have no paging options."""
 
     def summary(self, request: QueuedRequest) -> str:
         """Return a one-line summary of an unsent request."""
         if isinstance(request, CreateChannel):
-            return f"{self.command('create')} {harmless(request.channel)}"
+            return f"{self.command('create')} {escape_controls(request.channel)}"
         where = request.channel if isinstance(request, Publish) else f"@{request.receiver}"
-        return f"{harmless(where)}: {one_line(request.message)}"
+        return f"{escape_controls(where)}: {one_line(request.message)}"
 
     def print_columns(self, names: Iterable[str]) -> None:
         """Print names in as many columns as fit."""
-        shown = [harmless(name) for name in names]
+        shown = [escape_controls(name) for name in names]
         column_width = max(map(wcwidth.wcswidth, shown), default=0) + 2
         column_count = max(1, self.width // column_width)
         for begin in range(0, len(shown), column_count):
@@ -279,7 +281,7 @@ class Renderer(Show):
             self.screen.show(rows, bell=bell)
             return
         for row in rows:
-            (self.console.complain if is_notice else self.console.line)(plain(row))
+            (self.console.print_error if is_notice else self.console.print_line)(plain(row))
 
     def _is_for_user(self, post: Published) -> bool:
         """Return whether a post is a private message to the user, or mentions the user."""
@@ -289,7 +291,7 @@ class Renderer(Show):
         if f"@{self.user}".casefold() not in text.casefold():
             return False
         # "@ana maria" doesn't mention ana if there is a user "ana maria".
-        users = self.known_names.users.beginning(self.user, USERS_MAX)
+        users = self.known_names.users.starting_with(self.user, USERS_MAX)
         names = sorted({self.user, *users}, key=len, reverse=True)
         mention = rf"(?<![^\W_])@({'|'.join(map(re.escape, names))})(?![^\W_])"
         return self.user.casefold() in map(str.casefold, re.findall(mention, text, re.IGNORECASE))
@@ -297,8 +299,8 @@ class Renderer(Show):
     def _truncate(self, text: str, *, full: bool = False) -> tuple[list[str], bool]:
         """Return the lines of a text that a terminal shows, and whether they are the complete text."""
         if full or self.screen is None:
-            return paragraphs(text), True
-        lines = paragraphs(text[:CHARACTERS_MAX])
+            return escaped_lines(text), True
+        lines = escaped_lines(text[:CHARACTERS_MAX])
         return lines[:LINES_MAX], len(text) <= CHARACTERS_MAX and len(lines) <= LINES_MAX
 
     def _rows(self, text: str, style: str) -> list[Row]:

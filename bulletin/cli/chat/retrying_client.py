@@ -8,15 +8,15 @@ from twisted.internet.defer import CancelledError, Deferred, DeferredList
 from twisted.logger import Logger
 
 from bulletin.cli.chat.renderer import Renderer
-from bulletin.cli.outage_notice import Connection, passes
-from bulletin.cli.output import failed
+from bulletin.cli.outage_notice import OutageMonitor, is_transient
+from bulletin.cli.output import crash_message
 from bulletin.client.api import Board
-from bulletin.client.connection import Link, NoAnswer, Refused, without_effect
-from bulletin.client.suggestions import Names
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused, as_definite
+from bulletin.client.suggestions import KnownNames
 from bulletin.core.client.caller import Unreachable
-from bulletin.core.client.naming import tidy
+from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code
-from bulletin.language import Complaint
+from bulletin.language import UserError
 
 T = TypeVar("T")
 
@@ -37,7 +37,7 @@ class RetryingClient(Board):
     """
 
     def __init__(
-        self, link: Link, renderer: Renderer, outage_monitor: Connection | None, *, exact: bool
+        self, link: BoardConnection, renderer: Renderer, outage_monitor: OutageMonitor | None, *, exact: bool
     ) -> None:
         super().__init__(link, renderer.user, careful=not exact)
         self.renderer = renderer
@@ -59,12 +59,12 @@ class RetryingClient(Board):
     @property
     def is_unreachable(self) -> bool:
         """Whether the board is currently unreachable."""
-        return self.outage_monitor is not None and self.outage_monitor.fails()
+        return self.outage_monitor is not None and self.outage_monitor.is_down()
 
     def record_outcome(self, outcome: object) -> None:
         """Report the outcome of a request to the outage monitor."""
         if self.outage_monitor is not None:
-            self.outage_monitor.heard(outcome)
+            self.outage_monitor.record_outcome(outcome)
 
     async def retry(self, request: Callable[[], Awaitable[T]]) -> T:
         """Make a request. At a terminal, repeat it until it succeeds or is refused permanently."""
@@ -78,19 +78,19 @@ class RetryingClient(Board):
                 self.record_outcome(Unreachable())
             except Refused as refused:
                 refusal = refused.refusal
-                if not (self.is_interactive and passes(refusal)):
+                if not (self.is_interactive and is_transient(refusal)):
                     self.record_outcome(None)
                     raise
                 if refusal.code is not Code.DISK_FULL:
                     self.record_outcome(refusal)
                 elif not reported_disk_full:  # reads still work, so this is not an outage
                     reported_disk_full = True
-                    reason = self.renderer.explain(Refused(without_effect(refusal), ""))
+                    reason = self.renderer.explain(Refused(as_definite(refusal), ""))
                     self.renderer.notice(N_("{why} What you write waits until there is room."), why=reason)
             else:
                 self.record_outcome(None)
                 return result
-            await self.link.pause(RETRY_DELAY_SECONDS)
+            await self.link.sleep(RETRY_DELAY_SECONDS)
 
     async def run_and_report(self, command: Awaitable[object]) -> bool:
         """Await a command, report its failure to the user, and return whether it succeeded."""
@@ -100,7 +100,7 @@ class RetryingClient(Board):
             self.renderer.error(self.renderer.explain(refused))
         except NoAnswer:
             self.report_timeout()
-        except Complaint as error:
+        except UserError as error:
             self.renderer.report_user_error(error)
         else:
             return True
@@ -110,7 +110,7 @@ class RetryingClient(Board):
         """Report that the board did not answer, and make a script end."""
         self.has_timed_out = not self.is_interactive
         self.renderer.error(
-            N_("The board did not answer within {seconds:g} s."), seconds=self.link.reach.timeout
+            N_("The board did not answer within {seconds:g} s."), seconds=self.link.settings.timeout
         )
 
     # Names
@@ -118,36 +118,36 @@ class RetryingClient(Board):
     async def refresh_names(self) -> None:
         """Add the channels and users created since the last refresh to the name cache."""
         channels, users = self.names.channels, self.names.users
-        channels.listing(await self.channels(after=channels.listed))
-        users.listing(await self.users(after=users.listed))
+        channels.add_page(await self.channels(after=channels.cursor))
+        users.add_page(await self.users(after=users.cursor))
 
     async def try_refresh_names(self) -> None:
         """Refresh the name cache, ignoring failures."""
         with suppress(Refused, NoAnswer):
             await self.refresh_names()
 
-    async def resolve_name(self, typed: str, known: Names) -> str:
+    async def resolve_name(self, typed: str, known: KnownNames) -> str:
         """Return the existing name that the typed one refers to, or the typed name if there is none.
 
         A similar cached name still causes a refresh, because the exact name may have just been registered.
         """
         if typed not in known and not self.is_unreachable:
             await self.try_refresh_names()
-        return known.spelled(typed) or tidy(typed)
+        return known.resolve(typed) or normalize_name(typed)
 
     async def resolve_user(self, typed: str) -> str:
         """Return the name of the user that the typed name refers to.
 
-        :raises Complaint: there is no such user.
+        :raises UserError: there is no such user.
         """
         users = self.names.users
         name = await self.resolve_name(typed, users)
         if name in users:
             return name
-        near = users.near(name)
+        near = users.closest(name)
         if near is None:
-            raise Complaint(N_("There is no user {user}."), user=name)
-        raise Complaint(N_("There is no user {user}. Do you mean {near}?"), user=name, near=near)
+            raise UserError(N_("There is no user {user}."), user=name)
+        raise UserError(N_("There is no user {user}. Do you mean {near}?"), user=name, near=near)
 
     # Coroutines
 
@@ -157,11 +157,11 @@ class RetryingClient(Board):
 
     async def wait_at_most(self, seconds: float, deferred: "Deferred[None]") -> bool:
         """Wait at most ``seconds`` for a Deferred, and return whether it fired in time."""
-        timer = self.start(self.link.pause(seconds))
+        timer = self.start(self.link.sleep(seconds))
         _, first = await DeferredList([deferred, timer], fireOnOneCallback=True)
         return bool(first == 0)
 
     def _on_failure(self, failure: Any) -> None:
         if failure.check(CancelledError) is None:
             _log.failure("A part of the session failed", failure)
-            self.renderer.error(failed(self.renderer.language))
+            self.renderer.error(crash_message(self.renderer.language))

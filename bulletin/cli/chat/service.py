@@ -12,15 +12,15 @@ from twisted.internet.defer import Deferred
 from bulletin.cli.chat import slash_commands  # noqa: F401 - registers the commands
 from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.chat.session import Session
-from bulletin.cli.foreground import Client
-from bulletin.cli.outage_notice import Connection
-from bulletin.cli.output import refusal_words
-from bulletin.cli.parser import DONE, INTERRUPTED, NO_ANSWER, REFUSED
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.outage_notice import OutageMonitor
+from bulletin.cli.output import describe_refusal
+from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED
 from bulletin.client.connection import Refused
 from bulletin.core.board import validation
-from bulletin.core.client.naming import tidy
+from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code, Refusal
-from bulletin.runtime.text_input import is_terminal, lines, locale_encoding
+from bulletin.runtime.text_input import is_terminal, locale_encoding, read_lines
 
 if TYPE_CHECKING:
     from bulletin.cli.chat.terminal import Terminal
@@ -37,14 +37,14 @@ def at_terminal() -> bool:
     return is_terminal(sys.__stdin__) and is_terminal(sys.__stdout__)
 
 
-async def talk(client: Client) -> int:
+async def run_session(client: CommandRunner) -> int:
     """Run a session until it ends, and return the exit status."""
     return await (run_interactive(client) if at_terminal() else run_script(client, standard_input(client)))
 
 
-def standard_input(client: Client) -> Callable[[], "Deferred[str | None]"]:
+def standard_input(client: CommandRunner) -> Callable[[], "Deferred[str | None]"]:
     """Return a function that reads the next line of standard input, or None at the end."""
-    input_lines = lines(os.fdopen(0, "rb", closefd=False))
+    input_lines = read_lines(os.fdopen(0, "rb", closefd=False))
 
     def read() -> str | None:
         try:
@@ -55,9 +55,9 @@ def standard_input(client: Client) -> Callable[[], "Deferred[str | None]"]:
     return lambda: client.wait_in_thread(read)
 
 
-async def run_script(client: Client, next_line: Callable[[], "Deferred[str | None]"]) -> int:
+async def run_script(client: CommandRunner, next_line: Callable[[], "Deferred[str | None]"]) -> int:
     """Execute lines in order until the input ends or the board does not answer."""
-    client.stay(INTERRUPTED)
+    client.run_until_interrupted(EXIT_INTERRUPTED)
     renderer = Renderer(client.show, client.options["user"], client.now, None)
     session = Session(client, renderer, None, exact=client.options["exact"])
     await session.start()
@@ -69,28 +69,28 @@ async def run_script(client: Client, next_line: Callable[[], "Deferred[str | Non
         await session.execute(line)
     report_unsent(client, session)
     if session.board.has_timed_out:
-        return NO_ANSWER
-    return REFUSED if renderer.error_count else DONE
+        return EXIT_NO_ANSWER
+    return EXIT_REFUSED if renderer.error_count else EXIT_OK
 
 
-async def run_interactive(client: Client) -> int:
+async def run_interactive(client: CommandRunner) -> int:
     """Run a session at a terminal, prompting for a user name if none was given or it is taken."""
     from bulletin.cli.chat.terminal import open_terminal  # noqa: PLC0415 - a script needs none
 
     language, initial_name = client.show.language, client.options["user"]
     screen = open_terminal(language, locale_encoding())
-    client.interrupted = DONE  # unsent input is saved, so an interrupt is no failure
+    client.interrupted_status = EXIT_OK  # unsent input is saved, so an interrupt is no failure
     renderer = Renderer(client.show, initial_name or "", client.now, screen)
     outage_hint = N_("What you write waits, and is sent when it is back.")
-    outage_monitor = Connection(client.link, client.now, renderer.notice, language, outage_hint)
-    client.link.linked = outage_monitor.linked
+    outage_monitor = OutageMonitor(client.link, client.now, renderer.notice, language, outage_hint)
+    client.link.on_link_change = outage_monitor.on_link_change
     client.every(1.0, outage_monitor.tick)
-    ask_name = partial(screen.ask, language.say(N_("Your name: ")), partial(_name_error, client))
+    ask_name = partial(screen.ask, language.translate(N_("Your name: ")), partial(_name_error, client))
     exact, refused_name = client.options["exact"], None
     try:
         name = initial_name or await from_asyncio(ask_name())
         while name is not None:
-            client.options["user"] = renderer.user = name = tidy(name)
+            client.options["user"] = renderer.user = name = normalize_name(name)
             session = Session(client, renderer, outage_monitor, exact=exact or name == refused_name)
             refused = await _run_prompt(session, screen)
             if refused is None:
@@ -99,7 +99,7 @@ async def run_interactive(client: Client) -> int:
             if similar is None and (initial_name or refused.refusal.code not in _NAME_REFUSALS):
                 raise refused
             if similar is None:
-                session.refused(refused)
+                session.report_refusal(refused)
             else:
                 template = N_(
                     "There is a user {similar}. If that is you, type {similar}. If not, type {user} again."
@@ -108,7 +108,7 @@ async def run_interactive(client: Client) -> int:
             refused_name, name = name, await from_asyncio(ask_name())
     finally:
         await from_asyncio(screen.stop())
-    return DONE
+    return EXIT_OK
 
 
 async def _run_prompt(session: Session, screen: "Terminal") -> Refused | None:
@@ -134,7 +134,7 @@ async def _run_prompt(session: Session, screen: "Terminal") -> Refused | None:
     return refusals[0] if refusals else None
 
 
-def report_unsent(client: Client, session: Session) -> None:
+def report_unsent(client: CommandRunner, session: Session) -> None:
     """Tell the user how many unsent messages are saved for the next session."""
     if session.outbox.entries:
         client.show.notice(
@@ -146,11 +146,11 @@ def report_unsent(client: Client, session: Session) -> None:
         )
 
 
-def _name_error(client: Client, name: str) -> str | None:
+def _name_error(client: CommandRunner, name: str) -> str | None:
     try:
-        validation.own_name(name, "user")
+        validation.writable_name(name, "user")
     except Refusal as refusal:
-        return refusal_words(refusal, "", client.show.language)
+        return describe_refusal(refusal, "", client.show.language)
     return None
 
 

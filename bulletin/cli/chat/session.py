@@ -15,26 +15,26 @@ from bulletin.cli.chat.line_parser import (
     Completion,
     ParsedCommand,
     complete,
+    parse_line,
     partial_name,
     split_pasted,
-    understand,
 )
-from bulletin.cli.chat.local_state import State
+from bulletin.cli.chat.local_state import LocalState
 from bulletin.cli.chat.outbox import Outbox
 from bulletin.cli.chat.presence import Presence
 from bulletin.cli.chat.renderer import Renderer, Row, Style
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.chat.subscriptions import Subscriptions
-from bulletin.cli.foreground import Client
-from bulletin.cli.login import Entering
-from bulletin.cli.outage_notice import Connection
+from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.login import LoginPrompt
+from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
 from bulletin.core.wire.replies import LoggedIn
-from bulletin.core.wire.texts import with_line_feeds
-from bulletin.language import Complaint
-from bulletin.runtime.escape import harmless
+from bulletin.core.wire.texts import normalize_line_breaks
+from bulletin.language import UserError
+from bulletin.runtime.escape import escape_controls
 
 SAVE_STATE_INTERVAL_SECONDS: Final = 5.0
 """How often the read positions are saved to disk."""
@@ -58,18 +58,18 @@ class Session:
     """
 
     def __init__(
-        self, client: Client, show: Renderer, outage_monitor: Connection | None, *, exact: bool
+        self, client: CommandRunner, show: Renderer, outage_monitor: OutageMonitor | None, *, exact: bool
     ) -> None:
         self.client = client
         self.show = show
         self.now = client.now
         self.board = client.board = RetryingClient(client.link, show, outage_monitor, exact=exact)
         self.board.secret = client.options.secret or token_hex()
-        self.person = self.board.is_interactive
-        self.login_prompt = Entering(self.board, self)
+        self.is_interactive = self.board.is_interactive
+        self.login_prompt = LoginPrompt(self.board, self)
         folder = state_folder(client.options.environment)
-        key = account_key(show.user, client.link.reach.brokers)
-        self._state = State(folder, key)
+        key = account_key(show.user, client.link.settings.brokers)
+        self._state = LocalState(folder, key)
         self._token_file = TokenFile(folder, key)
         if client.link.caller.token is None:
             client.link.caller.token = self._token_file.load()
@@ -88,12 +88,12 @@ class Session:
 
     @property
     def prompt(self) -> str:
-        channel = "" if self.outbox.channel is None else f"@{harmless(self.outbox.channel)}"
-        return f"{harmless(self.board.user)}{channel}> "
+        channel = "" if self.outbox.channel is None else f"@{escape_controls(self.outbox.channel)}"
+        return f"{escape_controls(self.board.user)}{channel}> "
 
     def pending_rows(self) -> list[Row]:
         """Return the rows that show the unsent messages above the prompt."""
-        entries, mark = list(self.outbox.entries.values()), self.show.words(N_("(waiting)"))
+        entries, mark = list(self.outbox.entries.values()), self.show.translate(N_("(waiting)"))
         shown = [f"{mark} {self.show.summary(entry.request)}" for entry in entries[:PENDING_ROWS_MAX]]
         if more := len(entries) - len(shown):
             shown.append(self.show.language.count("({number} more)", "({number} more)", more))
@@ -132,7 +132,7 @@ class Session:
             N_("Welcome back, {user}.") if result.existing else N_("Welcome, {user}. You are registered.")
         )
         show.notice(welcome, user=self.board.user)
-        if not result.existing and not show.is_authenticated and self.person:
+        if not result.existing and not show.is_authenticated and self.is_interactive:
             hint = N_("To keep others from using your name, give it a password: {password}")
             show.notice(hint, password=show.command("password"))
         await self.board.retry(subscriptions.load_markers)
@@ -147,7 +147,7 @@ class Session:
                     self.outbox.set_channel(None)
         await self.board.retry(self.outbox.drop_stale)
         self.outbox.start()
-        if self.person:
+        if self.is_interactive:
             await self._greet()
 
     async def _greet(self) -> None:
@@ -180,7 +180,7 @@ class Session:
         if result.token:
             self._save_token(result.token)
 
-    def left(self) -> None:
+    def forget_login(self) -> None:
         """Forget the token after a logout."""
         self.client.link.caller.token = None
         self.show.is_authenticated = False
@@ -223,7 +223,7 @@ class Session:
     def submit(self, text: str) -> None:
         """Queue a typed line, or several pasted ones, for execution in order."""
         self.subscriptions.mark_read()
-        self._input_queue.extend(split_pasted(with_line_feeds(text)))
+        self._input_queue.extend(split_pasted(normalize_line_breaks(text)))
         if self._draining.called:
             self._draining = self.board.start(self._drain_input())
 
@@ -238,10 +238,10 @@ class Session:
         """Execute a line. In a script, also wait until its writes are acknowledged."""
         try:
             text.encode()
-            parsed = understand(text, self.show.language)
+            parsed = parse_line(text, self.show.language)
         except UnicodeEncodeError:
             self.show.error(N_("That line is not valid UTF-8."))
-        except Complaint as error:
+        except UserError as error:
             self.show.echo(text)
             self.show.report_user_error(error)
         else:
@@ -249,12 +249,12 @@ class Session:
                 await self._run_command(parsed, text)
             elif parsed is not None:
                 self.post(parsed)
-        if not self.person:
+        if not self.is_interactive:
             await self.outbox.drained
 
     def post(self, text: str) -> None:
         """Post a text, unless it was meant for a channel that could not be joined."""
-        if self._join_failed and self.person:
+        if self._join_failed and self.is_interactive:
             self.show.report_unsent(text, N_("Not posted, because you could not enter the channel:"))
         else:
             self.outbox.post(text)
@@ -263,27 +263,27 @@ class Session:
         if parsed.command.echoed:
             self.show.echo(text)
         succeeded = await self.board.run_and_report(parsed.command.run(self, **parsed.values))
-        if parsed.command.enters:
+        if parsed.command.enters_channel:
             self._join_failed = not succeeded
-            if not succeeded and not self.person:
+            if not succeeded and not self.is_interactive:
                 self.outbox.set_channel(None)
 
     # The `PasswordPrompter` protocol
 
-    async def secret(self, sentence: str, **values: str) -> str:
+    async def ask_secret(self, sentence: str, **values: str) -> str:
         screen = self.show.screen
-        return "" if screen is None else await screen.ask_secret(self.show.words(sentence, **values))
+        return "" if screen is None else await screen.ask_secret(self.show.translate(sentence, **values))
 
     def end_secret(self) -> None:
         """Return from the password prompt to normal input."""
         if self.show.screen is not None:
             self.show.screen.end_secret()
 
-    def wrong(self, sentence: str, **values: object) -> None:
+    def report_error(self, sentence: str, **values: object) -> None:
         self.show.error(sentence, **values)
 
-    def refused(self, refused: Refused) -> None:
+    def report_refusal(self, refused: Refused) -> None:
         self.show.error(self.show.explain(refused))
 
-    def done(self, sentence: str, **values: object) -> None:
+    def report_progress(self, sentence: str, **values: object) -> None:
         self.show.notice(sentence, **values)

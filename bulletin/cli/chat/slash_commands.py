@@ -1,7 +1,7 @@
 """The slash commands that exist only in chat sessions.
 
 `line_parser.COMMANDS` also holds the command-line commands that have a Portuguese name. A command reports
-invalid input by raising `Complaint`.
+invalid input by raising `UserError`.
 """
 
 import re
@@ -23,30 +23,30 @@ from bulletin.cli.chat.line_parser import (
     all_names,
     command,
     find_command,
+    parse_line,
     quote_name,
     slash_name,
-    understand,
     usage,
 )
 from bulletin.cli.chat.renderer import one_line
 from bulletin.cli.chat.session import Session
 from bulletin.cli.commands import CHANNEL, EMOJI, FILE, NUMBER, USER
-from bulletin.cli.moderation import CHANGES, describe, setting_of
-from bulletin.cli.outage_notice import Trouble
+from bulletin.cli.moderation import CHANNEL_SUBCOMMANDS, describe_channel, setting_for
+from bulletin.cli.outage_notice import OutageKind
 from bulletin.cli.parser import Argument
-from bulletin.client.attachments import split_file_lines
+from bulletin.client.attachments import split_attachment_lines
 from bulletin.client.connection import NoAnswer, Refused
-from bulletin.client.suggestions import Names
+from bulletin.client.suggestions import KnownNames
 from bulletin.core.board.commands import Value
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import REMOVED, RULES, TOPIC, TOPIC_BYTES_MAX
-from bulletin.core.client.naming import tidy
+from bulletin.core.client.naming import normalize_name
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.requests import Publish, Send
-from bulletin.core.wire.texts import in_one_line
-from bulletin.language import Complaint
+from bulletin.core.wire.texts import to_single_line
+from bulletin.language import UserError
 
 DEFAULT_PAGE_POSTS: Final = 20
 """The number of posts shown if the command gives no count."""
@@ -69,7 +69,12 @@ _NUMBERED_TEXT: Final = re.compile(
 
 
 @command(
-    "entrar", "join", N_("enter a channel, to read and post in it"), CHANNEL, further=("canal",), enters=True
+    "entrar",
+    "join",
+    N_("enter a channel, to read and post in it"),
+    CHANNEL,
+    aliases=("canal",),
+    enters_channel=True,
 )
 async def join(session: Session, channel: str) -> None:
     channel = await _resolve_channel(session, channel)
@@ -87,34 +92,36 @@ async def join(session: Session, channel: str) -> None:
                 session.show.notice(N_("Topic of {channel}: {topic}"), channel=channel, topic=topic)
 
 
-@command("criar", "create", N_("create a channel and enter it"), CHANNEL, enters=True)
+@command("criar", "create", N_("create a channel and enter it"), CHANNEL, enters_channel=True)
 async def create(session: Session, channel: str) -> None:
-    channel = tidy(channel.removeprefix("#"))  # the web page shows channels with a "#", so users type it
+    channel = normalize_name(
+        channel.removeprefix("#")
+    )  # the web page shows channels with a "#", so users type it
     session.outbox.create(channel)
     session.outbox.set_channel(channel)
 
 
-@command("sair", "leave", N_("leave this channel, or another one"), OPTIONAL_CHANNEL, further=("part",))
+@command("sair", "leave", N_("leave this channel, or another one"), OPTIONAL_CHANNEL, aliases=("part",))
 async def leave(session: Session, channel: str | None) -> None:
     channel = channel or session.outbox.channel
     if channel is None:
         raise _not_in_channel_error()
-    channel = session.board.names.channels.spelled(channel) or channel
+    channel = session.board.names.channels.resolve(channel) or channel
     if channel in session.subscriptions.followed:
         session.subscriptions.unfollow(channel)
     elif channel != session.outbox.channel:
-        raise Complaint(N_("You are not in {channel}."), channel=channel)
+        raise UserError(N_("You are not in {channel}."), channel=channel)
     session.show.notice(N_("You have left {channel}."), channel=channel)
     if session.outbox.channel == channel:
         session.outbox.set_channel(next(reversed(session.subscriptions.channels), None))
         session.outbox.announce_channel()
 
 
-@command("canais", "channels", N_("list the channels, and count their new messages"), further=("list",))
+@command("canais", "channels", N_("list the channels, and count their new messages"), aliases=("list",))
 async def channels(session: Session) -> None:
     await session.board.refresh_names()
     notes = {name: str(number) for name, number in (await session.subscriptions.unread_counts()).items()}
-    private = session.show.words(N_("private"))
+    private = session.show.translate(N_("private"))
     with suppress(Refused):  # an older board has no private channels
         for name in (await session.board.settings()).get("privados") or ():
             notes[name] = f"{private}, {notes[name]}" if name in notes else private
@@ -129,9 +136,9 @@ async def topic(session: Session, text: str | None) -> None:
     if not text:
         await _print_settings(session)
         return
-    text = in_one_line(text.strip())
-    if not RULES[TOPIC].takes(text):
-        raise Complaint(N_("A topic is one line of at most {most} bytes."), most=TOPIC_BYTES_MAX)
+    text = to_single_line(text.strip())
+    if not RULES[TOPIC].accepts(text):
+        raise UserError(N_("A topic is one line of at most {most} bytes."), most=TOPIC_BYTES_MAX)
     await _change_setting(session, TOPIC, "", None if text == "-" else text)
 
 
@@ -139,7 +146,7 @@ async def _print_settings(session: Session) -> None:
     """Print the settings of the current channel."""
     channel = session.outbox.require_channel()
     settings = await session.board.settings(channel)
-    for line in describe(session.show.language, channel, settings, session.now().wall):
+    for line in describe_channel(session.show.language, channel, settings, session.now().wall):
         session.show.line(line)
 
 
@@ -151,15 +158,17 @@ async def _change_setting(session: Session, setting: str, user: str, value: Valu
 
 def _add_channel_command(change: str, portuguese: str, *aliases: str) -> None:
     """Register a slash command that applies a subcommand of ``channel`` to the current channel."""
-    parameters, summary = CHANGES[change]
+    parameters, summary = CHANNEL_SUBCOMMANDS[change]
 
     async def run(session: Session, user: str = "", **values: Any) -> None:
         session.outbox.require_channel()
-        setting, value = setting_of(change, values | {"TEXT": ""} if values.get("TEXT") == "-" else values)
+        setting, value = setting_for(change, values | {"TEXT": ""} if values.get("TEXT") == "-" else values)
         await _change_setting(session, setting, await session.board.resolve_user(user) if user else "", value)
 
-    arguments = (USER if name == "USER" else Argument(name, name, free=name == "TEXT") for name in parameters)
-    command(portuguese, change, summary, *arguments, further=aliases, listed=False)(run)
+    arguments = (
+        USER if name == "USER" else Argument(name, name, is_text=name == "TEXT") for name in parameters
+    )
+    command(portuguese, change, summary, *arguments, aliases=aliases, listed=False)(run)
 
 
 _add_channel_command("mute", "silenciar")
@@ -182,7 +191,7 @@ _add_channel_command("keep-posts", "guardar-posts")
 async def delete_channel(session: Session, channel: str) -> None:
     # Typing the exact name of the current channel is the confirmation.
     if channel != session.outbox.require_channel():
-        raise Complaint(N_("Nothing was deleted. Enter the channel first, then type its exact name."))
+        raise UserError(N_("Nothing was deleted. Enter the channel first, then type its exact name."))
     await session.board.set(REMOVED, True, channel=channel)
     session.show.notice(N_("{channel} is deleted."), channel=channel)
     await leave(session, channel)
@@ -197,16 +206,16 @@ async def say(session: Session, text: str) -> None:
 
 
 @command(
-    "msg", "msg", N_("send a private message"), USER, TEXT, further=("mensagem", "message"), echoed=False
+    "msg", "msg", N_("send a private message"), USER, TEXT, aliases=("mensagem", "message"), echoed=False
 )
 async def message(session: Session, user: str, text: str) -> None:
     users, typed = session.board.names.users, f"{user} {text}"
     receiver = await session.board.resolve_name(user, users)
-    for longer in users.beginning(f"{user} ", LISTED_NAMES_MAX) if receiver in users else ():
+    for longer in users.starting_with(f"{user} ", LISTED_NAMES_MAX) if receiver in users else ():
         rest = typed[len(longer) :]
         if typed.casefold().startswith(longer.casefold()) and rest[:1].isspace():
             command_ = session.show.command("msg")
-            raise Complaint(
+            raise UserError(
                 N_(
                     "Not sent, because two users may be meant.\nTo {one}, type:\n{first}\nTo {other}, type:\n{second}"
                 ),
@@ -294,7 +303,7 @@ async def edit(session: Session, seq: int | None, text: str | None, partner: str
     is_current = stream == Stream(StreamKind.CHANNEL, session.outbox.channel or "")
     number = seq if is_current or partner else LAST_POST_SEQ  # a number can't refer to another stream
     prefix = f"{session.show.command('with')} {quote_name(partner)} " if partner else ""
-    old_text, _ = split_file_lines(post.message or "", post.files)
+    old_text, _ = split_attachment_lines(post.message or "", post.files)
     if session.show.screen is not None:
         session.show.screen.prefill(f"{prefix}{session.show.command('edit')} #{number} {old_text}")
 
@@ -307,13 +316,13 @@ _CONVERSATION_COMMANDS: Final = (reply, react, file, download, delete, edit)
     "with",
     N_("use /reply, /react, /file, /download, /edit or /delete on private messages"),
     USER,
-    Argument(N_("COMMAND"), "line", free=True),
+    Argument(N_("COMMAND"), "line", is_text=True),
     listed=False,
 )
 async def with_(session: Session, user: str, line: str) -> None:
-    parsed = understand(line if line.startswith("/") else f"/{line}", session.show.language)
+    parsed = parse_line(line if line.startswith("/") else f"/{line}", session.show.language)
     if not isinstance(parsed, ParsedCommand) or parsed.command.run not in _CONVERSATION_COMMANDS:
-        raise Complaint(
+        raise UserError(
             N_("Only /reply, /react, /file, /download, /edit and /delete work on private messages.")
         )
     await parsed.command.run(session, partner=await session.board.resolve_user(user), **parsed.values)
@@ -322,7 +331,7 @@ async def with_(session: Session, user: str, line: str) -> None:
 def _reject_ambiguous_edit(session: Session, text: str) -> None:
     """Reject an edit of the last message if another message may be meant, since the old text would be lost.
 
-    :raises Complaint: the text starts with a number, or looks like the command line's ``edit CHANNEL NUMBER
+    :raises UserError: the text starts with a number, or looks like the command line's ``edit CHANNEL NUMBER
         TEXT``.
     """
     match = _NUMBERED_TEXT.fullmatch(text)
@@ -338,13 +347,13 @@ def _reject_ambiguous_edit(session: Session, text: str) -> None:
             "To change your last message to this text, type:\n{last}"
         )
         one = f"{edit_} #{number} {one_line(rest)}".rstrip()
-        raise Complaint(template, number=number, one=one, last=last)
-    if any(known.spelled(name) for known in (session.board.names.channels, session.board.names.users)):
+        raise UserError(template, number=number, one=one, last=last)
+    if any(known.resolve(name) for known in (session.board.names.channels, session.board.names.users)):
         template = N_(
             "Nothing was changed. {edit} takes no name: it changes messages of the channel that you are in.\n"
             "To change your last message to this text, type:\n{last}"
         )
-        raise Complaint(template, edit=edit_, last=last)
+        raise UserError(template, edit=edit_, last=last)
 
 
 async def _target_post(session: Session, seq: int | None, partner: str) -> tuple[Stream, int]:
@@ -355,17 +364,17 @@ async def _target_post(session: Session, seq: int | None, partner: str) -> tuple
     """
     if partner:
         if seq is None:
-            raise Complaint(N_("Which message? Add its number, such as #12."))
+            raise UserError(N_("Which message? Add its number, such as #12."))
         return Stream(StreamKind.INBOX, partner), seq
     if seq is not None:
         return Stream(StreamKind.CHANNEL, session.outbox.require_channel()), seq
-    await session.outbox.flush(session.client.link.reach.timeout)
+    await session.outbox.flush(session.client.link.settings.timeout)
     if session.outbox.entries:
         template = N_("Your last message is not sent yet. {discard} deletes it.")
-        raise Complaint(template, discard=session.show.command("discard"))
+        raise UserError(template, discard=session.show.command("discard"))
     last_own_post = session.show.last_own_post
     if last_own_post is None or last_own_post.deleted:
-        raise Complaint(N_("Which message? Add its number, such as #12."))
+        raise UserError(N_("Which message? Add its number, such as #12."))
     return Stream(last_own_post.kind, last_own_post.stream), last_own_post.seq
 
 
@@ -389,7 +398,7 @@ async def history(session: Session, channel: str | None, number: int | None) -> 
         raise _not_in_channel_error()
     channel, known = await _resolve_channel(session, typed), session.board.names.channels
     if number is not None and channel not in known:
-        full_name = known.spelled(f"{typed} {number}")  # the number may be the end of the name
+        full_name = known.resolve(f"{typed} {number}")  # the number may be the end of the name
         if full_name is not None:
             channel, number = full_name, None
     try:
@@ -469,11 +478,13 @@ async def ignore(session: Session, user: str | None) -> None:
 async def password(session: Session) -> None:
     await session.board.has_password()  # detects whether another device has revoked this login
     try:
-        result = await session.login_prompt.with_password(change=session.client.link.caller.token is not None)
+        result = await session.login_prompt.log_in_with_password(
+            change=session.client.link.caller.token is not None
+        )
     finally:
         session.end_secret()
     if result is None:
-        raise Complaint(N_("The password is not changed."))
+        raise UserError(N_("The password is not changed."))
     session.on_login(result)
     session.show.notice(N_("You are logged in."))
 
@@ -492,7 +503,7 @@ async def clocks(session: Session) -> None:
     "estado",
     "status",
     N_("show your name, your channels and the connection"),
-    further=("whoami",),
+    aliases=("whoami",),
     listed=False,
 )
 async def status(session: Session) -> None:
@@ -500,12 +511,12 @@ async def status(session: Session) -> None:
     connection = N_("connected")
     if session.board.is_unreachable:
         connection = N_("not connected")
-    elif session.board.outage_monitor is not None and session.board.outage_monitor.fails(Trouble.PROXY):
+    elif session.board.outage_monitor is not None and session.board.outage_monitor.is_down(OutageKind.PROXY):
         connection = N_("connected, but new posts may arrive a few seconds late")
     followed = [*session.subscriptions.channels, *session.subscriptions.to_resume]
     for template, value in (
         (N_("Your name: {value}"), session.board.user),
-        (N_("Board: {value}"), f"{', '.join(link.reach.brokers)} ({show.words(connection)})"),
+        (N_("Board: {value}"), f"{', '.join(link.settings.brokers)} ({show.translate(connection)})"),
         (N_("Your channels: {value}"), ", ".join(followed) or "-"),
         (N_("Your Lamport clock: {value}"), link.clock.value),
         (N_("Not sent yet: {value}"), len(session.outbox.entries)),
@@ -526,10 +537,10 @@ async def help_(session: Session, command_name: str | None) -> None:
     show, language = session.show, session.show.language
     if command_name is not None:
         command = find_command(command_name.removeprefix("/"), language)
-        show.line(f"{usage(command, language)}: {show.words(command.phrase)}")
+        show.line(f"{usage(command, language)}: {show.translate(command.summary)}")
         show.line("  " + ", ".join("/" + name for name in all_names(command)))
         return
-    listed = [(usage(each, language), show.words(each.phrase)) for each in COMMANDS if each.listed]
+    listed = [(usage(each, language), show.translate(each.summary)) for each in COMMANDS if each.listed]
     column_width = max(len(usage) for usage, _ in listed) + 2
     page = [usage.ljust(column_width) + summary for usage, summary in listed]
     if max(map(len, page)) > show.width:
@@ -543,7 +554,7 @@ async def help_(session: Session, command_name: str | None) -> None:
     show.say(N_("Alt-Enter starts a new line in your text. Ctrl-C clears it; twice, it quits."))
 
 
-@command("fim", "quit", N_("quit; unsent messages are sent next time"), further=("exit",))
+@command("fim", "quit", N_("quit; unsent messages are sent next time"), aliases=("exit",))
 async def quit_(session: Session) -> None:
     session.has_quit = True
     session.show.redraw()
@@ -552,24 +563,24 @@ async def quit_(session: Session) -> None:
 async def _resolve_channel(session: Session, typed: str) -> str:
     """Return the board's spelling of a channel name, or the typed name if no channel matches."""
     known = session.board.names.channels
-    if known.spelled(typed) is None and not session.outbox.is_creating(tidy(typed)):
+    if known.resolve(typed) is None and not session.outbox.is_creating(normalize_name(typed)):
         await session.board.refresh_names()
     return await session.board.resolve_name(typed, known)
 
 
-def _no_such_channel_error(session: Session, channel: str) -> Complaint:
-    near = session.board.names.channels.near(channel)
+def _no_such_channel_error(session: Session, channel: str) -> UserError:
+    near = session.board.names.channels.closest(channel)
     if near is not None:
-        return Complaint(N_("There is no channel {channel}. Do you mean {near}?"), channel=channel, near=near)
+        return UserError(N_("There is no channel {channel}. Do you mean {near}?"), channel=channel, near=near)
     template = N_("There is no channel {channel}. To create it, type {create}")
-    return Complaint(template, channel=channel, create=f"{session.show.command('create')} {channel}")
+    return UserError(template, channel=channel, create=f"{session.show.command('create')} {channel}")
 
 
-def _not_in_channel_error() -> Complaint:
-    return Complaint(N_("You are not in a channel. Add the name of one to the command."))
+def _not_in_channel_error() -> UserError:
+    return UserError(N_("You are not in a channel. Add the name of one to the command."))
 
 
-def _print_names(session: Session, names: Names, notes: Mapping[str, str]) -> None:
+def _print_names(session: Session, names: KnownNames, notes: Mapping[str, str]) -> None:
     shown = names.first(LISTED_NAMES_MAX)
     session.show.print_columns(f"{name} ({notes[name]})" if name in notes else name for name in shown)
     more = len(names) - len(shown)

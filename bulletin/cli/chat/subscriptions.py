@@ -5,12 +5,12 @@ from typing import Final
 
 from twisted.internet.defer import Deferred
 
-from bulletin.cli.chat.local_state import Landmark, ReadState, State
+from bulletin.cli.chat.local_state import Landmark, LocalState, ReadState
 from bulletin.cli.chat.retrying_client import RetryingClient
-from bulletin.cli.output import ANOTHER_BOARD
-from bulletin.client.connection import NoAnswer, Refused, without_effect
+from bulletin.cli.output import BOARD_RESET_NOTICE
+from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import READ
+from bulletin.core.board.settings import READ_MARKER
 from bulletin.core.client.reader import Caught, Delivered, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code, Refusal
@@ -33,11 +33,11 @@ class Subscriptions:
     :param state: holds the read positions of the last session. A script ignores them.
     """
 
-    def __init__(self, board: RetryingClient, state: State) -> None:
+    def __init__(self, board: RetryingClient, state: LocalState) -> None:
         self._board = board
         self._renderer = board.renderer
         self._state = state
-        saved = state.seen() if board.is_interactive else ReadState()
+        saved = state.load_read_state() if board.is_interactive else ReadState()
         self._renderer.ignored = saved.ignored
         self.to_resume = saved.following
         """The last session's channels that have not been resumed yet, with the current one last."""
@@ -123,16 +123,16 @@ class Subscriptions:
                     self.followed.pop(channel, None)
                     no_answer = NoAnswer(write=False)
                     caught_up.errback(
-                        Refused(without_effect(error), "") if isinstance(error, Refusal) else no_answer
+                        Refused(as_definite(error), "") if isinstance(error, Refusal) else no_answer
                     )
                     return
                 case Failed(_, Refusal(retry_after=None) as error):
-                    reason = renderer.explain(Refused(without_effect(error), ""))
+                    reason = renderer.explain(Refused(as_definite(error), ""))
                     renderer.error("{stream}: {why}", stream=channel or renderer.user, why=reason)
 
     def _deliver(self, stream: Stream, channel: str | None, post: Published, *, new: bool) -> None:
         self._last_shown[channel] = post.seq, post.id
-        self._board.names.users.learn(post.user)
+        self._board.names.users.add(post.user)
         self._renderer.post(post, new=new)
         name = stream.name if channel else post.user
         self._unconfirmed[name] = post.seq
@@ -195,8 +195,8 @@ class Subscriptions:
             self._reset_channels.clear()
             for markers in (self._markers, self._unconfirmed, self._unsaved):
                 markers.clear()
-            self._board.names.forget()
-            self._renderer.notice(ANOTHER_BOARD)
+            self._board.names.clear()
+            self._renderer.notice(BOARD_RESET_NOTICE)
         self._reset_channels.add(channel)
 
     # Read markers
@@ -205,7 +205,7 @@ class Subscriptions:
         """Fetch the read markers of all devices, and the channels that are newer than the user's account."""
         if self._renderer.is_authenticated and self._board.is_interactive:
             settings = await self._board.settings()
-            read = dict.fromkeys(settings.get("novos", ()), 0) | (settings.get(READ) or {})
+            read = dict.fromkeys(settings.get("novos", ()), 0) | (settings.get(READ_MARKER) or {})
             self._markers |= {name: max(seq, self._markers.get(name, 0)) for name, seq in read.items()}
 
     def mark_read(self, *names: str) -> None:
@@ -220,7 +220,7 @@ class Subscriptions:
         unsaved, self._unsaved = self._unsaved, {}
         with suppress(NoAnswer, Refused):
             for name, seq in unsaved.items():
-                await self._board.set(READ, seq, which=name)
+                await self._board.set(READ_MARKER, seq, which=name)
 
     async def unread_counts(self) -> dict[str, int]:
         """Return the number of unread posts in each channel that has any."""
@@ -238,4 +238,4 @@ class Subscriptions:
         """Save the read positions and subscriptions for the next session."""
         if self._board.is_interactive:
             following = sorted([*self.to_resume, *self.channels], key=lambda name: name == current)
-            self._state.remember(ReadState(self._last_shown, following, self._renderer.ignored))
+            self._state.save_read_state(ReadState(self._last_shown, following, self._renderer.ignored))

@@ -331,7 +331,7 @@ class Terminal:
             return
         self._interrupted = True
         if not had_text:
-            self.show([((Style.NOTICE, self._language.say(N_("Press Ctrl-C again to quit."))),)])
+            self.show([((Style.NOTICE, self._language.translate(N_("Press Ctrl-C again to quit."))),)])
 
     def _delete_or_quit(self, event: KeyPressEvent) -> None:
         if event.current_buffer.text:

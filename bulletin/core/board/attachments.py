@@ -5,7 +5,7 @@ acknowledged, and all code that copies, checks or backs up posts does the same f
 it is attached to. Its metadata is a setting::
 
     what      whose           which   value
-    arquivo   the file's id   –       the fields of `Stored`
+    arquivo   the file's id   –       the fields of `StoredFile`
 """
 
 from collections import Counter
@@ -19,24 +19,24 @@ _FILE_STREAM_PREFIX: Final = "\x01"
 """The prefix of the stream names of files. It is a control character, so no other name can have it."""
 
 
-def stream_of(file: str) -> str:
+def file_stream_name(file: str) -> str:
     """Return the name of the stream that holds a file's pieces."""
     return _FILE_STREAM_PREFIX + file
 
 
-def pieces_in(size: int) -> int:
+def piece_count(size: int) -> int:
     """Return the number of pieces of a file with ``size`` bytes. An empty file has one piece."""
     return max(1, -(-size // PIECE_BYTES))
 
 
 @attrs.frozen
-class Stored:
+class StoredFile:
     """The metadata of a file whose upload has started or finished.
 
     :param owner: the uploading user; empty for all users without a password.
     :param stream: the channel or inbox of the post that the file is attached to; empty while it is
         unattached.
-    :param place: the file's index among the post's attachments.
+    :param index: the file's index among the post's attachments.
     """
 
     owner: str
@@ -48,9 +48,9 @@ class Stored:
     type: str = ""
     width: int = 0
     height: int = 0
-    place: int = 0
+    index: int = 0
 
-    def packed(self) -> list[Any]:
+    def pack(self) -> list[Any]:
         return list(attrs.astuple(self))
 
 
@@ -58,9 +58,9 @@ class FileIndex:
     """An index of files by post and by owner, derived entirely from the settings."""
 
     def __init__(self) -> None:
-        self.used: Final[Counter[str]] = Counter()
+        self.bytes_used: Final[Counter[str]] = Counter()
         """The bytes that each owner's files take."""
-        self.waiting: Final[dict[str, float]] = {}
+        self.unattached: Final[dict[str, float]] = {}
         """The files that are not yet attached to a post, with the start times of their uploads."""
         self.evictable: Final[dict[str, set[str]]] = {}
         """The unattached, non-empty files of each owner."""
@@ -68,9 +68,9 @@ class FileIndex:
 
     def put(self, id_: str, old: list[Any] | None, new: list[Any] | None) -> None:
         if old is not None:
-            stored = Stored(*old)
-            self.used[stored.owner] -= stored.size
-            self.waiting.pop(id_, None)
+            stored = StoredFile(*old)
+            self.bytes_used[stored.owner] -= stored.size
+            self.unattached.pop(id_, None)
             self.evictable.get(stored.owner, set()).discard(id_)
             post_files = self._by_post.get((stored.stream, stored.seq), [])
             if id_ in post_files:
@@ -78,12 +78,12 @@ class FileIndex:
                 if not post_files:
                     del self._by_post[stored.stream, stored.seq]
         if new is not None:
-            stored = Stored(*new)
-            self.used[stored.owner] += stored.size
+            stored = StoredFile(*new)
+            self.bytes_used[stored.owner] += stored.size
             if stored.stream:
                 self._by_post.setdefault((stored.stream, stored.seq), []).append(id_)
             else:
-                self.waiting[id_] = stored.time
+                self.unattached[id_] = stored.time
                 if stored.size:
                     self.evictable.setdefault(stored.owner, set()).add(id_)
 

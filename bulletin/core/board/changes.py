@@ -1,7 +1,7 @@
 """Handlers for the commands that change passwords, settings, webhooks, files and reactions.
 
 Each handler validates first, and raises its refusal before it changes anything. All changes go through
-:meth:`Settings.set`, which also records the rows to write. The handlers also maintain the audit log.
+:meth:`SettingsStore.set`, which also records the rows to write. The handlers also maintain the audit log.
 """
 
 from collections import Counter
@@ -10,51 +10,60 @@ from typing import Any, Final, NamedTuple
 
 import attrs
 
-from bulletin.core.board.attachments import Stored, pieces_in, stream_of
-from bulletin.core.board.commands import Change, Entrance, Extras, Kind, Piece, Proof, Reaction, WebhookChange
-from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.attachments import StoredFile, file_stream_name, piece_count
+from bulletin.core.board.commands import (
+    AuthMethod,
+    CommandKind,
+    NewToken,
+    PostExtras,
+    Reaction,
+    SettingChange,
+    UploadPiece,
+    WebhookChange,
+)
+from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.permissions import (
-    administers,
+    check_permission,
+    has_admin_rights,
     may_change_setting,
     may_manage_webhooks,
-    refusal,
     role_of,
 )
 from bulletin.core.board.reactions import EMOJIS_MAX, emoji_key, emoji_of, reactions_subject
-from bulletin.core.board.rows import GoneRow, Row
+from bulletin.core.board.rows import PurgeRow, Row
 from bulletin.core.board.settings import (
-    ACTS,
     ADMINISTRATOR,
     ARCHIVED,
-    ENTRIES_MAX,
+    AUDIT_LOG,
+    DEFAULT_FILE_LIMITS,
     FILE,
-    FILE_MAX,
-    GONE,
+    FILE_SIZE_LIMIT,
     INVITE,
-    INVITED,
+    INVITE_ONLY,
     KEEP_DAYS,
     KEEP_POSTS,
     MODERATOR,
     MUTED,
-    OPEN_SPACE,
-    OWN_SPACE,
     OWNER,
     PASSWORD,
     PRIVATE,
+    PURGED,
     REACTION,
-    READ,
+    READ_MARKER,
     REMOVED,
     ROLE,
     RULES,
     SETTINGS_MAX,
-    SPACES,
+    SHARED_QUOTA,
     TITLE,
     TOKEN,
     TOPIC,
+    USER_QUOTA,
+    VALUES_PER_SETTING_MAX,
     WEBHOOK,
-    Place,
+    SettingScope,
 )
-from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Refusal
 
@@ -74,7 +83,7 @@ DRAFT_IDLE_SECONDS: Final = 600.0
 """Idle time after which a complete but unattached file can be evicted. Its sender may still be typing."""
 
 _CHANNEL_SETTINGS: Final = (TOPIC, PRIVATE, ROLE, MUTED, KEEP_DAYS, KEEP_POSTS, TITLE, ARCHIVED, WEBHOOK)
-_UNAUDITED_SETTINGS: Final = (READ, TOKEN)
+_UNAUDITED_SETTINGS: Final = (READ_MARKER, TOKEN)
 _REDACTED_SETTINGS: Final = (INVITE, PASSWORD, TOPIC)
 """Settings whose values the audit log omits. It only records whether they are set."""
 
@@ -83,7 +92,7 @@ class Actor(NamedTuple):
     """The user behind a command and their authentication method, with the command's time, clock and revision."""
 
     user: str
-    proof: Proof
+    auth: AuthMethod
     time: float
     clock: int
     revision: int = 0
@@ -91,7 +100,7 @@ class Actor(NamedTuple):
     @property
     def owner(self) -> str:
         """The owner of the actor's files. All unauthenticated users count as one owner."""
-        return "" if self.proof is Proof.OPEN else self.user
+        return "" if self.auth is AuthMethod.UNAUTHENTICATED else self.user
 
 
 class CommandHandlers:
@@ -100,31 +109,33 @@ class CommandHandlers:
     :param rows: the list to which the rows to write are appended.
     """
 
-    def __init__(self, streams: StreamIndex, settings: Settings, rows: list[Row]) -> None:
+    def __init__(self, streams: StreamIndex, settings: SettingsStore, rows: list[Row]) -> None:
         self._streams = streams
         self._settings = settings
         self._rows = rows
 
     # Passwords
 
-    def log_in(self, actor: Actor, new_token: Entrance) -> None:
+    def log_in(self, actor: Actor, new_token: NewToken) -> None:
         """Store a user's new token, and the new password if there is one.
 
         The login is refused if the password has changed since the proposing server checked it.
         """
         settings, user = self._settings, actor.user
-        is_administrator = actor.proof is Proof.ADMINISTRATOR
+        is_administrator = actor.auth is AuthMethod.ADMINISTRATOR
         if settings.is_webhook_name(user):
             raise Refusal(Code.NAME_IN_USE, "user")
         if not is_administrator:
-            if new_token.known != settings.known_password(user):
+            if new_token.checked_verifier_hash != settings.verifier_hash(user):
                 raise Refusal(Code.NOT_AUTHORIZED, "user")
             invited = (
-                new_token.known or settings.policy != INVITED or new_token.invite == settings.get(INVITE)
+                new_token.checked_verifier_hash
+                or settings.policy != INVITE_ONLY
+                or new_token.invite == settings.get(INVITE)
             )
             if not invited:
                 raise Refusal(Code.WRONG_INVITE, "user")
-        tokens = settings.all_of(TOKEN, user)
+        tokens = settings.get_all(TOKEN, user)
         if new_token.verifier:
             revoked = list(tokens)
         else:
@@ -138,40 +149,40 @@ class CommandHandlers:
             settings.set(TOKEN, user, token, None)
         if new_token.verifier:
             settings.set(PASSWORD, user, "", new_token.verifier)
-        settings.set(TOKEN, user, new_token.token, [new_token.device, actor.time, new_token.until])
+        settings.set(TOKEN, user, new_token.token, [new_token.device, actor.time, new_token.expires_at])
         if is_administrator and new_token.verifier:
             self.audit(actor, PASSWORD, "", user, True)
 
     # Settings
 
-    def set(self, actor: Actor, change: Change) -> None:
+    def change_setting(self, actor: Actor, change: SettingChange) -> None:
         self._check_names(change)
-        if not may_change_setting(self._settings, actor.user, actor.proof, change):
+        if not may_change_setting(self._settings, actor.user, actor.auth, change):
             raise Refusal(Code.FORBIDDEN, "ajuste")
         if actor.revision >= 1 and change.what in (TOPIC, TITLE):
             self._check_topic_permission(actor, change.whose)
         what, whose, value = change.what, change.whose, change.value
-        if what == GONE:
+        if what == PURGED:
             stream = self._streams.by_name[whose]
-            if not isinstance(value, int) or not self._settings.gone(whose) < value <= stream.seq:
+            if not isinstance(value, int) or not self._settings.purged_seq(whose) < value <= stream.seq:
                 raise Refusal(Code.NO_SUCH_POST, "valor")
             self.purge_posts(stream, value)
         elif what == FILE:
-            if whose in self._settings.files.waiting:
+            if whose in self._settings.files.unattached:
                 self._drop_file(whose)
         else:
             row_count = len(self._rows)
             stored_value = self._store_value(actor, change)
             is_audited = (
                 len(self._rows) > row_count
-                and actor.proof is not Proof.OPEN
+                and actor.auth is not AuthMethod.UNAUTHENTICATED
                 and what not in _UNAUDITED_SETTINGS
             )
             if what == REMOVED:
                 self._remove_channel(self._streams.by_name[whose])
             if is_audited:
                 audited_value = stored_value is not None if what in _REDACTED_SETTINGS else stored_value
-                is_user_setting = RULES[what].place is Place.USER
+                is_user_setting = RULES[what].scope is SettingScope.USER
                 self.audit(
                     actor, what, *(("", whose) if is_user_setting else (whose, change.which)), audited_value
                 )
@@ -179,42 +190,42 @@ class CommandHandlers:
     def _check_topic_permission(self, actor: Actor, channel: str) -> None:
         """Refuse a topic or title from a muted user, or from a non-moderator if the channel is archived."""
         settings = self._settings
-        if actor.proof is not Proof.ADMINISTRATOR and settings.muted(actor.user, channel, actor.time):
+        if actor.auth is not AuthMethod.ADMINISTRATOR and settings.is_muted(actor.user, channel, actor.time):
             raise Refusal(Code.MUTED, "user")
-        if settings.archived(channel) and role_of(settings, actor.user, actor.proof, channel) not in (
+        if settings.is_archived(channel) and role_of(settings, actor.user, actor.auth, channel) not in (
             OWNER,
             MODERATOR,
         ):
             raise Refusal(Code.FORBIDDEN, "ajuste")
 
-    def _check_names(self, change: Change) -> None:
+    def _check_names(self, change: SettingChange) -> None:
         """Refuse to change a setting of a channel or a user that does not exist."""
         rule, whose = RULES[change.what], change.whose
         if (
             whose
-            and rule.place in (Place.CHANNEL, Place.ANYWHERE)
+            and rule.scope in (SettingScope.CHANNEL, SettingScope.CHANNEL_OR_BOARD)
             and not self._exists(StreamKind.CHANNEL, whose)
         ):
             raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
-        if rule.place in (Place.OWN, Place.USER) and not self._exists(StreamKind.INBOX, whose):
+        if rule.scope in (SettingScope.OWN, SettingScope.USER) and not self._exists(StreamKind.INBOX, whose):
             raise Refusal(Code.NO_SUCH_USER, "user")
         # A webhook's name is not a user, but it can be muted, and unmuted even after the webhook is revoked.
         mutes_webhook = change.what == MUTED and (
             self._settings.is_webhook_name(change.which)
-            or change.which in self._settings.all_of(MUTED, whose)
+            or change.which in self._settings.get_all(MUTED, whose)
         )
-        if rule.names and not mutes_webhook and not self._exists(StreamKind.INBOX, change.which):
+        if rule.is_per_user and not mutes_webhook and not self._exists(StreamKind.INBOX, change.which):
             raise Refusal(Code.NO_SUCH_USER, "qual")
 
     def _exists(self, kind: StreamKind, name: str) -> bool:
         stream = self._streams.by_name.get(name)
-        return stream is not None and stream.kind is kind and not self._settings.removed(name)
+        return stream is not None and stream.kind is kind and not self._settings.is_deleted(name)
 
-    def _store_value(self, actor: Actor, change: Change) -> Any:
+    def _store_value(self, actor: Actor, change: SettingChange) -> Any:
         """Store a setting's new value, and return it."""
         settings = self._settings
         what, whose, which, value = change.what, change.whose, change.which, change.value
-        values = settings.all_of(what, whose)
+        values = settings.get_all(what, whose)
         if value is None:
             if which in values:
                 settings.set(what, whose, which, None)
@@ -222,18 +233,18 @@ class CommandHandlers:
                 self._revoke_credentials(whose)
             return None
         if what == TITLE and isinstance(value, str):
-            other = settings.titled(value)
+            other = settings.channel_by_title(value)
             if other not in (None, whose) or (value in self._streams.by_name and value != whose):
                 raise Refusal(Code.NAME_IN_USE, "valor")
-        if what in (ADMINISTRATOR, ROLE) and not settings.protected(which):
+        if what in (ADMINISTRATOR, ROLE) and not settings.has_password(which):
             raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
         expired: list[str] = []
         if what == MUTED and isinstance(value, int | float):
             value += actor.time
             expired = [name for name, until in values.items() if until <= actor.time and name != which]
         # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
-        is_full = settings.size >= SETTINGS_MAX and not administers(settings, actor.user, actor.proof)
-        if which not in values and (is_full or len(values) - len(expired) >= ENTRIES_MAX):
+        is_full = settings.size >= SETTINGS_MAX and not has_admin_rights(settings, actor.user, actor.auth)
+        if which not in values and (is_full or len(values) - len(expired) >= VALUES_PER_SETTING_MAX):
             raise Refusal(Code.FULL, "ajuste")
         settings.set(what, whose, which, value)
         for name in expired:
@@ -242,11 +253,13 @@ class CommandHandlers:
 
     def _revoke_credentials(self, user: str) -> None:
         """Remove a user's tokens, read markers and roles, so that the next owner of the name doesn't inherit them."""
-        for what in (TOKEN, READ):
-            for which in list(self._settings.all_of(what, user)):
+        for what in (TOKEN, READ_MARKER):
+            for which in list(self._settings.get_all(what, user)):
                 self._settings.set(what, user, which, None)
         for what in (ADMINISTRATOR, ROLE):
-            for place in [place for place, holders in self._settings.places(what).items() if user in holders]:
+            for place in [
+                place for place, holders in self._settings.by_subject(what).items() if user in holders
+            ]:
                 self._settings.set(what, place, user, None)
 
     def audit(self, actor: Actor, *entry: Any) -> None:
@@ -255,13 +268,13 @@ class CommandHandlers:
         If the log is full, the oldest entry of the user with the most entries is evicted. Otherwise one busy
         user could push out everybody else's entries.
 
-        :param entry: the values of the last four :data:`~bulletin.core.board.settings.ACT_FIELDS`.
+        :param entry: the values of the last four :data:`~bulletin.core.board.settings.AUDIT_ENTRY_FIELDS`.
         """
-        entries = self._settings.all_of(ACTS)
+        entries = self._settings.get_all(AUDIT_LOG)
         if len(entries) >= AUDIT_LOG_ENTRIES_MAX:
-            self._settings.set(ACTS, "", _audit_entry_to_evict(entries), None)
-        by = "" if actor.proof is Proof.ADMINISTRATOR else actor.user
-        self._settings.set(ACTS, "", f"{actor.clock:014x}", [actor.time, by, *entry])
+            self._settings.set(AUDIT_LOG, "", _audit_entry_to_evict(entries), None)
+        by = "" if actor.auth is AuthMethod.ADMINISTRATOR else actor.user
+        self._settings.set(AUDIT_LOG, "", f"{actor.clock:014x}", [actor.time, by, *entry])
 
     # Webhooks
 
@@ -269,30 +282,30 @@ class CommandHandlers:
         """Create or revoke a webhook of a channel; without a channel, revoke a legacy token."""
         if channel and not self._exists(StreamKind.CHANNEL, channel):
             raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
-        if not may_manage_webhooks(self._settings, actor.user, actor.proof, channel):
+        if not may_manage_webhooks(self._settings, actor.user, actor.auth, channel):
             raise Refusal(Code.FORBIDDEN, "canal")
         if change.name:
             self._create_webhook(actor, channel, change)
         name = change.name or self._revoke_webhook(actor, channel, change.id)
-        if actor.proof is not Proof.OPEN:
+        if actor.auth is not AuthMethod.UNAUTHENTICATED:
             self.audit(actor, WEBHOOK, channel, name, True if change.name else None)
 
     def _create_webhook(self, actor: Actor, channel: str, change: WebhookChange) -> None:
         settings = self._settings
-        code = refusal(settings, Kind.PUBLISH, actor.user, actor.proof, channel, actor.time)
+        code = check_permission(settings, CommandKind.PUBLISH, actor.user, actor.auth, channel, actor.time)
         if code is not None:
             raise Refusal(code, "user")
-        if settings.protected(change.name):
+        if settings.has_password(change.name):
             raise Refusal(Code.NAME_IN_USE, "nome")
-        if len(settings.all_of(WEBHOOK, channel)) >= WEBHOOKS_MAX or settings.size >= SETTINGS_MAX:
+        if len(settings.get_all(WEBHOOK, channel)) >= WEBHOOKS_MAX or settings.size >= SETTINGS_MAX:
             raise Refusal(Code.FULL, "canal")
         settings.set(WEBHOOK, channel, change.id, [change.name, actor.user, actor.time])
 
     def _revoke_webhook(self, actor: Actor, channel: str, id_: str) -> str:
         """Revoke a webhook, and return the name under which it posted."""
         settings = self._settings
-        is_owner = role_of(settings, actor.user, actor.proof, channel) == OWNER
-        if not is_owner and settings.muted(actor.user, channel, actor.time):
+        is_owner = role_of(settings, actor.user, actor.auth, channel) == OWNER
+        if not is_owner and settings.is_muted(actor.user, channel, actor.time):
             raise Refusal(Code.MUTED, "user")
         name = settings.webhook_name(channel, id_) if channel else settings.legacy_webhook_user(id_)
         if name is None:
@@ -305,9 +318,9 @@ class CommandHandlers:
 
     # Files
 
-    def accept_piece(self, actor: Actor, file: str, piece: Piece, position: int) -> StreamState:
+    def accept_piece(self, actor: Actor, file: str, piece: UploadPiece, position: int) -> StreamHead:
         """Validate a piece of an upload, and return the file's stream. The first piece creates the stream."""
-        settings, name = self._settings, stream_of(file)
+        settings, name = self._settings, file_stream_name(file)
         stream = self._streams.by_name.get(name)
         if stream is not None:
             stored = settings.file(file)
@@ -320,19 +333,19 @@ class CommandHandlers:
             return stream
         if piece.number > 1:
             raise Refusal(Code.NO_SUCH_FILE, "arquivo")
-        if piece.size > self._limit(FILE_MAX):
+        if piece.size > self._limit(FILE_SIZE_LIMIT):
             raise Refusal(Code.TOO_LARGE, "tamanho")
-        space = self._limit(OWN_SPACE if actor.owner else OPEN_SPACE)
-        shortfall = settings.files.used[actor.owner] + piece.size - space
+        space = self._limit(USER_QUOTA if actor.owner else SHARED_QUOTA)
+        shortfall = settings.files.bytes_used[actor.owner] + piece.size - space
         evicted = self._choose_evictions(actor, shortfall) if shortfall > 0 and actor.revision >= 1 else []
         if shortfall > 0 and not evicted:
             raise Refusal(Code.NO_SPACE, "tamanho")
-        if self._streams.full(StreamKind.FILE) or settings.size >= SETTINGS_MAX:
+        if self._streams.is_full(StreamKind.FILE) or settings.size >= SETTINGS_MAX:
             raise Refusal(Code.FULL, "arquivo")
         for id_ in evicted:
             self._drop_file(id_)
         self._rows.append(self._streams.create(StreamKind.FILE, name, position))
-        settings.set(FILE, file, "", Stored(actor.owner, piece.size, actor.time).packed())
+        settings.set(FILE, file, "", StoredFile(actor.owner, piece.size, actor.time).pack())
         return self._streams.by_name[name]
 
     def _choose_evictions(self, actor: Actor, shortfall: int) -> list[str]:
@@ -343,9 +356,9 @@ class CommandHandlers:
         """
         idle = []
         for id_ in self._settings.files.evictable.get(actor.owner, ()):
-            stored, pieces = self._settings.file(id_), self._streams.by_name[stream_of(id_)]
+            stored, pieces = self._settings.file(id_), self._streams.by_name[file_stream_name(id_)]
             assert stored is not None
-            is_complete = pieces.seq >= pieces_in(stored.size)
+            is_complete = pieces.seq >= piece_count(stored.size)
             idle_at = pieces.received + (DRAFT_IDLE_SECONDS if is_complete else UPLOAD_IDLE_SECONDS)
             if idle_at <= actor.time:
                 idle.append((is_complete, pieces.received, id_, stored.size))
@@ -367,9 +380,9 @@ class CommandHandlers:
         self._drop_file(file)
 
     def _limit(self, what: str) -> int:
-        return self._settings.get(what) or SPACES[what]
+        return self._settings.get(what) or DEFAULT_FILE_LIMITS[what]
 
-    def check_extras(self, actor: Actor, stream: StreamState, extras: Extras) -> None:
+    def check_extras(self, actor: Actor, stream: StreamHead, extras: PostExtras) -> None:
         """Refuse a reply to a missing post, and files that are incomplete, already attached or another user's."""
         if stream.kind is StreamKind.CHANNEL and extras.reply > stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "responde")
@@ -379,33 +392,33 @@ class CommandHandlers:
                 stored is None
                 or stored.stream
                 or stored.owner != actor.owner
-                or self._streams.by_name[stream_of(id_)].seq < pieces_in(stored.size)
+                or self._streams.by_name[file_stream_name(id_)].seq < piece_count(stored.size)
             ):
                 raise Refusal(Code.NO_SUCH_FILE, "arquivos")
 
-    def attach(self, stream: str, seq: int, extras: Extras) -> None:
+    def attach(self, stream: str, seq: int, extras: PostExtras) -> None:
         for place, (id_, name, type_, width, height) in enumerate(extras.files):
             stored = self._settings.file(id_)
             assert stored is not None
             attached = attrs.evolve(
                 stored, stream=stream, seq=seq, name=name, type=type_, width=width, height=height, place=place
             )
-            self._settings.set(FILE, id_, "", attached.packed())
+            self._settings.set(FILE, id_, "", attached.pack())
 
     def _drop_file(self, id_: str) -> None:
         self._settings.set(FILE, id_, "", None)
-        pieces = self._streams.by_name[stream_of(id_)]
+        pieces = self._streams.by_name[file_stream_name(id_)]
         self._mark_purged(pieces, pieces.seq)
 
     # Purging posts
 
-    def _mark_purged(self, stream: StreamState, last: int) -> None:
-        self._settings.set(GONE, stream.name, "", [stream.number, last])
-        self._rows.append(GoneRow(stream.number, last))
+    def _mark_purged(self, stream: StreamHead, last: int) -> None:
+        self._settings.set(PURGED, stream.name, "", [stream.number, last])
+        self._rows.append(PurgeRow(stream.number, last))
 
-    def purge_posts(self, stream: StreamState, last: int) -> None:
+    def purge_posts(self, stream: StreamHead, last: int) -> None:
         """Purge a channel's posts up to the number ``last``, with their files and reactions."""
-        purged_seq = self._settings.gone(stream.name)
+        purged_seq = self._settings.purged_seq(stream.name)
         self._mark_purged(stream, last)
         self.remove_files_and_reactions(stream.name, purged_seq, last)
 
@@ -414,31 +427,31 @@ class CommandHandlers:
         settings = self._settings
         for id_ in settings.files.between(stream, after, last):
             self._drop_file(id_)
-        reactions, seqs = settings.places(REACTION), range(after + 1, last + 1)
+        reactions, seqs = settings.by_subject(REACTION), range(after + 1, last + 1)
         if len(seqs) <= len(reactions):  # scanning all reactions of a large board is slow
             places = [reactions_subject(stream, seq) for seq in seqs]
         else:
             split = [(place, *place.rsplit(" ", 1)) for place in reactions]
             places = [place for place, name, seq in split if name == stream and int(seq) in seqs]
         for place in places:
-            for which in list(settings.all_of(REACTION, place)):
+            for which in list(settings.get_all(REACTION, place)):
                 settings.set(REACTION, place, which, None)
 
-    def _remove_channel(self, stream: StreamState) -> None:
-        if self._settings.gone(stream.name) < stream.seq:
+    def _remove_channel(self, stream: StreamHead) -> None:
+        if self._settings.purged_seq(stream.name) < stream.seq:
             self.purge_posts(stream, stream.seq)
         for what in _CHANNEL_SETTINGS:
-            for which in list(self._settings.all_of(what, stream.name)):
+            for which in list(self._settings.get_all(what, stream.name)):
                 self._settings.set(what, stream.name, which, None)
 
     # Reactions
 
-    def react(self, actor: Actor, stream: StreamState, reaction: Reaction) -> None:
+    def react(self, actor: Actor, stream: StreamHead, reaction: Reaction) -> None:
         """Add a reaction to a post, or remove it. Both are idempotent."""
         if reaction.inbox and actor.user != stream.name:
             raise Refusal(Code.FORBIDDEN, "seq")
         place = reactions_subject(stream.name, reaction.seq)
-        reactions = self._settings.all_of(REACTION, place)
+        reactions = self._settings.get_all(REACTION, place)
         key_of = emoji_key if actor.revision >= 1 else str
         emojis = {*map(emoji_of, reactions), reaction.emoji}
         spellings = sorted(emoji for emoji in emojis if key_of(emoji) == key_of(reaction.emoji))

@@ -81,44 +81,44 @@ class Detail:
 
 
 @value
-class Entrance(Detail):
+class NewToken(Detail):
     """The detail of a password login. The proposing server has already checked the password.
 
-    :param known: the hash of the verifier that the password was checked against; empty if the user had no
+    :param checked_verifier_hash: the hash of the verifier that the password was checked against; empty if the user had no
         password.
     :param verifier: the verifier of a new password; empty if the password is unchanged.
     :param token: the id of the new token (:func:`token_id`).
-    :param until: when the token expires, in seconds since the epoch.
+    :param expires_at: when the token expires, in seconds since the epoch.
     :param invite: the hash of the invitation code in the request, or empty.
     """
 
-    known: bytes
+    checked_verifier_hash: bytes
     verifier: bytes
     token: str
     device: str
-    until: float
+    expires_at: float
     invite: str
 
 
 @value
-class Amendment(Detail):
+class PostEdit(Detail):
     """The detail of a command that edits or deletes a post.
 
     :param inbox: whether the post is a private message.
     :param author: the post's author, as read by the proposing server; it never changes. Empty if the author
         was a webhook with the same name as the command's user.
-    :param owned: whether the request had the post's secret and came in time, as checked by the proposing
+    :param has_secret: whether the request had the post's secret and came in time, as checked by the proposing
         server.
     """
 
     inbox: bool
     seq: int
     author: str
-    owned: bool = False
+    has_secret: bool = False
 
 
 @value
-class Extras(Detail):
+class PostExtras(Detail):
     """The detail of a post that is a reply, or has a secret or attachments.
 
     :param reply: see :class:`~bulletin.core.board.model.Post`, which also describes ``secret``.
@@ -131,7 +131,7 @@ class Extras(Detail):
 
 
 @value
-class Piece(Detail):
+class UploadPiece(Detail):
     """The detail of a command that stores one piece of an upload.
 
     :param number: the piece's number, starting at 1.
@@ -168,7 +168,7 @@ class WebhookChange(Detail):
 
 
 @value
-class Change(Detail):
+class SettingChange(Detail):
     """The detail of a command that changes a setting (see :mod:`bulletin.core.board.settings`).
 
     :param value: the new value, or None to remove the setting.
@@ -204,14 +204,14 @@ that is retried after an upgrade gets its original answer.
 SALT_BYTES: Final = 16
 
 
-class Kind(IntEnum):
+class CommandKind(IntEnum):
     """The type of a command."""
 
     LOGIN = 1
     CREATE_CHANNEL = 2
     PUBLISH = 3
     SEND = 4
-    AMEND = 5
+    EDIT = 5
     """Edits a post, or deletes it."""
     SET = 6
     """Changes a setting."""
@@ -225,23 +225,23 @@ class Kind(IntEnum):
     """Creates or revokes a webhook."""
 
 
-class Scope(IntEnum):
+class IdScope(IntEnum):
     """The namespace of an operation id: chosen by the user, or assigned by a broker."""
 
     USER = 0
     BROKER = 1
 
 
-class Proof(IntEnum):
+class AuthMethod(IntEnum):
     """How the user of a command was authenticated."""
 
-    OPEN = 0
+    UNAUTHENTICATED = 0
     """Not authenticated: anybody can claim this name (``aberto``)."""
     TOKEN = 1
     """Authenticated by a token from a password login."""
     ADMINISTRATOR = 2
     """Authenticated by access to a server's data directory. The user name may be empty."""
-    ENDED = 3
+    INVALID_TOKEN = 3
     """The token has expired or was revoked.
 
     The command will be refused, but still goes into the log, because an earlier attempt may have been
@@ -257,7 +257,7 @@ class OperationId(NamedTuple):
     :param user: the user named in the request; always empty in the broker's scope.
     """
 
-    scope: Scope
+    scope: IdScope
     user: str
     id: str
 
@@ -267,7 +267,7 @@ class Command:
     """One operation as it is stored in the log.
 
     :param user: the requesting user; may be empty when a channel is created, or for an administrator.
-    :param proof: how the user was authenticated; or the id of a token or webhook, which must still exist when
+    :param auth: how the user was authenticated; or the id of a token or webhook, which must still exist when
         the command is applied.
     :param target: the channel, the recipient or the file; empty for a login.
     :param timestamp: the sender's time, in seconds since the epoch.
@@ -281,11 +281,11 @@ class Command:
         changed.
     """
 
-    kind: Kind
-    scope: Scope
+    kind: CommandKind
+    scope: IdScope
     id: str
     user: str
-    proof: Proof | bytes
+    auth: AuthMethod | bytes
     target: str
     message: str
     timestamp: float
@@ -299,24 +299,24 @@ class Command:
 
     @property
     def operation(self) -> OperationId:
-        return OperationId(self.scope, self.user if self.scope is Scope.USER else "", self.id)
+        return OperationId(self.scope, self.user if self.scope is IdScope.USER else "", self.id)
 
 
 _COMMON_FIELDS: Final = 12
 """A command in format N has this many fields plus N."""
 
-_KINDS: Final = {int(kind): kind for kind in Kind}
-_SCOPES: Final = {int(scope): scope for scope in Scope}
-_AUTH_METHODS: Final = {int(proof): proof for proof in Proof}
-_DETAILS: Final[dict[Kind, type[Detail]]] = {
-    Kind.LOGIN: Entrance,
-    Kind.PUBLISH: Extras,
-    Kind.SEND: Extras,
-    Kind.AMEND: Amendment,
-    Kind.SET: Change,
-    Kind.UPLOAD: Piece,
-    Kind.REACT: Reaction,
-    Kind.WEBHOOK: WebhookChange,
+_KINDS: Final = {int(kind): kind for kind in CommandKind}
+_SCOPES: Final = {int(scope): scope for scope in IdScope}
+_AUTH_METHODS: Final = {int(proof): proof for proof in AuthMethod}
+_DETAILS: Final[dict[CommandKind, type[Detail]]] = {
+    CommandKind.LOGIN: NewToken,
+    CommandKind.PUBLISH: PostExtras,
+    CommandKind.SEND: PostExtras,
+    CommandKind.EDIT: PostEdit,
+    CommandKind.SET: SettingChange,
+    CommandKind.UPLOAD: UploadPiece,
+    CommandKind.REACT: Reaction,
+    CommandKind.WEBHOOK: WebhookChange,
 }
 _values_of: Final = attrgetter(*(field.name for field in attrs.fields(Command)))
 _pack: Final = msgpack.Packer().pack
@@ -361,7 +361,7 @@ def decode_detail(command: Command) -> Detail | None:
     :raises ValueError: a required detail is missing, or this version doesn't know it.
     """
     kind = command.kind
-    if not command.detail and (kind <= Kind.SEND or kind is Kind.CANCEL_UPLOAD):
+    if not command.detail and (kind <= CommandKind.SEND or kind is CommandKind.CANCEL_UPLOAD):
         return None
     if kind not in _DETAILS:
         raise ValueError("a detail that is not known")

@@ -24,7 +24,7 @@ from typing import Any, Final
 
 import msgpack
 
-from bulletin.core.board.commands import Command, Scope
+from bulletin.core.board.commands import Command, IdScope
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.rows import OperationBlock, OperationRow, SessionsRow
 from bulletin.core.limits import CLOCK_MAX, SESSIONS_PER_USER
@@ -56,7 +56,7 @@ def block_of(ordinal: int) -> int:
     return (ordinal - 1) // BLOCK_OPERATIONS + 1
 
 
-def blocks_forgotten(ordinal: int, window: int) -> int:
+def last_evicted_block(ordinal: int, window: int) -> int:
     """Return the number of the last block that is fully evicted after ``ordinal`` operations, or 0."""
     return max(0, ordinal - window) // BLOCK_OPERATIONS
 
@@ -70,7 +70,7 @@ def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, last_evicted: i
     """
     if [block.number for block in blocks] != list(range(last_evicted + 1, block_of(ordinal) + 1)):
         raise ValueError("a block of the remembered operations is missing")
-    counts = [operations_in(block) for block in blocks]
+    counts = [operation_count(block) for block in blocks]
     if (
         sum(counts) != ordinal - last_evicted * BLOCK_OPERATIONS
         or min(counts[:-1], default=BLOCK_OPERATIONS) < BLOCK_OPERATIONS
@@ -78,7 +78,7 @@ def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, last_evicted: i
         raise ValueError(f"the remembered operations do not end at {ordinal}")
 
 
-def operations_in(block: OperationBlock) -> int:
+def operation_count(block: OperationBlock) -> int:
     """Return the number of operations in a block.
 
     :raises ValueError: the block is inconsistent.
@@ -122,7 +122,7 @@ def pack_operations(last: OperationBlock | None, rows: Sequence[OperationRow]) -
     return blocks
 
 
-class Remembered:
+class DedupWindow:
     """The most recent operations, each with its content hash and its original answer.
 
     A record is a MessagePack array, which is longer if the id has a session. On eviction, the first byte is
@@ -139,7 +139,7 @@ class Remembered:
         self._window: Final = window
         self.ordinal = ordinal
         """The ordinal of the latest operation."""
-        last_evicted = blocks_forgotten(ordinal, window)
+        last_evicted = last_evicted_block(ordinal, window)
         kept = [block for block in blocks if block.number > last_evicted]
         check_blocks(kept, ordinal, last_evicted)
         first = max(0, ordinal - window) - last_evicted * BLOCK_OPERATIONS
@@ -216,7 +216,7 @@ def _session_of(record: bytes) -> SessionId | None:
 NUMBER_MAX: Final = CLOCK_MAX
 """The largest N in ``SESSION:N``: the largest integer that every JSON library represents exactly."""
 
-_USER: Final = int(Scope.USER)
+_USER: Final = int(IdScope.USER)
 _SESSION_ID: Final = re.compile(r"([0-9A-Fa-f]+):(0|[1-9][0-9]{0,15})")
 
 

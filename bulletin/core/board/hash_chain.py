@@ -53,7 +53,7 @@ def chain_post(previous: bytes, heading: tuple[Any, ...], text: bytes) -> bytes:
 
 
 _heading_of: Final = attrgetter(
-    "seq", "id", "user", "proof", "timestamp", "sent", "clock", "received", "uncertainty"
+    "seq", "id", "user", "auth", "timestamp", "sent", "clock", "received", "uncertainty"
 )
 
 

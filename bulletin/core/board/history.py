@@ -38,7 +38,7 @@ class PageQuery:
     :param since: select the oldest posts above this cursor; or None.
     :param before: select the newest posts below this cursor; or None. Without either cursor, the newest posts
         are selected.
-    :param hidden: the side of a conversation that the reader may not read, by its inbox; or empty.
+    :param hidden_inbox: the side of a conversation that the reader may not read, by its inbox; or empty.
     :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
     """
 
@@ -48,7 +48,7 @@ class PageQuery:
     since: int | None
     before: int | None
     limit: int
-    hidden: str = ""
+    hidden_inbox: str = ""
     gone: int = 0
 
     @property
@@ -58,7 +58,7 @@ class PageQuery:
 
 
 @value
-class Page:
+class HistoryPage:
     """One page of history.
 
     :param posts: the posts in ascending order.
@@ -88,7 +88,7 @@ class SeqRange:
 
 
 @value
-class Side:
+class ConversationSide:
     """One side of a conversation: one sender's posts in one inbox, with clocks from ``first`` to ``last``.
 
     :param last: the highest clock, or None for no upper bound.
@@ -118,7 +118,7 @@ def seq_range(query: PageQuery, head: int) -> SeqRange:
     return SeqRange(first, highest, forward=False, more=first > lowest)
 
 
-def conversation_sides(query: PageQuery) -> tuple[Side, ...]:
+def conversation_sides(query: PageQuery) -> tuple[ConversationSide, ...]:
     """Return the two sides of a conversation: what each user wrote to the other.
 
     A user's conversation with themselves has only one side.
@@ -127,30 +127,30 @@ def conversation_sides(query: PageQuery) -> tuple[Side, ...]:
     assert query.kind is StreamKind.INBOX
     first = 0 if query.since is None else max(0, query.since + 1)
     last = None if query.before is None else query.before - 1
-    mine = Side(query.stream, query.partner, first, last)
-    theirs = Side(query.partner, query.stream, first, last)
+    mine = ConversationSide(query.stream, query.partner, first, last)
+    theirs = ConversationSide(query.partner, query.stream, first, last)
     sides = (mine,) if mine == theirs else (mine, theirs)
-    return tuple(side for side in sides if side.inbox != query.hidden)
+    return tuple(side for side in sides if side.inbox != query.hidden_inbox)
 
 
-def trim_page(
+def build_page(
     posts: Iterable[Post], query: PageQuery, *, more: bool, bytes_max: int = PAGE_BYTES_MAX
-) -> Page:
+) -> HistoryPage:
     """Build a page from posts that were read in the query's direction, within the size limit.
 
     :param posts: the posts of the range; at most ``query.limit``.
     :param more: the value of :attr:`SeqRange.more`.
     :param bytes_max: the size limit, as measured by :func:`post_bytes`.
     """
-    kept, truncated = take(posts, post_bytes, bytes_max)
+    kept, truncated = take_within_size(posts, post_bytes, bytes_max)
     if not query.forward:
         kept.reverse()
-    return Page(tuple(kept), more or truncated)
+    return HistoryPage(tuple(kept), more or truncated)
 
 
 def merge_conversation(
     sides: Iterable[Iterable[Post]], query: PageQuery, *, bytes_max: int = PAGE_BYTES_MAX
-) -> Page:
+) -> HistoryPage:
     """Merge the sides of a conversation into one page.
 
     :param sides: the posts of each of the :func:`conversation_sides`, sorted by ``clock`` in the query's
@@ -158,14 +158,14 @@ def merge_conversation(
     :param bytes_max: the size limit, as measured by :func:`post_bytes`.
     """
     posts = iter(merge(*sides, key=attrgetter("clock"), reverse=not query.forward))
-    page = trim_page(islice(posts, query.limit), query, more=False, bytes_max=bytes_max)
-    return page if page.more else Page(page.posts, next(posts, None) is not None)
+    page = build_page(islice(posts, query.limit), query, more=False, bytes_max=bytes_max)
+    return page if page.more else HistoryPage(page.posts, next(posts, None) is not None)
 
 
-def page_of(results: Iterator[Post], query: SearchQuery) -> Page:
+def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPage:
     """Build a page from search results, which come newest first."""
-    kept, truncated = take(islice(results, query.limit), post_bytes, PAGE_BYTES_MAX)
-    return Page(tuple(kept), truncated or next(results, None) is not None)
+    kept, truncated = take_within_size(islice(results, query.limit), post_bytes, PAGE_BYTES_MAX)
+    return HistoryPage(tuple(kept), truncated or next(results, None) is not None)
 
 
 def post_bytes(post: Post) -> int:
@@ -179,7 +179,7 @@ def post_bytes(post: Post) -> int:
     return size
 
 
-def take(items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[list[T], bool]:
+def take_within_size(items: Iterable[T], size: Callable[[T], int], bytes_max: int) -> tuple[list[T], bool]:
     """Return the leading items that fit into ``bytes_max`` (at least one), and whether any were left out."""
     kept: list[T] = []
     total = 0

@@ -4,7 +4,7 @@ from enum import IntEnum
 
 import attrs
 
-from bulletin.core.board.commands import Proof
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.value import value
 
 
@@ -55,12 +55,12 @@ class Post:
         synchronised.
     :param chain: the stream's chain hash after this post, 32 bytes (see
         :mod:`bulletin.core.board.hash_chain`).
-    :param proof: how the sender was authenticated.
+    :param auth: how the sender was authenticated.
     :param reply: the post that this one replies to: its ``seq`` in a channel, its ``clock`` in a private
         conversation; or 0.
     :param secret: the hash of the secret that lets the sender edit the post for a while, or empty.
     :param edited: the time of the last edit, or None. Like ``deleted``, it comes from the post's
-        :class:`AmendmentRow`.
+        :class:`EditRow`.
     :param deleted: whether the post was deleted, in which case it has no text.
     :param files: the attachments. Like the reactions, they are stored as settings, not in the post's row.
     """
@@ -79,7 +79,7 @@ class Post:
     received: float
     uncertainty: float | None
     chain: bytes
-    proof: Proof = Proof.OPEN
+    auth: AuthMethod = AuthMethod.UNAUTHENTICATED
     reply: int = 0
     secret: bytes = b""
     edited: float | None = None
@@ -89,7 +89,7 @@ class Post:
 
 
 @attrs.define
-class StreamState:
+class StreamHead:
     """The head of a stream: its identity, and what the next post needs from the last one.
 
     :param seq: the number of the last post, or 0 if there is none.

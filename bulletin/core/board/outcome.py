@@ -31,7 +31,7 @@ class Answer:
 
 
 @value
-class Amended:
+class ChangedPost:
     """A reference to a post that was edited or deleted, or whose reactions changed."""
 
     kind: StreamKind
@@ -48,7 +48,7 @@ class Outcome:
     :param duplicate: whether the command was a retry. If so, ``answer`` is the original answer and nothing
         changed.
     :param rows: the rows to write, in order.
-    :param amended: the existing post that the command changed, or None.
+    :param changed_post: the existing post that the command changed, or None.
     """
 
     position: int
@@ -56,4 +56,4 @@ class Outcome:
     duplicate: bool
     rows: tuple[Row, ...]
     post: Post | None
-    amended: Amended | None = None
+    changed_post: ChangedPost | None = None

@@ -7,11 +7,11 @@ private one. A webhook can only post to its channel.
 
 from typing import Final
 
-from bulletin.core.board.commands import Change, Kind, Proof
+from bulletin.core.board.commands import AuthMethod, CommandKind, SettingChange
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
-    INVITED,
+    INVITE_ONLY,
     MODERATOR,
     MUTED,
     OPEN,
@@ -20,35 +20,39 @@ from bulletin.core.board.settings import (
     ROLE,
     RULES,
     TOPIC,
-    Level,
+    PermissionLevel,
 )
-from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.errors import Code
 
-_ADMINISTRATOR: Final = Proof.ADMINISTRATOR
-_UNAUTHENTICATED: Final = Proof.OPEN
-_INVALID_TOKEN: Final = Proof.ENDED
-_WEBHOOK: Final = Proof.WEBHOOK
-_ALLOWED_WHEN_MUTED: Final = frozenset(map(int, (Kind.LOGIN, Kind.SET, Kind.CANCEL_UPLOAD, Kind.WEBHOOK)))
-_CHANNEL_COMMANDS: Final = frozenset(map(int, (Kind.PUBLISH, Kind.AMEND, Kind.REACT)))
+_ADMINISTRATOR: Final = AuthMethod.ADMINISTRATOR
+_UNAUTHENTICATED: Final = AuthMethod.UNAUTHENTICATED
+_INVALID_TOKEN: Final = AuthMethod.INVALID_TOKEN
+_WEBHOOK: Final = AuthMethod.WEBHOOK
+_ALLOWED_WHEN_MUTED: Final = frozenset(
+    map(int, (CommandKind.LOGIN, CommandKind.SET, CommandKind.CANCEL_UPLOAD, CommandKind.WEBHOOK))
+)
+_CHANNEL_COMMANDS: Final = frozenset(map(int, (CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.REACT)))
 _CHANNEL: Final = StreamKind.CHANNEL
 # These aliases are used for every post: a global is much faster to look up than an enum member.
 
 
-def administers(settings: Settings, user: str, auth: Proof) -> bool:
+def has_admin_rights(settings: SettingsStore, user: str, auth: AuthMethod) -> bool:
     """Return whether a user is an administrator, who has all permissions."""
     if auth is _ADMINISTRATOR:
         return True
     return auth is not _UNAUTHENTICATED and settings.get(ADMINISTRATOR, "", user) is not None
 
 
-def role_of(settings: Settings, user: str, auth: Proof, channel: str) -> str | None:
-    if administers(settings, user, auth):
+def role_of(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> str | None:
+    if has_admin_rights(settings, user, auth):
         return OWNER
     return None if auth is _UNAUTHENTICATED else settings.get(ROLE, channel, user)
 
 
-def refusal(settings: Settings, kind: int, user: str, auth: Proof, target: str, time: float) -> Code | None:
+def check_permission(
+    settings: SettingsStore, kind: int, user: str, auth: AuthMethod, target: str, time: float
+) -> Code | None:
     """Return the code with which a user's login or write must be refused, or None if it is permitted.
 
     :param time: the command's time.
@@ -56,7 +60,7 @@ def refusal(settings: Settings, kind: int, user: str, auth: Proof, target: str, 
     if auth is _ADMINISTRATOR:
         return None
     if auth is _INVALID_TOKEN or (
-        auth is _UNAUTHENTICATED and (settings.protected(user) or settings.policy != OPEN)
+        auth is _UNAUTHENTICATED and (settings.has_password(user) or settings.policy != OPEN)
     ):
         return Code.NOT_AUTHORIZED
     if auth is _UNAUTHENTICATED and settings.is_webhook_name(user):
@@ -64,9 +68,9 @@ def refusal(settings: Settings, kind: int, user: str, auth: Proof, target: str, 
     if kind in _ALLOWED_WHEN_MUTED:
         return None
     channel = target if kind in _CHANNEL_COMMANDS else ""
-    if settings.muted(user, channel, time):
+    if settings.is_muted(user, channel, time):
         return Code.MUTED
-    if channel and settings.archived(channel):
+    if channel and settings.is_archived(channel):
         return Code.FORBIDDEN
     if (
         is_private(settings, channel)
@@ -77,66 +81,75 @@ def refusal(settings: Settings, kind: int, user: str, auth: Proof, target: str, 
     return None
 
 
-def may_amend(
-    settings: Settings, user: str, auth: Proof, channel: str, author: str, *, deletes: bool, owned: bool
+def may_edit(
+    settings: SettingsStore,
+    user: str,
+    auth: AuthMethod,
+    channel: str,
+    author: str,
+    *,
+    deletes: bool,
+    has_secret: bool,
 ) -> bool:
     """Return whether a user may edit or delete a post. Moderators can delete others' posts, but not edit them.
 
     :param channel: the post's channel, or empty for a private message.
-    :param owned: whether the request had the post's secret and came in time.
+    :param has_secret: whether the request had the post's secret and came in time.
     """
     if auth is _UNAUTHENTICATED:
-        return owned and user == author  # anybody could claim to have written it
+        return has_secret and user == author  # anybody could claim to have written it
     if user == author:
         return True
     return deletes and channel != "" and role_of(settings, user, auth, channel) in (OWNER, MODERATOR)
 
 
-def may_change_setting(settings: Settings, user: str, auth: Proof, change: Change) -> bool:
+def may_change_setting(settings: SettingsStore, user: str, auth: AuthMethod, change: SettingChange) -> bool:
     rule = RULES[change.what]
-    if administers(settings, user, auth):
+    if has_admin_rights(settings, user, auth):
         return True
-    if rule.level is Level.SELF:
+    if rule.level is PermissionLevel.SELF:
         return auth is not _UNAUTHENTICATED and change.whose == user
-    if rule.level is Level.ADMINISTRATOR or not change.whose:
+    if rule.level is PermissionLevel.ADMINISTRATOR or not change.whose:
         return False
     if change.what == ROLE and change.which == user and change.value is None:
         return auth is not _UNAUTHENTICATED  # everybody may leave
     role = role_of(settings, user, auth, change.whose)
     if change.what == TOPIC and not _has_owner(settings, change.whose):
         return not is_private(settings, change.whose)
-    if rule.level is Level.MODERATOR and role == MODERATOR:
-        return change.what != MUTED or role_of(settings, change.which, Proof.TOKEN, change.whose) != OWNER
+    if rule.level is PermissionLevel.MODERATOR and role == MODERATOR:
+        return (
+            change.what != MUTED or role_of(settings, change.which, AuthMethod.TOKEN, change.whose) != OWNER
+        )
     return role == OWNER
 
 
-def may_manage_webhooks(settings: Settings, user: str, auth: Proof, channel: str) -> bool:
+def may_manage_webhooks(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
     """Return whether a user may create, list and revoke a channel's webhooks, or all webhooks if it is empty."""
     if role_of(settings, user, auth, channel) == OWNER:
         return True
     return channel != "" and not _has_owner(settings, channel) and not is_private(settings, channel)
 
 
-def _has_owner(settings: Settings, channel: str) -> bool:
-    return OWNER in settings.all_of(ROLE, channel).values()
+def _has_owner(settings: SettingsStore, channel: str) -> bool:
+    return OWNER in settings.get_all(ROLE, channel).values()
 
 
-def is_private(settings: Settings, channel: str) -> bool:
+def is_private(settings: SettingsStore, channel: str) -> bool:
     """Return whether only a channel's members may read it."""
-    return channel in settings.places(PRIVATE)
+    return channel in settings.by_subject(PRIVATE)
 
 
-def is_secret(settings: Settings, kind: StreamKind, stream: str) -> bool:
+def is_read_restricted(settings: SettingsStore, kind: StreamKind, stream: str) -> bool:
     """Return whether only some users may read a stream. The posts of such a stream are not published."""
-    if settings.policy == INVITED:
+    if settings.policy == INVITE_ONLY:
         return True
-    return is_private(settings, stream) if kind is _CHANNEL else settings.protected(stream)
+    return is_private(settings, stream) if kind is _CHANNEL else settings.has_password(stream)
 
 
-def may_read(settings: Settings, reader: str, auth: Proof, kind: StreamKind, stream: str) -> bool:
+def may_read(settings: SettingsStore, reader: str, auth: AuthMethod, kind: StreamKind, stream: str) -> bool:
     """Return whether a user may read a stream. Even administrators must first join a private channel, visibly."""
     if auth is _UNAUTHENTICATED:
-        return not is_secret(settings, kind, stream)
+        return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:
-        return not settings.protected(stream) or reader == stream
+        return not settings.has_password(stream) or reader == stream
     return not is_private(settings, stream) or settings.get(ROLE, stream, reader) is not None

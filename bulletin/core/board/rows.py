@@ -2,7 +2,7 @@
 
 from typing import Any, Final, Self
 
-from bulletin.core.board.model import Post, StreamKind, StreamState
+from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.value import value
 
 INITIAL_DIGEST: Final = b"\0" * 32
@@ -83,7 +83,7 @@ class SettingRow:
 
 
 @value
-class AmendmentRow:
+class EditRow:
     """An edit or deletion of a post. A deletion is final: later edits have no effect.
 
     :param number: the number of the post's stream.
@@ -98,27 +98,27 @@ class AmendmentRow:
 
 
 @value
-class GoneRow:
+class PurgeRow:
     """A purge of a stream's oldest posts, up to and including ``seq``."""
 
     number: int
     seq: int
 
 
-Row = StreamRow | PostRow | OperationRow | SessionsRow | SettingRow | AmendmentRow | GoneRow
+Row = StreamRow | PostRow | OperationRow | SessionsRow | SettingRow | EditRow | PurgeRow
 
 
 @value
-class Marks:
+class AppliedState:
     """The state machine's counters and digest after a log entry.
 
     :param applied: the index of the last applied log entry.
     :param clock: the last Lamport clock assigned.
     :param ordinal: the number of operations ever added to the deduplication window.
     :param digest: the running digest of everything applied, 32 bytes.
-    :param roster: the last applied membership (:mod:`bulletin.core.log.membership`), which the state machine
+    :param membership: the last applied membership (:mod:`bulletin.core.log.membership`), which the state machine
         only stores; empty for the initial one.
-    :param erased: the index of the last entry that deleted or replaced a text, or 0. Earlier entries must be
+    :param erased_index: the index of the last entry that deleted or replaced a text, or 0. Earlier entries must be
         trimmed from the log soon.
     """
 
@@ -126,20 +126,20 @@ class Marks:
     clock: int
     ordinal: int
     digest: bytes
-    roster: bytes = b""
-    erased: int = 0
+    membership: bytes = b""
+    erased_index: int = 0
 
 
 @value
-class Applied:
+class WriteBatch:
     """The rows of consecutive log entries and the resulting applied state, to be written in one transaction."""
 
     rows: tuple[Row, ...]
-    marks: Marks
+    applied_state: AppliedState
 
 
 @value
-class RestoredBoard:
+class StoredState:
     """The stored data from which the state machine is rebuilt at startup.
 
     :param streams: the stream heads, sorted by number.
@@ -148,14 +148,14 @@ class RestoredBoard:
     :param settings: the values of all settings, in any order.
     """
 
-    marks: Marks
+    applied_state: AppliedState
     users_max: int
     channels_max: int
-    streams: tuple[StreamState, ...]
+    streams: tuple[StreamHead, ...]
     operations: tuple[OperationBlock, ...]
     sessions: tuple[SessionsRow, ...]
     settings: tuple[SettingRow, ...] = ()
 
     @classmethod
     def empty(cls, users_max: int, channels_max: int) -> Self:
-        return cls(Marks(0, 0, 0, INITIAL_DIGEST), users_max, channels_max, (), (), ())
+        return cls(AppliedState(0, 0, 0, INITIAL_DIGEST), users_max, channels_max, (), (), ())

@@ -5,7 +5,7 @@ Emoji, and scripts without spaces such as Chinese, Japanese and Thai, are split 
 
 A post must match every term of the query. A term without spaces (``example.com``, ``会議``) or in quotation marks is a phrase, whose
 words must be adjacent. The last word of a phrase also matches as a prefix (``reuni`` finds ``reunião``), unless it ends at a closing
-quotation mark or has only one letter. :func:`expression` implements these rules for SQLite's index, and :func:`finds` for a single post.
+quotation mark or has only one letter. :func:`fts_expression` implements these rules for SQLite's index, and :func:`text_matches` for a single post.
 """
 
 import re
@@ -98,17 +98,17 @@ def _fold(character: str) -> str:
 _FOLDING_TABLE: Final = _FoldingTable()
 
 
-def words_of(text: str) -> list[str]:
+def split_words(text: str) -> list[str]:
     """Split a text into normalised words, which contain only characters that SQLite treats as letters."""
     return [word[:WORD_LETTERS_MAX] for word in text.translate(_FOLDING_TABLE).split()]
 
 
-def phrases_of(text: str) -> tuple[Phrase, ...]:
+def parse_phrases(text: str) -> tuple[Phrase, ...]:
     """Parse the text of a query into phrases. The result is empty if the text has no words."""
     phrases: dict[Phrase, None] = {}
     words_left = QUERY_WORDS_MAX
     for part, closed in _split_query(text):
-        words = tuple(words_of(part)[:words_left])
+        words = tuple(split_words(part)[:words_left])
         phrase = Phrase(words, not closed and len("".join(words[-1:])) > 1)
         if words and phrase not in phrases:
             phrases[phrase] = None
@@ -137,9 +137,9 @@ def searchable_text(message: str, files: Iterable[tuple[str, str]]) -> str:
     return message
 
 
-def finds(phrases: tuple[Phrase, ...], text: str) -> bool:
+def text_matches(phrases: tuple[Phrase, ...], text: str) -> bool:
     """Return whether a text contains all the phrases. Without phrases, nothing matches."""
-    words = words_of(text)
+    words = split_words(text)
     return bool(phrases) and all(_contains_phrase(words, phrase) for phrase in phrases)
 
 
@@ -153,17 +153,17 @@ def _contains_phrase(words: list[str], phrase: Phrase) -> bool:
     return False
 
 
-def may_read(query: SearchQuery, post: Post) -> bool:
+def is_in_search_scope(query: SearchQuery, post: Post) -> bool:
     """Return whether a post is in a channel or conversation that the query searches."""
     if post.kind is StreamKind.INBOX:
         return query.channel is None and query.inbox != "" and query.inbox in (post.stream, post.user)
     return post.stream not in query.hidden and query.channel in (None, post.stream)
 
 
-def places_of(post: Post) -> str:
+def scope_terms(post: Post) -> str:
     """Return the index terms that identify a post's channel or conversation.
 
-    :func:`expression` uses them to filter like :func:`may_read`, except for hidden channels.
+    :func:`fts_expression` uses them to filter like :func:`is_in_search_scope`, except for hidden channels.
     """
     if post.kind is StreamKind.INBOX:
         return f"{_PRIVATE_TERM} {_user_term(post.stream)} {_user_term(post.user)}"
@@ -181,7 +181,7 @@ def _user_term(name: str) -> str:
     return f"p{name.encode().hex()}"
 
 
-def expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
+def fts_expression(query: SearchQuery, phrases: tuple[Phrase, ...]) -> str:
     """Build the MATCH expression for an FTS5 table with the columns ``places`` and ``words``.
 
     The caller must filter out hidden channels by number, because FTS5 takes seconds for an expression with

@@ -47,9 +47,9 @@ from bulletin.core.limits import (
     CLOCK_MAX,
     FILE_BYTES_MAX,
     NAME_BYTES_MAX,
-    OPEN_FILES_BYTES,
-    OWN_FILES_BYTES,
     SECRET_BYTES_MAX,
+    SHARED_QUOTA_BYTES,
+    USER_QUOTA_BYTES,
 )
 
 POLICY: Final = "politica"
@@ -57,27 +57,27 @@ INVITE: Final = "convite"
 ADMINISTRATOR: Final = "administrador"
 PASSWORD: Final = "senha"  # noqa: S105 - the setting's name, not a password
 TOKEN: Final = "ficha"  # noqa: S105 - the setting's name, not a token
-READ: Final = "lido"
+READ_MARKER: Final = "lido"
 TOPIC: Final = "topico"
 PRIVATE: Final = "privado"
 ROLE: Final = "papel"
 MUTED: Final = "silenciado"
-ACTS: Final = "registro"
+AUDIT_LOG: Final = "registro"
 KEEP_DAYS: Final = "guardar_dias"
 KEEP_POSTS: Final = "guardar_posts"
-GONE: Final = "apagado_ate"
+PURGED: Final = "apagado_ate"
 TITLE: Final = "titulo"
 ARCHIVED: Final = "arquivado"
 REMOVED: Final = "removido"
-PAGE: Final = "pagina"
+PAGE_URL: Final = "pagina"
 WEBHOOK: Final = "gancho"
 FILE: Final = "arquivo"
 REACTION: Final = "reacao"
-FILE_MAX: Final = "arquivo_max"
-OWN_SPACE: Final = "espaco_conta"
-OPEN_SPACE: Final = "espaco_aberto"
+FILE_SIZE_LIMIT: Final = "arquivo_max"
+USER_QUOTA: Final = "espaco_conta"
+SHARED_QUOTA: Final = "espaco_aberto"
 
-ACT_FIELDS: Final = ("timestamp", "user", "ajuste", "canal", "qual", "valor")
+AUDIT_ENTRY_FIELDS: Final = ("timestamp", "user", "ajuste", "canal", "qual", "valor")
 """The fields of an audit log entry, as the ``ajustes`` operation returns them.
 
 They are named after the fields of the audited request. For a deleted or edited post, ``ajuste`` is
@@ -88,7 +88,7 @@ EDITED: Final = "editar"
 
 OPEN: Final = "aberto"
 ACCOUNTS: Final = "contas"
-INVITED: Final = "convite"
+INVITE_ONLY: Final = "convite"
 
 OWNER: Final = "dono"
 MODERATOR: Final = "moderador"
@@ -100,7 +100,7 @@ LEGACY_WEBHOOK_DEVICE: Final = "webhook"
 A legacy token can only post as a webhook.
 """
 
-ENTRIES_MAX: Final = 1000
+VALUES_PER_SETTING_MAX: Final = 1000
 """Maximum number of values of one setting for one channel or user."""
 
 SETTINGS_MAX: Final = 2_000_000
@@ -112,23 +112,27 @@ memory: this many take half a GiB, and 10 seconds to load.
 
 TOPIC_BYTES_MAX: Final = 512
 
-SPACES: Final = {FILE_MAX: FILE_BYTES_MAX, OWN_SPACE: OWN_FILES_BYTES, OPEN_SPACE: OPEN_FILES_BYTES}
+DEFAULT_FILE_LIMITS: Final = {
+    FILE_SIZE_LIMIT: FILE_BYTES_MAX,
+    USER_QUOTA: USER_QUOTA_BYTES,
+    SHARED_QUOTA: SHARED_QUOTA_BYTES,
+}
 """The default file size limit and quotas, which apply unless an administrator sets others."""
 
 
-class Place(Enum):
+class SettingScope(Enum):
     """The kind of subject that a setting belongs to."""
 
     BOARD = 0
     CHANNEL = 1
-    ANYWHERE = 2
+    CHANNEL_OR_BOARD = 2
     """A channel, or the whole board."""
     OWN = 3
     """The requesting user."""
     USER = 4
 
 
-class Level(Enum):
+class PermissionLevel(Enum):
     """The permission level needed to change a setting."""
 
     SELF = 0
@@ -143,16 +147,16 @@ class Level(Enum):
 class Rule:
     """The definition of a setting.
 
-    :param place: the kind of subject that the setting belongs to.
+    :param scope: the kind of subject that the setting belongs to.
     :param level: the permission level needed to change it.
-    :param takes: returns whether a value is valid. None, which removes the setting, is always valid.
-    :param names: whether ``which`` must be the name of a user.
+    :param accepts: returns whether a value is valid. None, which removes the setting, is always valid.
+    :param is_per_user: whether ``which`` must be the name of a user.
     """
 
-    place: Place
-    level: Level
-    takes: Callable[[Any], bool]
-    names: bool = False
+    scope: SettingScope
+    level: PermissionLevel
+    accepts: Callable[[Any], bool]
+    is_per_user: bool = False
 
 
 def _is_true(value: Any) -> bool:
@@ -181,23 +185,27 @@ def _is_count(value: Any) -> bool:
 
 
 RULES: Final[dict[str, Rule]] = {
-    POLICY: Rule(Place.BOARD, Level.ADMINISTRATOR, _one_of(OPEN, ACCOUNTS, INVITED)),
-    INVITE: Rule(Place.BOARD, Level.ADMINISTRATOR, _single_line(SECRET_BYTES_MAX)),
-    ADMINISTRATOR: Rule(Place.BOARD, Level.ADMINISTRATOR, _is_true, names=True),
-    PASSWORD: Rule(Place.USER, Level.ADMINISTRATOR, lambda _: False),
-    TOKEN: Rule(Place.OWN, Level.SELF, lambda _: False),
-    READ: Rule(Place.OWN, Level.SELF, lambda value: type(value) is int and 0 <= value <= CLOCK_MAX),
-    TOPIC: Rule(Place.CHANNEL, Level.MODERATOR, _single_line(TOPIC_BYTES_MAX)),
-    PRIVATE: Rule(Place.CHANNEL, Level.OWNER, _is_true),
-    ROLE: Rule(Place.CHANNEL, Level.OWNER, _one_of(OWNER, MODERATOR, MEMBER), names=True),
-    MUTED: Rule(Place.ANYWHERE, Level.MODERATOR, _is_duration, names=True),
-    KEEP_DAYS: Rule(Place.CHANNEL, Level.OWNER, _is_count),
-    KEEP_POSTS: Rule(Place.CHANNEL, Level.OWNER, _is_count),
-    GONE: Rule(Place.CHANNEL, Level.SERVER, _is_count),
-    TITLE: Rule(Place.CHANNEL, Level.OWNER, _single_line(NAME_BYTES_MAX)),
-    ARCHIVED: Rule(Place.CHANNEL, Level.OWNER, _is_true),
-    REMOVED: Rule(Place.CHANNEL, Level.OWNER, _is_true),
-    PAGE: Rule(Place.BOARD, Level.ADMINISTRATOR, _single_line(SECRET_BYTES_MAX)),
-    FILE: Rule(Place.BOARD, Level.SERVER, lambda _: False),
-    **dict.fromkeys(SPACES, Rule(Place.BOARD, Level.ADMINISTRATOR, _is_count)),
+    POLICY: Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _one_of(OPEN, ACCOUNTS, INVITE_ONLY)),
+    INVITE: Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _single_line(SECRET_BYTES_MAX)),
+    ADMINISTRATOR: Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _is_true, is_per_user=True),
+    PASSWORD: Rule(SettingScope.USER, PermissionLevel.ADMINISTRATOR, lambda _: False),
+    TOKEN: Rule(SettingScope.OWN, PermissionLevel.SELF, lambda _: False),
+    READ_MARKER: Rule(
+        SettingScope.OWN, PermissionLevel.SELF, lambda value: type(value) is int and 0 <= value <= CLOCK_MAX
+    ),
+    TOPIC: Rule(SettingScope.CHANNEL, PermissionLevel.MODERATOR, _single_line(TOPIC_BYTES_MAX)),
+    PRIVATE: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_true),
+    ROLE: Rule(
+        SettingScope.CHANNEL, PermissionLevel.OWNER, _one_of(OWNER, MODERATOR, MEMBER), is_per_user=True
+    ),
+    MUTED: Rule(SettingScope.CHANNEL_OR_BOARD, PermissionLevel.MODERATOR, _is_duration, is_per_user=True),
+    KEEP_DAYS: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_count),
+    KEEP_POSTS: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_count),
+    PURGED: Rule(SettingScope.CHANNEL, PermissionLevel.SERVER, _is_count),
+    TITLE: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _single_line(NAME_BYTES_MAX)),
+    ARCHIVED: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_true),
+    REMOVED: Rule(SettingScope.CHANNEL, PermissionLevel.OWNER, _is_true),
+    PAGE_URL: Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _single_line(SECRET_BYTES_MAX)),
+    FILE: Rule(SettingScope.BOARD, PermissionLevel.SERVER, lambda _: False),
+    **dict.fromkeys(DEFAULT_FILE_LIMITS, Rule(SettingScope.BOARD, PermissionLevel.ADMINISTRATOR, _is_count)),
 }

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.attachments import FileIndex, Stored
+from bulletin.core.board.attachments import FileIndex, StoredFile
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.board.model import File, Post
 from bulletin.core.board.reactions import group_reactions, reactions_subject
@@ -15,7 +15,6 @@ from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
     FILE,
-    GONE,
     INVITE,
     LEGACY_WEBHOOK_DEVICE,
     MUTED,
@@ -23,6 +22,7 @@ from bulletin.core.board.settings import (
     PASSWORD,
     POLICY,
     PRIVATE,
+    PURGED,
     REACTION,
     REMOVED,
     ROLE,
@@ -38,7 +38,7 @@ _RESTRICTING_SETTINGS: Final = frozenset(
 _EMPTY: Final[Mapping[str, Any]] = {}
 
 
-class Settings:
+class SettingsStore:
     """The values of all settings, by ``what``, ``whose`` and ``which``. Only commands from the log change them.
 
     :param stored: the settings in the database.
@@ -52,7 +52,7 @@ class Settings:
         """The number of values of all settings."""
         self._token_owners: Final[dict[str, str]] = {}
         """Maps token ids to their users."""
-        self.restricts = False
+        self.has_restrictions = False
         """Whether any setting restricts users. If none does, posts skip the permission check."""
         self.files: Final = FileIndex()
         self._channels_by_title: Final[dict[str, str]] = {}
@@ -84,7 +84,7 @@ class Settings:
         if row.value is not None:
             self.size += 1
             values[row.which] = row.value
-            self.restricts = self.restricts or row.what in _RESTRICTING_SETTINGS
+            self.has_restrictions = self.has_restrictions or row.what in _RESTRICTING_SETTINGS
             if row.what == TOKEN:
                 self._token_owners[row.which] = row.whose
             return
@@ -93,7 +93,7 @@ class Settings:
             del places[row.whose]
         if not places:
             del self._values[row.what]
-            self.restricts = not _RESTRICTING_SETTINGS.isdisjoint(self._values)
+            self.has_restrictions = not _RESTRICTING_SETTINGS.isdisjoint(self._values)
         if row.what == TOKEN:
             self._token_owners.pop(row.which, None)
 
@@ -107,11 +107,11 @@ class Settings:
     def get(self, what: str, whose: str = "", which: str = "") -> Any:
         return self._values.get(what, _EMPTY).get(whose, _EMPTY).get(which)
 
-    def all_of(self, what: str, whose: str = "") -> Mapping[str, Any]:
+    def get_all(self, what: str, whose: str = "") -> Mapping[str, Any]:
         """Return a setting's values for one channel or user. The result is a live view, so do not keep it."""
-        return self.places(what).get(whose, _EMPTY)
+        return self.by_subject(what).get(whose, _EMPTY)
 
-    def places(self, what: str) -> Mapping[str, Mapping[str, Any]]:
+    def by_subject(self, what: str) -> Mapping[str, Mapping[str, Any]]:
         """Return a setting's values for all channels or users. The result is a live view, so do not keep it."""
         return self._values.get(what, _EMPTY)
 
@@ -120,15 +120,15 @@ class Settings:
         policy = self._values.get(POLICY)
         return OPEN if policy is None else str(policy[""][""])
 
-    def protected(self, user: str) -> bool:
+    def has_password(self, user: str) -> bool:
         return user in self._values.get(PASSWORD, _EMPTY)
 
-    def known_password(self, user: str) -> bytes:
+    def verifier_hash(self, user: str) -> bytes:
         """Return the hash of a user's current password verifier, or empty bytes if the user has no password."""
         verifier = self.get(PASSWORD, user)
         return b"" if verifier is None else secret_hash(verifier)
 
-    def holder(self, token: str, time: float) -> str | None:
+    def token_owner(self, token: str, time: float) -> str | None:
         """Return the user that a token belongs to, or None if the token is unknown or has expired."""
         user = self._token_owners.get(token)
         return user if user is not None and self.get(TOKEN, user, token)[2] > time else None
@@ -147,40 +147,40 @@ class Settings:
         """Return whether any webhook posts under this name."""
         return name in self._webhook_names
 
-    def gone(self, channel: str) -> int:
+    def purged_seq(self, channel: str) -> int:
         """Return the ``seq`` of the last post that was purged from a channel, or 0."""
-        value = self.get(GONE, channel)
+        value = self.get(PURGED, channel)
         return 0 if value is None else int(value[1])
 
-    def removed(self, channel: str) -> bool:
+    def is_deleted(self, channel: str) -> bool:
         """Return whether a channel was deleted. Its stream is kept, so that a new one of that name continues the numbers."""
         return channel in self._values.get(REMOVED, _EMPTY)
 
-    def archived(self, channel: str) -> bool:
+    def is_archived(self, channel: str) -> bool:
         return channel in self._values.get(ARCHIVED, _EMPTY)
 
-    def titled(self, title: str) -> str | None:
+    def channel_by_title(self, title: str) -> str | None:
         return self._channels_by_title.get(title)
 
-    def file(self, id_: str) -> Stored | None:
+    def file(self, id_: str) -> StoredFile | None:
         value = self.get(FILE, id_)
-        return None if value is None else Stored(*value)
+        return None if value is None else StoredFile(*value)
 
-    def shown(self, post: Post) -> Post:
+    def with_files_and_reactions(self, post: Post) -> Post:
         """Return a post with its attachments and reactions filled in."""
         ids = self.files.of_post(post.stream, post.seq)
-        reactions = self.all_of(REACTION, reactions_subject(post.stream, post.seq))
+        reactions = self.get_all(REACTION, reactions_subject(post.stream, post.seq))
         if post.deleted or not (ids or reactions):
             return post
         attached = sorted(
-            ((Stored(*self.get(FILE, id_)), id_) for id_ in ids), key=lambda pair: pair[0].place
+            ((StoredFile(*self.get(FILE, id_)), id_) for id_ in ids), key=lambda pair: pair[0].index
         )
         files = [
             File(id_, file.name, file.type, file.size, file.width, file.height) for file, id_ in attached
         ]
         return attrs.evolve(post, files=tuple(files), reactions=group_reactions(reactions))
 
-    def muted(self, user: str, channel: str, time: float) -> bool:
+    def is_muted(self, user: str, channel: str, time: float) -> bool:
         """Return whether a user is muted on the whole board, or in ``channel`` if that is not empty."""
         mutes = self._values.get(MUTED)
         if mutes is None:

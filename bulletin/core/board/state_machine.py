@@ -25,45 +25,45 @@ import msgpack
 
 from bulletin.core.board.changes import Actor, CommandHandlers
 from bulletin.core.board.commands import (
-    Amendment,
-    Change,
+    AuthMethod,
     Command,
+    CommandKind,
     Detail,
-    Entrance,
-    Extras,
-    Kind,
-    Piece,
-    Proof,
+    IdScope,
+    NewToken,
+    PostEdit,
+    PostExtras,
     Reaction,
-    Scope,
+    SettingChange,
+    UploadPiece,
     WebhookChange,
     decode,
     decode_detail,
 )
 from bulletin.core.board.dedup import (
     ClientSessions,
-    Remembered,
+    DedupWindow,
     content_hash,
     operation_key,
     operation_record,
     parse_session_id,
 )
 from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
-from bulletin.core.board.model import Post, StreamKind, StreamState
-from bulletin.core.board.outcome import Amended, Answer, Outcome
-from bulletin.core.board.permissions import may_amend, refusal
-from bulletin.core.board.rows import AmendmentRow, Applied, GoneRow, Marks, PostRow, RestoredBoard, Row
+from bulletin.core.board.model import Post, StreamHead, StreamKind
+from bulletin.core.board.outcome import Answer, ChangedPost, Outcome
+from bulletin.core.board.permissions import check_permission, may_edit
+from bulletin.core.board.rows import AppliedState, EditRow, PostRow, PurgeRow, Row, StoredState, WriteBatch
 from bulletin.core.board.settings import DELETED, EDITED, OWNER, REMOVED, ROLE, TOKEN
-from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.limits import OPERATIONS_REMEMBERED
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import index_of
 
 _pack: Final = msgpack.Packer().pack
 
 
-class CannotApply(Exception):
+class UnknownCommandError(Exception):
     """This version cannot decode a command in the log, so the server has to stop.
 
     Skipping the command would make its database diverge from those of servers that can decode it.
@@ -79,48 +79,48 @@ class CannotApply(Exception):
         self.position = position
 
 
-_USER: Final = Scope.USER
-_LOGIN: Final = Kind.LOGIN
-_CREATE: Final = Kind.CREATE_CHANNEL
-_PUBLISH: Final = Kind.PUBLISH
-_SEND: Final = Kind.SEND
-_UPLOAD: Final = Kind.UPLOAD
-_WEBHOOK: Final = Proof.WEBHOOK
+_USER: Final = IdScope.USER
+_LOGIN: Final = CommandKind.LOGIN
+_CREATE: Final = CommandKind.CREATE_CHANNEL
+_PUBLISH: Final = CommandKind.PUBLISH
+_SEND: Final = CommandKind.SEND
+_UPLOAD: Final = CommandKind.UPLOAD
+_WEBHOOK: Final = AuthMethod.WEBHOOK
 _CHANNEL: Final = StreamKind.CHANNEL
 _INBOX: Final = StreamKind.INBOX
 # In Python 3.11, a global is ten times as fast to look up as an enum member.
 
 
-class Board:
+class StateMachine:
     """The replicated state and the rules that change it. It never blocks, and is not thread-safe."""
 
-    def __init__(self, restored: RestoredBoard, window: int = OPERATIONS_REMEMBERED) -> None:
+    def __init__(self, restored: StoredState, window: int = DEDUP_WINDOW_OPERATIONS) -> None:
         """Restore the state machine from stored data.
 
         :param window: the size of the deduplication window, which must be the same on every server. Tests use
             small ones.
         :raises ValueError: the stored data is inconsistent.
         """
-        state = restored.marks
+        state = restored.applied_state
         self._rows: Final[list[Row]] = []
         """The rows produced so far by the command that is being applied."""
         self._streams: Final = StreamIndex(restored.users_max, restored.channels_max, restored.streams)
-        self._dedup_window: Final = Remembered(window, state.ordinal, restored.operations)
+        self._dedup_window: Final = DedupWindow(window, state.ordinal, restored.operations)
         self._sessions: Final = ClientSessions(restored.sessions)
-        self.settings: Final = Settings(restored.settings, self._rows)
+        self.settings: Final = SettingsStore(restored.settings, self._rows)
         """The current settings. Only commands may change them."""
         self._handlers: Final = CommandHandlers(self._streams, self.settings, self._rows)
         self._clock = state.clock
         self._digest = state.digest
         self._applied = state.applied
-        self._membership = state.roster
-        self._erased = state.erased
+        self._membership = state.membership
+        self._erased = state.erased_index
         self._position = 0
         """The position of the last command applied since startup, or 0."""
 
     @classmethod
-    def empty(cls, users_max: int, channels_max: int, window: int = OPERATIONS_REMEMBERED) -> Self:
-        return cls(RestoredBoard.empty(users_max, channels_max), window)
+    def empty(cls, users_max: int, channels_max: int, window: int = DEDUP_WINDOW_OPERATIONS) -> Self:
+        return cls(StoredState.empty(users_max, channels_max), window)
 
     # Applying the log
 
@@ -129,7 +129,7 @@ class Board:
 
         :param term: the term of the command's log entry.
         :param payload: the command, encoded by :func:`bulletin.core.board.commands.encode`.
-        :raises CannotApply: this version does not know the command. Nothing has changed, but the state
+        :raises UnknownCommandError: this version does not know the command. Nothing has changed, but the state
             machine must not be used again.
         """
         index = index_of(position)
@@ -139,7 +139,7 @@ class Board:
             command = decode(payload)
             detail = decode_detail(command) if command.detail or command.kind > _SEND else None
         except ValueError as error:
-            raise CannotApply(position, str(error)) from error
+            raise UnknownCommandError(position, str(error)) from error
         self._position = position
         scope, user, id_ = command.scope, command.user, command.id
         key = operation_key(scope, user if scope is _USER else "", id_)
@@ -162,7 +162,7 @@ class Board:
                 code_, field = error.word, error.field or ""
             if post is not None:
                 seq, chain = post.seq, post.chain
-            elif any(isinstance(row, AmendmentRow | GoneRow) for row in self._rows):
+            elif any(isinstance(row, EditRow | PurgeRow) for row in self._rows):
                 self._erased = index
             answer = Answer(code_, field, id_, existing, seq, index, term, chain, clock)
             row, evicted = self._dedup_window.add(key, operation_record(content, answer, session))
@@ -195,20 +195,20 @@ class Board:
             post = None  # only the post that a file is attached to is published, not its pieces
         return Outcome(position, answer, duplicate, rows, post, changed)
 
-    def keep(self, membership: bytes) -> None:
+    def store_membership(self, membership: bytes) -> None:
         """Store a membership from the log with the applied state, because its entry will be trimmed."""
         self._membership = membership
 
-    def applied_entry(self, index: int) -> None:
+    def finish_entry(self, index: int) -> None:
         """Mark the entry at ``index`` as fully applied. Its commands must have been passed to :meth:`apply`."""
         assert index >= self._applied, "indexes must not decrease"
         assert index >= index_of(self._position), "a later entry is already partly applied"
         self._applied = index
 
-    def marks(self) -> Marks:
+    def applied_state(self) -> AppliedState:
         """Return the applied state after the last entry. Do not call this in the middle of an entry."""
         assert index_of(self._position) <= self._applied, "an entry is only partly applied"
-        return Marks(
+        return AppliedState(
             self._applied,
             self._clock,
             self._dedup_window.ordinal,
@@ -217,18 +217,18 @@ class Board:
             self._erased,
         )
 
-    def applied(self, outcomes: Iterable[Outcome]) -> Applied:
+    def write_batch(self, outcomes: Iterable[Outcome]) -> WriteBatch:
         """Return the rows and the applied state to write, given the outcomes of all entries since the last call."""
-        return Applied(tuple(row for outcome in outcomes for row in outcome.rows), self.marks())
+        return WriteBatch(tuple(row for outcome in outcomes for row in outcome.rows), self.applied_state())
 
     # Queries
 
-    def remembers(self, user: str, id_: str) -> bool:
+    def has_operation(self, user: str, id_: str) -> bool:
         """Return whether a user's operation with this id is in the deduplication window."""
         return self._dedup_window.find(operation_key(_USER, user, id_), id_) is not None
 
     @property
-    def erased(self) -> int:
+    def erased_index(self) -> int:
         """The index of the last entry that deleted or replaced a text, or 0."""
         return self._erased
 
@@ -238,17 +238,17 @@ class Board:
     def has_channel(self, name: str) -> bool:
         return self.head(StreamKind.CHANNEL, name) is not None
 
-    def similar(self, kind: StreamKind, name: str) -> str | None:
+    def similar_name(self, kind: StreamKind, name: str) -> str | None:
         """Return an existing name that looks like ``name`` or differs from it only in case, or None."""
-        titled = self.settings.titled(name) if kind is StreamKind.CHANNEL else None
-        found = titled or self._streams.similar(kind, name)
-        return None if found is None or self.settings.removed(found) else found
+        titled = self.settings.channel_by_title(name) if kind is StreamKind.CHANNEL else None
+        found = titled or self._streams.similar_name(kind, name)
+        return None if found is None or self.settings.is_deleted(found) else found
 
-    def last(self, stream: str) -> int:
+    def last_seq(self, stream: str) -> int:
         """Return the number of a stream's last post, or 0 if it has none."""
         return self._streams.by_name[stream].seq
 
-    def heads(self, kind: StreamKind = StreamKind.CHANNEL) -> Iterator[StreamState]:
+    def heads(self, kind: StreamKind = StreamKind.CHANNEL) -> Iterator[StreamHead]:
         """Iterate over the heads of the streams of one kind, in order of creation.
 
         Exhaust the iterator before the next call of :meth:`apply`.
@@ -268,17 +268,19 @@ class Board:
     def channels(self, after: str | None, bytes_max: int) -> tuple[tuple[str, ...], bool]:
         """Return one page of channel names in order of creation, and whether more follow (see :meth:`users`)."""
         names, more = self._streams.names(StreamKind.CHANNEL, after, bytes_max)
-        removed = self.settings.places(REMOVED)
+        removed = self.settings.by_subject(REMOVED)
         return tuple(name for name in names if name not in removed) if removed else names, more
 
     def channels_since(self, user: str, limit: int) -> list[str]:
         """Return the newest channels that were created after a user registered, up to ``limit``."""
-        return [name for name in self._streams.channels_since(user, limit) if not self.settings.removed(name)]
+        return [
+            name for name in self._streams.channels_since(user, limit) if not self.settings.is_deleted(name)
+        ]
 
-    def head(self, kind: StreamKind, name: str) -> StreamState | None:
+    def head(self, kind: StreamKind, name: str) -> StreamHead | None:
         """Return the head of a channel or an inbox, or None if it doesn't exist."""
         stream = self._streams.by_name.get(name)
-        if stream is None or stream.kind is not kind or (kind is _CHANNEL and self.settings.removed(name)):
+        if stream is None or stream.kind is not kind or (kind is _CHANNEL and self.settings.is_deleted(name)):
             return None
         return stream
 
@@ -286,13 +288,13 @@ class Board:
 
     def _execute(
         self, command: Command, detail: Detail | None, position: int
-    ) -> tuple[Post | None, Amended | None, bool, int]:
+    ) -> tuple[Post | None, ChangedPost | None, bool, int]:
         """Execute a command. A refusal is raised before anything changes.
 
         :returns: the new post, the changed post, whether the user or channel already existed, and the
             answer's ``seq`` if there is no new post.
         """
-        kind, auth = command.kind, command.proof
+        kind, auth = command.kind, command.auth
         if isinstance(auth, bytes):
             auth = self._authenticate(command, auth.hex())
         if kind is _PUBLISH or kind is _SEND:
@@ -301,44 +303,44 @@ class Board:
             return None, None, self._register(command, auth, detail, position), 0
         self._check_permission(command, auth)
         actor = Actor(command.user, auth, command.time, self._clock, command.revision)
-        if isinstance(detail, Piece):
+        if isinstance(detail, UploadPiece):
             stream = self._handlers.accept_piece(actor, command.target, detail, position)
             if detail.number <= stream.seq:  # the piece is already stored
                 return None, None, False, stream.seq
             return self._append(command, auth, stream, position), None, False, 0
-        if isinstance(detail, Change):
-            self._handlers.set(actor, detail)
+        if isinstance(detail, SettingChange):
+            self._handlers.change_setting(actor, detail)
         elif isinstance(detail, WebhookChange):
             self._handlers.change_webhook(actor, command.target, detail)
-        elif kind is Kind.CANCEL_UPLOAD:
+        elif kind is CommandKind.CANCEL_UPLOAD:
             self._handlers.cancel_upload(actor, command.target)
         else:
-            assert isinstance(detail, Amendment | Reaction)
+            assert isinstance(detail, PostEdit | Reaction)
             changed = self._change_post(actor, command, detail)
             return None, changed, False, changed.seq
         return None, None, False, 0
 
-    def _authenticate(self, command: Command, token: str) -> Proof:
+    def _authenticate(self, command: Command, token: str) -> AuthMethod:
         """Authenticate a command again, because its token may have been revoked since it was proposed."""
         if self.settings.get(TOKEN, command.user, token) is not None:
-            return Proof.TOKEN
+            return AuthMethod.TOKEN
         if command.kind is _PUBLISH and self.settings.webhook_name(command.target, token) == command.user:
             return _WEBHOOK
-        return Proof.ENDED
+        return AuthMethod.INVALID_TOKEN
 
-    def _change_post(self, actor: Actor, command: Command, detail: Amendment | Reaction) -> Amended:
+    def _change_post(self, actor: Actor, command: Command, detail: PostEdit | Reaction) -> ChangedPost:
         kind, seq = _INBOX if detail.inbox else _CHANNEL, detail.seq
         stream = self.head(kind, command.target)
-        if stream is None or not self.settings.gone(stream.name) < seq <= stream.seq:
+        if stream is None or not self.settings.purged_seq(stream.name) < seq <= stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "seq")
         if isinstance(detail, Reaction):
             self._handlers.react(actor, stream, detail)
         else:
             self._edit(actor, stream, detail, command.message)
-        return Amended(kind, stream.name, seq)
+        return ChangedPost(kind, stream.name, seq)
 
-    def _check_permission(self, command: Command, auth: Proof) -> None:
-        code = refusal(self.settings, command.kind, command.user, auth, command.target, command.time)
+    def _check_permission(self, command: Command, auth: AuthMethod) -> None:
+        code = check_permission(self.settings, command.kind, command.user, auth, command.target, command.time)
         if code is not None:
             raise Refusal(code, "user")
 
@@ -346,34 +348,34 @@ class Board:
         """Refuse a name that belongs to a stream of another kind, or a new name if the board is full."""
         stream = self._streams.by_name.get(name)
         if stream is None:
-            if self._streams.full(kind):
+            if self._streams.is_full(kind):
                 raise Refusal(Code.FULL, field)
         elif stream.kind is not kind:
             raise Refusal(Code.NAME_IN_USE, field)
 
-    def _register(self, command: Command, auth: Proof, detail: Detail | None, position: int) -> bool:
+    def _register(self, command: Command, auth: AuthMethod, detail: Detail | None, position: int) -> bool:
         """Log in or create a channel, and return whether the user or channel already existed."""
         creates = command.kind is _CREATE
         kind, name, field = (_CHANNEL, command.target, "canal") if creates else (_INBOX, command.user, "user")
-        if creates and self.settings.titled(name) not in (None, name):
+        if creates and self.settings.channel_by_title(name) not in (None, name):
             raise Refusal(Code.NAME_IN_USE, field)
         self._check_name(kind, name, field)
-        if isinstance(detail, Entrance):
+        if isinstance(detail, NewToken):
             self._handlers.log_in(Actor(name, auth, command.time, self._clock), detail)
         else:
             self._check_permission(command, auth)
         if name not in self._streams.by_name:
             self._rows.append(self._streams.create(kind, name, position))
-        elif creates and self.settings.removed(name):
+        elif creates and self.settings.is_deleted(name):
             # Continue the old numbering: readers would take lower numbers for a reset of the board.
             self.settings.set(REMOVED, name, "", None)
         else:
             return True
-        if creates and auth is Proof.TOKEN:
+        if creates and auth is AuthMethod.TOKEN:
             self.settings.set(ROLE, name, command.user, OWNER)
         return False
 
-    def _post(self, command: Command, auth: Proof, extras: Detail | None, position: int) -> Post:
+    def _post(self, command: Command, auth: AuthMethod, extras: Detail | None, position: int) -> Post:
         """Add a post to a channel or an inbox."""
         user = command.user
         if command.kind is _PUBLISH:
@@ -388,16 +390,23 @@ class Board:
             self._check_permission(command, auth)
             return self._append(command, auth, stream, position)
         self._check_name(_INBOX, user, "user")
-        if auth or self.settings.restricts:  # without restrictions, everybody may do everything
+        if auth or self.settings.has_restrictions:  # without restrictions, everybody may do everything
             self._check_permission(command, auth)
-        if isinstance(extras, Extras):
+        if isinstance(extras, PostExtras):
             self._handlers.check_extras(Actor(user, auth, command.time, self._clock), stream, extras)
         if user not in self._streams.by_name:
             self._rows.append(self._streams.create(_INBOX, user, position))
-        return self._append(command, auth, stream, position, extras if isinstance(extras, Extras) else None)
+        return self._append(
+            command, auth, stream, position, extras if isinstance(extras, PostExtras) else None
+        )
 
     def _append(
-        self, command: Command, auth: Proof, stream: StreamState, position: int, extras: Extras | None = None
+        self,
+        command: Command,
+        auth: AuthMethod,
+        stream: StreamHead,
+        position: int,
+        extras: PostExtras | None = None,
     ) -> Post:
         """Add a post, or a piece of a file, to its stream."""
         id_, user, sent, salt, timestamp = (
@@ -440,18 +449,24 @@ class Board:
         if extras is None or not extras.files:
             return post
         self._handlers.attach(stream.name, seq, extras)
-        return self.settings.shown(post)
+        return self.settings.with_files_and_reactions(post)
 
-    def _edit(self, actor: Actor, stream: StreamState, edit: Amendment, message: str) -> None:
+    def _edit(self, actor: Actor, stream: StreamHead, edit: PostEdit, message: str) -> None:
         """Edit a post, or delete it if the new text is empty."""
         channel = "" if edit.inbox else stream.name
         author, seq, deletes = edit.author, edit.seq, not message
-        if not may_amend(
-            self.settings, actor.user, actor.proof, channel, author, deletes=deletes, owned=edit.owned
+        if not may_edit(
+            self.settings,
+            actor.user,
+            actor.auth,
+            channel,
+            author,
+            deletes=deletes,
+            has_secret=edit.has_secret,
         ):
             raise Refusal(Code.FORBIDDEN, "seq")
-        self._rows.append(AmendmentRow(stream.number, seq, message, actor.user, actor.time))
+        self._rows.append(EditRow(stream.number, seq, message, actor.user, actor.time))
         if deletes:
             self._handlers.remove_files_and_reactions(stream.name, seq - 1, seq)
-        if actor.user != author or actor.proof is Proof.ADMINISTRATOR:
+        if actor.user != author or actor.auth is AuthMethod.ADMINISTRATOR:
             self._handlers.audit(actor, DELETED if deletes else EDITED, channel, author, seq)

@@ -12,9 +12,9 @@ from collections.abc import Iterable, Iterator
 from operator import attrgetter
 from typing import Final
 
-from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.rows import StreamRow
-from bulletin.core.board.validation import look
+from bulletin.core.board.validation import visible_form
 from bulletin.core.limits import FILES_MAX
 
 NAME_OVERHEAD_BYTES: Final = 3
@@ -26,13 +26,13 @@ class _Listing:
 
     def __init__(self, streams_max: int) -> None:
         self.streams_max: Final = streams_max
-        self.streams: Final[list[StreamState]] = []
+        self.streams: Final[list[StreamHead]] = []
         self._ends: Final = array("q")
         """The cumulative sizes of the names, so that the end of a page can be found by bisection."""
         self.by_casefold: Final[dict[str, str]] = {}
         """Maps a case-folded :func:`look` to the first name that differs from it."""
 
-    def add(self, stream: StreamState) -> None:
+    def add(self, stream: StreamHead) -> None:
         end = self._ends[-1] if self._ends else 0
         self._ends.append(end + len(stream.name.encode()) + NAME_OVERHEAD_BYTES)
         self.streams.append(stream)
@@ -46,12 +46,12 @@ class _Listing:
 class StreamIndex:
     """The heads of all streams, indexed by name and by kind."""
 
-    def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamState]) -> None:
+    def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamHead]) -> None:
         """Restore the streams from the database.
 
         :raises ValueError: the streams are not numbered 1, 2, 3, …, or two have the same name.
         """
-        self.by_name: Final[dict[str, StreamState]] = {}
+        self.by_name: Final[dict[str, StreamHead]] = {}
         """The streams of all kinds, by name. Only :meth:`create` adds to it."""
         self._by_visible_form: Final[dict[str, str]] = {}
         """Maps a :func:`look` to the first name that has it but is spelled differently."""
@@ -67,12 +67,12 @@ class StreamIndex:
             if head.seq:
                 stream.seq, stream.chain, stream.received = head.seq, head.chain, head.received
 
-    def similar(self, kind: StreamKind, name: str) -> str | None:
+    def similar_name(self, kind: StreamKind, name: str) -> str | None:
         """Return another existing name that could be confused with ``name``, or None.
 
         A look-alike of any kind is preferred to a name of the same kind that differs only in case.
         """
-        visible = look(name)
+        visible = visible_form(name)
         for other in (visible, self._by_visible_form.get(visible)):
             if other != name and other in self.by_name:
                 return other
@@ -83,7 +83,7 @@ class StreamIndex:
                 return other
         return None
 
-    def full(self, kind: StreamKind) -> bool:
+    def is_full(self, kind: StreamKind) -> bool:
         """Return whether the limit of streams of this kind is reached."""
         listing = self._listings[kind]
         return len(listing.streams) >= listing.streams_max
@@ -91,7 +91,7 @@ class StreamIndex:
     def create(self, kind: StreamKind, name: str, position: int) -> StreamRow:
         """Create a stream, and return its row. The name must be unused, and the limit not reached."""
         assert name not in self.by_name
-        assert not self.full(kind)
+        assert not self.is_full(kind)
         stream = self._add(kind, name, position)
         return StreamRow(stream.number, kind, name, position)
 
@@ -112,7 +112,7 @@ class StreamIndex:
             start = bisect_right(listing.streams, last.number, key=attrgetter("number"))
         return listing.page(start, bytes_max) if start < len(listing.streams) else ((), False)
 
-    def heads(self, kind: StreamKind) -> Iterator[StreamState]:
+    def heads(self, kind: StreamKind) -> Iterator[StreamHead]:
         """Iterate over the heads of the streams of one kind, in order of creation."""
         return iter(self._listings[kind].streams)
 
@@ -122,12 +122,12 @@ class StreamIndex:
         newest = self._listings[StreamKind.CHANNEL].streams[-limit:]
         return [stream.name for stream in newest if stream.number > number]
 
-    def _add(self, kind: StreamKind, name: str, position: int) -> StreamState:
+    def _add(self, kind: StreamKind, name: str, position: int) -> StreamHead:
         listing = self._listings[kind]
-        stream = StreamState(len(self.by_name) + 1, kind, name, position)
+        stream = StreamHead(len(self.by_name) + 1, kind, name, position)
         self.by_name[name] = stream
         listing.add(stream)
-        visible = look(name)
+        visible = visible_form(name)
         folded = visible.casefold()
         if visible != name:
             self._by_visible_form.setdefault(visible, name)

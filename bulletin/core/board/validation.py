@@ -22,7 +22,7 @@ from bulletin.core.limits import (
     SECRET_BYTES_MAX,
 )
 
-UNSEEN: Final = (
+BLANK_CHARACTERS: Final = (
     r"\s\xad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f\u2800\u3164\ufeff\uffa0"
     r"\ufff9-\ufffb\U0001bca0-\U0001bca3\U0001d173-\U0001d17a"
 )
@@ -31,11 +31,11 @@ UNSEEN: Final = (
 _VARIATION_SELECTORS: Final = r"\ufe00-\ufe0f\U000e0100-\U000e01ef"
 """Variation selectors, which choose a form of the preceding character, such as a black or a red heart."""
 
-_INVISIBLE: Final = re.compile(rf"(?!\s)[{UNSEEN}{_VARIATION_SELECTORS}]")
-_VISIBLE: Final = re.compile(f"[^{UNSEEN}{_VARIATION_SELECTORS}]")
+_INVISIBLE: Final = re.compile(rf"(?!\s)[{BLANK_CHARACTERS}{_VARIATION_SELECTORS}]")
+_VISIBLE: Final = re.compile(f"[^{BLANK_CHARACTERS}{_VARIATION_SELECTORS}]")
 
 
-def look(name: str) -> str:
+def visible_form(name: str) -> str:
     """Return the form shared by all look-alikes of a name: NFC, without invisible characters or extra spaces."""
     visible = name if name.isascii() else _INVISIBLE.sub("", unicodedata.normalize("NFC", name))
     return " ".join(visible.split())
@@ -108,7 +108,7 @@ class Text:
 name: Final = Text(NAME_BYTES_MAX, str.isspace)
 """Validates the name of a user or channel that a request only reads."""
 
-own_name: Final = Text(NAME_BYTES_MAX, str.isspace, reserved=RESERVED_NAMES)
+writable_name: Final = Text(NAME_BYTES_MAX, str.isspace, reserved=RESERVED_NAMES)
 """Validates a name that a request would register, write under or write to. Reserved names are refused."""
 
 message: Final = Text(MESSAGE_BYTES_MAX, forbidden=CONTROL_IN_TEXT)

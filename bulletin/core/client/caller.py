@@ -11,7 +11,7 @@ import attrs
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import replies, requests
-from bulletin.core.wire.requests import BY_NAME, Query, Write
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Query, Write
 
 TICK_SECONDS: Final = 0.05
 """The interval at which :meth:`Caller.tick` must be called."""
@@ -34,19 +34,19 @@ class Unreachable:
     """No broker answered in time, and the outcome of the request is unknown."""
 
 
-Outcome = replies.Result | Refusal | Unreachable
+CallOutcome = replies.Result | Refusal | Unreachable
 
 
 @attrs.frozen
-class Finished:
+class FinishedCall:
     """The final result of a request.
 
     :param outcome: the result or refusal. A refusal is definite only if no attempt can still take effect.
-    :param sentence: the server's error message for a refusal; otherwise empty.
+    :param message: the server's error message for a refusal; otherwise empty.
     """
 
-    outcome: Outcome
-    sentence: str = ""
+    outcome: CallOutcome
+    message: str = ""
 
 
 @attrs.define(eq=False)
@@ -65,14 +65,14 @@ class _Call:
     id: str
     request: Write | Query
     body: bytes
-    callback: Callable[[Finished], object]
+    callback: Callable[[FinishedCall], object]
     deadline: float
     broker: int
     due: float = 0.0
     attempts: int = 0
     unanswered: int = 0
     in_doubt: bool = False
-    refused: Finished | None = None
+    refused: FinishedCall | None = None
     refusals: int = 0
 
 
@@ -127,7 +127,7 @@ class Caller:
     def call(
         self,
         request: Write | Query,
-        callback: Callable[[Finished], object],
+        callback: Callable[[FinishedCall], object],
         *,
         id: str | None = None,  # noqa: A002 - the field's name on the wire
         token: str | None = None,
@@ -151,7 +151,7 @@ class Caller:
             refusal = Refusal(Code.OVERLOADED)
         validated = refusal or requests.read(body).request
         if isinstance(validated, Refusal):
-            callback(Finished(validated))
+            callback(FinishedCall(validated))
             return
         call = self._calls[id_] = _Call(
             id_, request, body, callback, now.monotonic + self._timeout, self._broker
@@ -166,25 +166,25 @@ class Caller:
             reply = replies.read(parts[0])
         except Refusal:
             return
-        call = self._calls.get(reply.heading.id or "")
+        call = self._calls.get(reply.header.id or "")
         if call is None:
             self.clock.receive(reply.clock)
             return
         self.clock.join(reply.clock)  # accept any jump: the board may have run for long without this process
         outcome = reply.result
         if not isinstance(outcome, Refusal):
-            if BY_NAME.get(reply.heading.name) is not requests.operation_of(call.request):
+            if OPERATIONS_BY_NAME.get(reply.header.name) is not requests.operation_of(call.request):
                 return
         elif outcome.retry_after is not None:
             call.in_doubt |= not outcome.definite
             if call.unanswered:  # duplicated replies must not multiply the attempts
                 self._broker = broker
                 call.unanswered -= 1
-                call.refused = Finished(outcome, reply.sentence)
+                call.refused = FinishedCall(outcome, reply.message)
                 self._retry(call, outcome.retry_after)
             return
         self._broker = broker
-        self._finish(call, Finished(outcome, reply.sentence))
+        self._finish(call, FinishedCall(outcome, reply.message))
 
     def tick(self) -> None:
         """Resend the requests that are due, and give up those that have timed out."""
@@ -231,12 +231,12 @@ class Caller:
             self._give_up(call)
 
     def _give_up(self, call: _Call) -> None:
-        finished = call.refused or Finished(Unreachable())
+        finished = call.refused or FinishedCall(Unreachable())
         if isinstance(finished.outcome, Refusal):
             definite = finished.outcome.definite and not call.in_doubt and not call.unanswered
             finished = attrs.evolve(finished, outcome=attrs.evolve(finished.outcome, definite=definite))
         self._finish(call, finished)
 
-    def _finish(self, call: _Call, finished: Finished) -> None:
+    def _finish(self, call: _Call, finished: FinishedCall) -> None:
         if self._calls.pop(call.id, None) is not None:  # None if the caller was closed in the meantime
             call.callback(finished)

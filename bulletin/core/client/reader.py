@@ -14,20 +14,20 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.history import PageQuery
-from bulletin.core.client.caller import Caller, Finished, Unreachable
+from bulletin.core.client.caller import Caller, FinishedCall, Unreachable
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire import publications
-from bulletin.core.wire.publications import Changes, Heads, Publication, Published
+from bulletin.core.wire.publications import ChangeNotice, Heads, Publication, Published
 from bulletin.core.wire.replies import PublishedPage
 from bulletin.core.wire.requests import History, ReadLevel
 
 GAP_TIMEOUT_SECONDS: Final = 0.15
 """Time to wait for a gap to close before fetching. Posts come from several servers, slightly out of order."""
 
-QUIET: Final = 10.0
+IDLE_POLL_SECONDS: Final = 10.0
 """Time without news of a stream after which its history is polled, in case publications were lost."""
 
 REFETCH_DELAY_SECONDS: Final = 1.0
@@ -37,7 +37,7 @@ BACKOFF_MIN_SECONDS: Final = 0.5
 BACKOFF_MAX_SECONDS: Final = 5.0
 """The bounds of the exponential backoff between failed attempts to fetch a page."""
 
-WAITING_MAX: Final = 100
+BUFFERED_POSTS_MAX: Final = 100
 """Maximum number of out-of-order posts buffered per stream. Further posts are fetched from the history."""
 
 
@@ -103,7 +103,7 @@ class Progress:
     :param due: when to fetch the next page, in monotonic seconds.
     :param fetching: whether a page request is in flight.
     :param id: the id of the post before ``next``, or empty.
-    :param waiting: the posts that arrived out of order, by ``seq``.
+    :param buffered: the posts that arrived out of order, by ``seq``.
     :param head: the highest ``seq`` announced since the last page was requested.
     :param reset_at: after a reset, the last ``seq`` delivered from the old board, until the new head is
         known.
@@ -116,7 +116,7 @@ class Progress:
     due: float = 0.0
     fetching: bool = False
     id: str = ""
-    waiting: dict[int, Published] = attrs.Factory(dict)
+    buffered: dict[int, Published] = attrs.Factory(dict)
     head: int = 0
     reset_at: int | None = None
     caught_up: bool = False
@@ -160,7 +160,7 @@ class Reader:
         progress = self.streams[stream] = Progress(None if since is None else since + 1, last)
         if newest:
             progress.caught_up = True
-            self._schedule_fetch(progress, QUIET)
+            self._schedule_fetch(progress, IDLE_POLL_SECONDS)
         else:
             self._fetch(stream, progress)
 
@@ -168,17 +168,17 @@ class Reader:
         """Stop following a stream."""
         del self.streams[stream]
 
-    def last(self, stream: Stream) -> int | None:
+    def last_seq(self, stream: Stream) -> int | None:
         """Return the ``seq`` of the last delivered post, or None before the first page."""
         progress = self.streams.get(stream)
         return None if progress is None or progress.next is None else progress.next - 1
 
-    def publication(self, topic: bytes, body: bytes) -> None:
+    def receive(self, topic: bytes, body: bytes) -> None:
         """Decode and handle a publication."""
         with suppress(Refusal):  # it may come from a newer version
-            self.take(publications.read(topic, body))
+            self.handle_publication(publications.read(topic, body))
 
-    def take(self, publication: Publication) -> None:
+    def handle_publication(self, publication: Publication) -> None:
         """Handle a decoded publication. Streams that are not followed are ignored."""
         match publication:
             case Published(kind, name):
@@ -187,13 +187,13 @@ class Reader:
                     self._on_post(stream, self.streams[stream], publication)
             case Heads(heads):
                 for head in heads:
-                    self.exists(Stream(head.kind, head.stream), head.seq)
-            case Changes(heads):
+                    self.note_head(Stream(head.kind, head.stream), head.seq)
+            case ChangeNotice(heads):
                 for head in heads:
                     self._on_change(Stream(head.kind, head.stream), head.seq)
         self._emit_events()
 
-    def exists(self, stream: Stream, seq: int) -> None:
+    def note_head(self, stream: Stream, seq: int) -> None:
         """Note that a stream has a post with this number, and fetch it unless its publication arrives soon."""
         progress = self.streams.get(stream)
         # A lower number is either late or from a reset board, which the next page will reveal.
@@ -221,8 +221,8 @@ class Reader:
         if progress.next is not None and post.seq < progress.next:
             return
         progress.head = max(progress.head, post.seq)
-        if post.message is not None and len(progress.waiting) < WAITING_MAX:
-            progress.waiting[post.seq] = post
+        if post.message is not None and len(progress.buffered) < BUFFERED_POSTS_MAX:
+            progress.buffered[post.seq] = post
         self._deliver_buffered(stream, progress)
         self._plan_fetch(stream, progress, 0.0 if post.message is None else GAP_TIMEOUT_SECONDS)
 
@@ -231,7 +231,7 @@ class Reader:
         if progress is None or progress.next is None or seq >= progress.next:
             return
 
-        def on_page(finished: Finished) -> None:
+        def on_page(finished: FinishedCall) -> None:
             if isinstance(finished.outcome, PublishedPage) and finished.outcome.posts:
                 self._events.append(Revised(stream, finished.outcome.posts[0]))
                 self._emit_events()
@@ -239,7 +239,7 @@ class Reader:
         self._request_page(stream, seq - 1, 1, on_page)
 
     def _request_page(
-        self, stream: Stream, since: int | None, limit: int, callback: Callable[[Finished], object]
+        self, stream: Stream, since: int | None, limit: int, callback: Callable[[FinishedCall], object]
     ) -> None:
         query = PageQuery(stream.kind, stream.name, None, since, None, limit)
         self._caller.call(History(ReadLevel.LINEARIZABLE, query), callback)
@@ -252,7 +252,7 @@ class Reader:
             if min(left, seconds) <= 0 and not progress.fetching:
                 self._fetch(stream, progress)
         elif progress.caught_up and not progress.failures:
-            self._schedule_fetch(progress, QUIET)
+            self._schedule_fetch(progress, IDLE_POLL_SECONDS)
 
     def _schedule_fetch(self, progress: Progress, seconds: float) -> None:
         """Schedule the next fetch in ``seconds``."""
@@ -263,7 +263,7 @@ class Reader:
         """Request the next page. It will cover all posts announced so far, unless further pages follow."""
         progress.fetching = True
         progress.head = 0
-        progress.waiting.clear()
+        progress.buffered.clear()
         since, limit, anchor = None, 1, (0, "")
         if progress.next is None:
             limit = min(max(1, progress.last), PAGE_POSTS_MAX)
@@ -272,7 +272,7 @@ class Reader:
         self._request_page(stream, since, limit, partial(self._on_page, stream, progress, anchor))
 
     def _on_page(
-        self, stream: Stream, progress: Progress, anchor: tuple[int, str], finished: Finished
+        self, stream: Stream, progress: Progress, anchor: tuple[int, str], finished: FinishedCall
     ) -> None:
         """Handle the outcome of a page request.
 
@@ -287,7 +287,7 @@ class Reader:
             self._on_failure(stream, progress, page)
         else:
             progress.failures, progress.refused = 0, False
-            self._schedule_fetch(progress, QUIET)
+            self._schedule_fetch(progress, IDLE_POLL_SECONDS)
             if progress.reset_at is not None:
                 head = page.posts[-1].seq if page.posts else page.gone
                 self._events.append(WasReset(stream, progress.reset_at, head))
@@ -321,7 +321,7 @@ class Reader:
             progress.next, progress.id = page.gone + 1, ""
         for post in page.posts:
             if post.seq >= progress.next:
-                self.healed += progress.waiting.pop(post.seq, None) is None
+                self.healed += progress.buffered.pop(post.seq, None) is None
                 self._deliver(stream, progress, post)
             elif post.seq == progress.next - 1:
                 progress.id = post.id
@@ -335,8 +335,8 @@ class Reader:
 
     def _deliver_buffered(self, stream: Stream, progress: Progress) -> None:
         """Deliver the buffered posts that are now in sequence."""
-        while progress.reset_at is None and progress.next in progress.waiting:
-            self._deliver(stream, progress, progress.waiting.pop(progress.next))
+        while progress.reset_at is None and progress.next in progress.buffered:
+            self._deliver(stream, progress, progress.buffered.pop(progress.next))
 
     def _deliver(self, stream: Stream, progress: Progress, post: Published) -> None:
         progress.next, progress.id = post.seq + 1, post.id

@@ -7,11 +7,19 @@ from typing import TYPE_CHECKING, Final
 
 from bulletin.core.clocks import Instant
 from bulletin.core.etcd.error_hints import hint_for
-from bulletin.core.etcd.keys import RANGE, TXN, Json, Keys, LogStart, live_servers_in, log_start_of
+from bulletin.core.etcd.keys import (
+    RANGE_PATH,
+    TXN_PATH,
+    EtcdKeys,
+    Json,
+    LogStart,
+    live_servers_in,
+    log_start_of,
+)
 from bulletin.core.etcd.leases import NEEDS_SNAPSHOT, POLL_SECONDS, ServerRegistry
 from bulletin.core.etcd.node import EtcdNode
-from bulletin.core.etcd.requests import Ask, RequestFailed, RequestScheduler
-from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, ID_BYTES, FoundingDocument, Seat
+from bulletin.core.etcd.requests import EtcdRequest, RequestFailed, RequestScheduler
+from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, ID_BYTES, BootstrapDocument, Member
 
 if TYPE_CHECKING:
     from random import Random
@@ -40,7 +48,7 @@ WARN_AFTER_SECONDS: Final = 3.0
 """The operator is warned once etcd has not responded for this long."""
 
 
-class Etcd:
+class EtcdBackend:
     """Creates the server's log in etcd, and bootstraps the cluster if etcd has none.
 
     :param prefix: the prefix of all keys of this board.
@@ -55,14 +63,14 @@ class Etcd:
         prefix: str,
         members: Sequence[str],
         rng: "Random",
-        send: Callable[[Ask], None],
+        send: Callable[[EtcdRequest], None],
         admin_command: str = "bulletin",
     ) -> None:
         self._members, self._send = members, send
-        self._scheduler = RequestScheduler(Keys(prefix), rng.randrange(MEMBER_NUMBERS))
+        self._scheduler = RequestScheduler(EtcdKeys(prefix), rng.randrange(MEMBER_NUMBERS))
         self._cluster_id = rng.randbytes(ID_BYTES)
         self._registry = ServerRegistry(self._scheduler)
-        self.node: Final = partial(EtcdNode, self._scheduler, self._registry, admin_command)
+        self.create_log: Final = partial(EtcdNode, self._scheduler, self._registry, admin_command)
         """Creates the log once the server has data. It takes the remaining arguments of :class:`EtcdNode`."""
         self._has_started = {True: False, False: False}
         """Whether the tasks for an empty server (key True) and for one with data (key False) have been started."""
@@ -71,7 +79,7 @@ class Etcd:
         self.document: bytes | None = None
         """The bootstrap document, once an empty server has created or fetched it."""
 
-    def tick(self, local_member: Seat, now: Instant, *, empty: bool) -> None:
+    def tick(self, local_member: Member, now: Instant, *, empty: bool) -> None:
         """Run due timers, and start the background tasks if they are not running yet.
 
         :param local_member: this server, as it is announced to its peers.
@@ -89,20 +97,18 @@ class Etcd:
     async def _bootstrap(self) -> None:
         """Bootstrap the cluster, or join the existing one unless it has another server with this name."""
         local_member = self._registry.local_member
-        document = FoundingDocument(self._cluster_id, (local_member,)).encode()
-        request = self._scheduler.keys.bootstrap(LogStart(document, FOUNDING_TERM, FOUNDING_INDEX))
+        document = BootstrapDocument(self._cluster_id, (local_member,)).encode()
+        request = self._scheduler.keys.bootstrap(LogStart(document, BOOTSTRAP_TERM, BOOTSTRAP_INDEX))
         while self.document is None:
             # If the name's holder was killed, its lease expires soon.
             await self._scheduler.sleep(POLL_SECONDS if self._is_name_taken else 0)
             with suppress(RequestFailed):
-                response = await self._scheduler.request(TXN, request)
+                response = await self._scheduler.request(TXN_PATH, request)
                 if response.get("succeeded"):
                     self.document = document
                     return
                 others = {
-                    member.name
-                    for member in live_servers_in(response, 1)
-                    if member.member != local_member.member
+                    member.name for member in live_servers_in(response, 1) if member.id != local_member.id
                 }
                 self._is_name_taken = local_member.name in others
                 log_start = log_start_of(response, 0)
@@ -116,9 +122,9 @@ class Etcd:
             # Compaction keeps the revision that it compacts up to, and nothing may have been written since.
             revision = registry.revision - 1
             await self._scheduler.sleep(COMPACTION_CHECK_SECONDS if revision > 0 else POLL_SECONDS)
-            if revision > 0 and next(iter(registry.servers), None) == registry.local_member.member:
+            if revision > 0 and next(iter(registry.servers), None) == registry.local_member.id:
                 with suppress(RequestFailed):
-                    await self._scheduler.request(RANGE, self._scheduler.keys.read_at_revision(revision))
+                    await self._scheduler.request(RANGE_PATH, self._scheduler.keys.read_at_revision(revision))
                     self._advice = NO_COMPACTION_MESSAGE
 
     def flush(self) -> None:
@@ -126,16 +132,16 @@ class Etcd:
         for request in self._scheduler.drain_outbox():
             self._send(request)
 
-    def answered(self, request: Ask, response: Json | str, now: Instant) -> None:
+    def handle_response(self, request: EtcdRequest, response: Json | str, now: Instant) -> None:
         """Handle etcd's response to a request, or a string that says why there is none."""
         self._scheduler.handle_response(request, response, now.monotonic)
 
-    def take_advice(self) -> str | None:
+    def pop_advice(self) -> str | None:
         """Return new advice about etcd for the operator, or None. Each piece of advice is returned once."""
         advice, self._advice = self._advice, None
         return advice
 
-    def trouble(self, now: Instant) -> str | None:
+    def describe_problem(self, now: Instant) -> str | None:
         """Return why etcd can't be used and what to do about it, or None if it works."""
         scheduler, registry = self._scheduler, self._registry
         if now.monotonic - scheduler.heard_at < WARN_AFTER_SECONDS and not registry.is_read_only:

@@ -18,21 +18,21 @@ from typing import Any, Final
 
 import msgpack
 
-from bulletin.core.limits import OPERATIONS_REMEMBERED
-from bulletin.core.log.interface import ENTRY_COMMANDS_MAX, EntryKind, LogLost
-from bulletin.core.log.membership import Roster, Seat
+from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
+from bulletin.core.log.interface import ENTRY_COMMANDS_MAX, EntryKind, LogMismatch
+from bulletin.core.log.membership import Member, Membership
 from bulletin.core.value import value
 
-TXN: Final = "/v3/kv/txn"
-WATCH: Final = "/v3/watch"
-GRANT: Final = "/v3/lease/grant"
-KEEP: Final = "/v3/lease/keepalive"
-RANGE: Final = "/v3/kv/range"
+TXN_PATH: Final = "/v3/kv/txn"
+WATCH_PATH: Final = "/v3/watch"
+LEASE_GRANT_PATH: Final = "/v3/lease/grant"
+LEASE_KEEPALIVE_PATH: Final = "/v3/lease/keepalive"
+RANGE_PATH: Final = "/v3/kv/range"
 
 PAGE_BATCHES: Final = 256
 """Maximum number of batches read in one request."""
 
-LATE_AFTER_ENTRIES: Final = OPERATIONS_REMEMBERED // ENTRY_COMMANDS_MAX
+LATE_AFTER_ENTRIES: Final = DEDUP_WINDOW_OPERATIONS // ENTRY_COMMANDS_MAX
 """A batch is *late*, and ignored by all servers, if it lands this many entries after its proposer's last.
 
 etcd may apply a write long after the server has given up on it. By then its commands may have left the
@@ -96,7 +96,7 @@ class Batch:
         return last - self.seen >= LATE_AFTER_ENTRIES
 
 
-class Keys:
+class EtcdKeys:
     """Builds the etcd requests for one board.
 
     :param prefix: the prefix of all keys of this board.
@@ -125,7 +125,7 @@ class Keys:
         The first entry is a membership without voters, by which each server's disk later shows that the log
         is in etcd.
         """
-        first_entry = bytes((EntryKind.ROSTER, 1)) + Roster(()).encode()
+        first_entry = bytes((EntryKind.MEMBERSHIP, 1)) + Membership(()).encode()
         return {
             "compare": [self._absent("board")],
             "success": [
@@ -204,10 +204,10 @@ class Keys:
         servers = self._range("servers/", range_end=self._key("servers0"))
         return {"success": [servers, self._range("head"), self._range("board")]}
 
-    def announce(self, member: Seat, trimmed: int, lease: str) -> Json:
+    def announce(self, member: Member, trimmed: int, lease: str) -> Json:
         """Build a transaction that registers a server as live, under its lease."""
-        packed = msgpack.packb([1, member.member, member.name, member.endpoint, member.rank, trimmed])
-        return {"success": [self._put(f"servers/{member.member.hex()}", packed, lease=lease)]}
+        packed = msgpack.packb([1, member.id, member.name, member.endpoint, member.rank, trimmed])
+        return {"success": [self._put(f"servers/{member.id.hex()}", packed, lease=lease)]}
 
 
 def kvs_of(response: Json, position: int) -> list[Json]:
@@ -224,13 +224,13 @@ def revision_of(response: Json) -> int:
 def log_start_of(response: Json, position: int) -> LogStart | None:
     """Return the value of the key ``board`` in a response, or None if the key does not exist.
 
-    :raises LogLost: a newer version wrote the key.
+    :raises LogMismatch: a newer version wrote the key.
     """
     for kv in kvs_of(response, position):
         match _unpack(b64decode(kv["value"])):
             case [1, bytes(document), int(base), int(index), bytes(_)]:
                 return LogStart(document, base, index, int(kv["mod_revision"]))
-        raise LogLost(NEWER_VERSION_MESSAGE)
+        raise LogMismatch(NEWER_VERSION_MESSAGE)
     return None
 
 
@@ -242,17 +242,17 @@ def head_of(response: Json) -> int:
 def batches_of(kvs: Iterable[Json]) -> Iterator[Batch]:
     """Decode batches from their key-value pairs.
 
-    :raises LogLost: a newer version wrote one of them.
+    :raises LogMismatch: a newer version wrote one of them.
     """
     for kv in kvs:
         _, seen, ticket = b64decode(kv["key"]).decode().rsplit("/", 2)
         content = b64decode(kv["value"])
         if content[0] not in _KINDS or content[1] > BATCH_FORMAT:
-            raise LogLost(NEWER_VERSION_MESSAGE)
+            raise LogMismatch(NEWER_VERSION_MESSAGE)
         yield Batch(int(kv["mod_revision"]), int(seen, 16), ticket, EntryKind(content[0]), content[2:])
 
 
-def live_servers_in(response: Json, position: int) -> dict[Seat, int]:
+def live_servers_in(response: Json, position: int) -> dict[Member, int]:
     """Return the live servers, oldest first, each with the last index that it no longer needs.
 
     Servers whose keys have an unknown format are skipped.
@@ -261,8 +261,8 @@ def live_servers_in(response: Json, position: int) -> dict[Seat, int]:
     for kv in sorted(kvs_of(response, position), key=lambda kv: int(kv["create_revision"])):
         match _unpack(b64decode(kv.get("value", ""))):
             case [1, bytes(member_id), str(name), str(endpoint), int(rank), int(trimmed)]:
-                member = Seat(member_id, name, endpoint, rank)
-                if member.plausible():
+                member = Member(member_id, name, endpoint, rank)
+                if member.is_valid():
                     members[member] = trimmed
     return members
 

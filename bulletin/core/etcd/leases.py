@@ -4,9 +4,9 @@ from contextlib import suppress
 from typing import Final
 
 from bulletin.core.etcd.keys import (
-    GRANT,
-    KEEP,
-    TXN,
+    LEASE_GRANT_PATH,
+    LEASE_KEEPALIVE_PATH,
+    TXN_PATH,
     LogStart,
     head_of,
     live_servers_in,
@@ -14,7 +14,7 @@ from bulletin.core.etcd.keys import (
     revision_of,
 )
 from bulletin.core.etcd.requests import RequestFailed, RequestRejected, RequestScheduler
-from bulletin.core.log.membership import Roster, Seat
+from bulletin.core.log.membership import Member, Membership
 
 POLL_SECONDS: Final = 1.0
 """Interval at which the live servers are read from etcd, which also shows that etcd responds."""
@@ -32,7 +32,7 @@ NEEDS_SNAPSHOT: Final = -1
 class ServerRegistry:
     """Tracks the live servers, and keeps this server registered among them."""
 
-    local_member: Seat
+    local_member: Member
     """This server, as it is announced to its peers."""
 
     def __init__(self, scheduler: RequestScheduler) -> None:
@@ -41,7 +41,7 @@ class ServerRegistry:
         """The last index that this server no longer needs, or :data:`NEEDS_SNAPSHOT`."""
         self.servers: dict[bytes, int] = {}
         """Each live server's :attr:`trimmed`, oldest server first, but those without data last."""
-        self.roster = Roster(())
+        self.membership = Membership(())
         """The live servers, oldest first. None of them is a voter."""
         self.log_start: LogStart | None = None
         """Where the log in etcd starts, or None if there is no log or it has not been read yet."""
@@ -52,7 +52,7 @@ class ServerRegistry:
         self.is_read_only = False
         """Whether etcd responds, but rejects writes."""
         self._lease: str | None = None
-        self._announced: tuple[Seat, int] | None = None
+        self._announced: tuple[Member, int] | None = None
 
     @property
     def is_writable(self) -> bool:
@@ -64,18 +64,18 @@ class ServerRegistry:
         """Poll etcd forever for the live servers and the end of the log."""
         while True:
             await self._scheduler.sleep(
-                POLL_SECONDS if self.is_read_only or self.local_member.member in self.servers else 0
+                POLL_SECONDS if self.is_read_only or self.local_member.id in self.servers else 0
             )
             with suppress(RequestFailed):
-                response = await self._scheduler.request(TXN, self._scheduler.keys.poll())
+                response = await self._scheduler.request(TXN_PATH, self._scheduler.keys.poll())
                 self.revision = revision_of(response)
                 self.head = max(self.head, head_of(response))
                 self.log_start = log_start_of(response, 2)
                 live = live_servers_in(response, 0)
                 ranked = sorted(live, key=lambda member: live[member] == NEEDS_SNAPSHOT)
-                self.servers = {member.member: live[member] for member in ranked}
-                if (*live,) != self.roster.others:
-                    self.roster = Roster((), (*live,))
+                self.servers = {member.id: live[member] for member in ranked}
+                if (*live,) != self.membership.learners:
+                    self.membership = Membership((), (*live,))
 
     async def keep_alive(self) -> None:
         """Keep this server's key up to date, and renew its lease, forever."""
@@ -85,17 +85,18 @@ class ServerRegistry:
             try:
                 if (
                     self._lease
-                    and "TTL" not in (await scheduler.request(KEEP, {"ID": self._lease}))["result"]
+                    and "TTL"
+                    not in (await scheduler.request(LEASE_KEEPALIVE_PATH, {"ID": self._lease}))["result"]
                 ):
                     self._lease = None  # the lease has expired
                 if self._lease is None:
-                    self._lease = (await scheduler.request(GRANT, {"TTL": str(LEASE_SECONDS), "ID": "0"}))[
-                        "ID"
-                    ]
+                    self._lease = (
+                        await scheduler.request(LEASE_GRANT_PATH, {"TTL": str(LEASE_SECONDS), "ID": "0"})
+                    )["ID"]
                     self._announced = None
                 if self._announced != (self.local_member, self.trimmed):
                     announcement = self.local_member, self.trimmed
-                    await scheduler.request(TXN, scheduler.keys.announce(*announcement, self._lease))
+                    await scheduler.request(TXN_PATH, scheduler.keys.announce(*announcement, self._lease))
                     self._announced, self.is_read_only = announcement, False
             except RequestRejected:
                 self._announced, self.is_read_only = None, True

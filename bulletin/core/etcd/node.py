@@ -11,8 +11,8 @@ from math import inf
 from typing import Final
 
 from bulletin.core.etcd.keys import (
-    TXN,
-    WATCH,
+    TXN_PATH,
+    WATCH_PATH,
     Batch,
     Json,
     LogStart,
@@ -24,10 +24,10 @@ from bulletin.core.etcd.keys import (
 )
 from bulletin.core.etcd.leases import NEEDS_SNAPSHOT, ServerRegistry
 from bulletin.core.etcd.requests import RequestFailed, RequestScheduler
-from bulletin.core.limits import LOG_BUDGET_BYTES, MIB, RETAIN_SECONDS
+from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS, MIB
 from bulletin.core.log.holds import Holds
-from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogLost, LogStatus, is_full
-from bulletin.core.log.membership import FoundingDocument, Roster
+from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogMismatch, LogStatus, is_full
+from bulletin.core.log.membership import BootstrapDocument, Membership
 
 WATCH_TIMEOUT_SECONDS: Final = 1.0
 """A watch that has not delivered a known batch after this long is assumed to have ended silently."""
@@ -99,8 +99,8 @@ class EtcdNode:
     :param retain_seconds: how long etcd keeps the entries that an absent server lacks.
     """
 
-    has_lost = False
-    settled = True
+    has_lost_entries = False
+    is_membership_committed = True
 
     def __init__(
         self,
@@ -108,18 +108,18 @@ class EtcdNode:
         registry: ServerRegistry,
         admin_command: str,
         member: bytes,
-        document: FoundingDocument,
-        membership: Roster,
+        document: BootstrapDocument,
+        membership: Membership,
         applied: int,
         term: int,
         send_to_peer: Callable[..., object],
-        retain_seconds: float = RETAIN_SECONDS,
+        retain_seconds: float = LOG_RETENTION_SECONDS,
     ) -> None:
         self.commit = applied
         """Index of the last entry read from etcd."""
         self.term = self._last_term = term
         self.leader: bytes | None = None
-        self.source: bytes | None = None
+        self.snapshot_source: bytes | None = None
         self.snapshot_index = 0
         self.holds: Final = Holds(retain_seconds)
         self._scheduler, self._registry, self._send = scheduler, registry, send_to_peer
@@ -161,32 +161,32 @@ class EtcdNode:
         scheduler.run(self._read())
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         return self.leader == self._member
 
     @property
-    def proven(self) -> bool:
+    def committed_in_term(self) -> bool:
         return self.leader is not None and self._is_caught_up
 
     @property
-    def roster(self) -> Roster:
-        return self._registry.roster
+    def membership(self) -> Membership:
+        return self._registry.membership
 
-    def seat(self, membership: Roster) -> bool:
+    def change_membership(self, membership: Membership) -> bool:
         """Reject the change: the membership follows from the leases in etcd, and has no voters."""
         del membership
         return False
 
-    def hand_over(self, excluded: frozenset[bytes] = frozenset()) -> bool:
+    def transfer_leadership(self, excluded: frozenset[bytes] = frozenset()) -> bool:
         eligible = [
             peer for peer, trimmed in self._peers() if trimmed != NEEDS_SNAPSHOT and peer not in excluded
         ]
-        if eligible and self.leads:
+        if eligible and self.is_leader:
             self._send(eligible[0], "lead", self.term)
         return bool(eligible)
 
     def followers(self) -> list[FollowerStatus]:
-        peers, now = self._peers() if self.leads else [], self._scheduler.now
+        peers, now = self._peers() if self.is_leader else [], self._scheduler.now
         heard = {member: self._heard_at.setdefault(member, now) for member, _ in peers}
         return [
             FollowerStatus(member, 0, heard[member], trimmed != NEEDS_SNAPSHOT) for member, trimmed in peers
@@ -208,13 +208,13 @@ class EtcdNode:
             self.holds.hold(member, trimmed, self._scheduler.now)
         if self._needs_snapshot:
             # The leader is preferred, since it trims the log and so has to know about the snapshot transfer.
-            self.source = self.leader if self.leader in with_data else next(iter(with_data), None)
+            self.snapshot_source = self.leader if self.leader in with_data else next(iter(with_data), None)
         elif self._is_caught_up:
             self._check_watch()
-            if self.leads:
+            if self.is_leader:
                 self._trim_etcd()
                 if self.status().stalled:
-                    self.hand_over()
+                    self.transfer_leadership()
 
     def link_changed(self, peer: bytes, is_up: bool) -> None:
         """Ignore the hint: without a pre-vote, one flapping link would depose the leader."""
@@ -227,9 +227,9 @@ class EtcdNode:
         """
         servers, now = [*self._registry.servers], self._scheduler.now
         if not self._registry.is_writable or self._member not in servers:
-            self.hand_over()  # a peer may still reach etcd
+            self.transfer_leadership()  # a peer may still reach etcd
             self.leader, self._leader_heard_at = None, now
-        elif self.leads:
+        elif self.is_leader:
             for member, _ in self._peers():
                 self._send(member, "confirm", self.term, 0)
         elif len(servers) == 1 or self._last_leader == self._member:
@@ -258,7 +258,7 @@ class EtcdNode:
                 self.leader = sender if self._registry.is_writable else None
         elif kind == "confirmed":
             self._heard_at[sender] = self._scheduler.now
-        elif kind == "lead" and not self.leads and self._registry.is_writable:
+        elif kind == "lead" and not self.is_leader and self._registry.is_writable:
             self._become_leader()
 
     # Writing. While one batch is being written, new commands accumulate for the next. Only full batches don't
@@ -275,9 +275,9 @@ class EtcdNode:
 
     async def _write(self, batch: Json) -> None:
         """Write a batch, retrying until etcd responds or this server is no longer the leader."""
-        while self.leads:
+        while self.is_leader:
             try:
-                await self._scheduler.request(TXN, batch)
+                await self._scheduler.request(TXN_PATH, batch)
                 break
             except RequestFailed:
                 self._registry.probe_writes()
@@ -296,7 +296,7 @@ class EtcdNode:
         """Fetch the latest batch's revision, in one request for all waiting barriers."""
         while self._head == inf:
             try:
-                self._head = head_of(await self._scheduler.request(TXN, self._scheduler.keys.barrier()))
+                self._head = head_of(await self._scheduler.request(TXN_PATH, self._scheduler.keys.barrier()))
             except RequestFailed:
                 self._registry.probe_writes()
                 await self._scheduler.sleep()
@@ -310,7 +310,7 @@ class EtcdNode:
 
     # Reading
 
-    def take(self) -> Iterator[Entry]:
+    def drain_committed(self) -> Iterator[Entry]:
         while self._unapplied:
             entry = self._unapplied.popleft()
             self._unapplied_bytes -= len(entry.body)
@@ -328,24 +328,24 @@ class EtcdNode:
     async def _catch_up_and_watch(self) -> None:
         """Read the existing batches, then follow the log with a watch."""
         scheduler, keys = self._scheduler, self._scheduler.keys
-        response = await scheduler.request(TXN, keys.barrier())
+        response = await scheduler.request(TXN_PATH, keys.barrier())
         log_start, self._barrier_revision = log_start_of(response, 2), revision_of(response)
         if log_start is None:  # only a single-voter cluster may move its log to etcd
-            if [voter.member for voter in self._raft_voters] != [self._member]:
-                raise LogLost(
+            if [voter.id for voter in self._raft_voters] != [self._member]:
+                raise LogMismatch(
                     OTHER_VOTERS_MESSAGE if self._raft_voters else missing_log_message(self._admin_command)
                 )
             await scheduler.request(
-                TXN, keys.bootstrap(LogStart(self._document.encode(), self._last_term, self.commit))
+                TXN_PATH, keys.bootstrap(LogStart(self._document.encode(), self._last_term, self.commit))
             )
             return
-        if FoundingDocument.decode(log_start.document).cluster != self._document.cluster:
-            raise LogLost(OTHER_BOARD_MESSAGE)
+        if BootstrapDocument.decode(log_start.document).cluster != self._document.cluster:
+            raise LogMismatch(OTHER_BOARD_MESSAGE)
         self._raft_voters, base, has_more = (), log_start.base, True
         while has_more:
             # A page starts with the batch of the last entry, if that entry came from etcd.
             last = max(0, self._last_term - base)
-            response = await scheduler.request(TXN, keys.page(self.commit, last))
+            response = await scheduler.request(TXN_PATH, keys.page(self.commit, last))
             log_start = log_start_of(response, 0)
             if log_start is None or revision_of(response) < self._barrier_revision:
                 return  # the read may be stale: see `Keys.barrier`
@@ -356,13 +356,13 @@ class EtcdNode:
             if (last or self.commit > log_start.index) and [batch.revision for batch in batches[:1]] != [
                 last
             ]:
-                raise LogLost(outdated_etcd_message(self._admin_command))
+                raise LogMismatch(outdated_etcd_message(self._admin_command))
             self._revision = last
             self._add(batches, base)
             has_more = response["responses"][1]["response_range"].get("more", False)
         self._revision = revision_of(response)
         self._is_caught_up, self._caught_up_at = True, scheduler.now
-        watch = scheduler.request(WATCH, keys.watch(self._revision + 1))
+        watch = scheduler.request(WATCH_PATH, keys.watch(self._revision + 1))
         while True:
             self._release_barriers()
             events = (await watch)["result"].get("events", ())
@@ -418,4 +418,4 @@ class EtcdNode:
         index = min(index, log_start.index + TRIM_ENTRIES_MAX)
         if index > log_start.index and self._scheduler.now - self._trim_sent_at >= TRIM_RETRY_SECONDS:
             self._trim_sent_at = self._scheduler.now
-            self._scheduler.request(TXN, self._scheduler.keys.trim(log_start, index))
+            self._scheduler.request(TXN_PATH, self._scheduler.keys.trim(log_start, index))

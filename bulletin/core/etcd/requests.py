@@ -15,7 +15,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.etcd.keys import WATCH, Json, Keys
+from bulletin.core.etcd.keys import WATCH_PATH, EtcdKeys, Json
 
 TIMEOUT_SECONDS_MIN: Final = 1.0
 """Minimum time to wait for a response before failing over to the next etcd member."""
@@ -45,27 +45,27 @@ class RequestRejected(RequestFailed):
 
 
 @attrs.define(eq=False)
-class Ask:
+class EtcdRequest:
     """A request to etcd. Await it for the response. A watch can be awaited repeatedly, for one response each.
 
-    :param place: selects the etcd member, modulo the number of members. It increases with each failover,
+    :param member_number: selects the etcd member, modulo the number of members. It increases with each failover,
         which ends all requests with a lower number.
     :param path: the URL path on etcd's JSON gateway.
     :param body: the request, to be sent as JSON.
     :param task: the coroutine that awaits the response.
     """
 
-    place: int
+    member_number: int
     path: str
     body: Json
     task: "Task | None" = None
 
-    def __await__(self) -> Generator["Ask", Json, Json]:
+    def __await__(self) -> Generator["EtcdRequest", Json, Json]:
         """Suspend the calling task until the response arrives."""
         return (yield self)
 
 
-Task = Coroutine[Ask, Any, None]
+Task = Coroutine[EtcdRequest, Any, None]
 
 
 class RequestScheduler:
@@ -75,14 +75,14 @@ class RequestScheduler:
     :param member_number: the etcd member to try first.
     """
 
-    def __init__(self, keys: Keys, member_number: int) -> None:
+    def __init__(self, keys: EtcdKeys, member_number: int) -> None:
         self.keys: Final = keys
         self.now = 0.0
         """The time of the latest event, in monotonic seconds."""
         self._member_number = member_number
-        self._outbox: list[Ask] = []
-        self._in_flight: dict[Ask, float] = {}
-        self._sleeps: dict[Ask, float] = {}
+        self._outbox: list[EtcdRequest] = []
+        self._in_flight: dict[EtcdRequest, float] = {}
+        self._sleeps: dict[EtcdRequest, float] = {}
         self._backoff_until = 0.0
         self._timeout = TIMEOUT_SECONDS_MIN
         self.heard_at = 0.0
@@ -100,16 +100,16 @@ class RequestScheduler:
             request = task.throw(response) if isinstance(response, RequestFailed) else task.send(response)
             request.task = task
 
-    def request(self, path: str, body: Json) -> Ask:
+    def request(self, path: str, body: Json) -> EtcdRequest:
         """Queue a request, which is sent at the end of the turn."""
-        request = Ask(self._member_number, path, body)
-        self._in_flight[request] = float("inf") if path == WATCH else self.now
+        request = EtcdRequest(self._member_number, path, body)
+        self._in_flight[request] = float("inf") if path == WATCH_PATH else self.now
         self._outbox.append(request)
         return request
 
-    def sleep(self, seconds: float = 0.0) -> Ask:
+    def sleep(self, seconds: float = 0.0) -> EtcdRequest:
         """Return an awaitable that completes after ``seconds``, or later if there has just been a failover."""
-        sleep = Ask(self._member_number, "", {})
+        sleep = EtcdRequest(self._member_number, "", {})
         self._sleeps[sleep] = self.now + seconds
         return sleep
 
@@ -124,7 +124,7 @@ class RequestScheduler:
             del self._sleeps[sleep]
             self.run(sleep.task, {})
 
-    def handle_response(self, request: Ask, response: Json | str, now: float) -> None:
+    def handle_response(self, request: EtcdRequest, response: Json | str, now: float) -> None:
         """Resume the task that awaits a response.
 
         :param response: etcd's response, or a string that says why there is none.
@@ -141,7 +141,7 @@ class RequestScheduler:
         if result.get("canceled"):
             reason = result.get("cancel_reason", "its history is compacted")
         if reason and (
-            request.path == WATCH or fields.get("code", fields.get("grpc_code")) in UNAVAILABLE_CODES
+            request.path == WATCH_PATH or fields.get("code", fields.get("grpc_code")) in UNAVAILABLE_CODES
         ):
             self.fail_over(reason)
             return
@@ -149,7 +149,7 @@ class RequestScheduler:
             self.heard_at = now
         else:
             self.last_error, self.last_error_member = reason, self._member_number
-        if request.path != WATCH:
+        if request.path != WATCH_PATH:
             elapsed = now - self._in_flight.pop(request)
             self._timeout = min(TIMEOUT_SECONDS_MAX, max(TIMEOUT_SECONDS_MIN, TIMEOUT_FACTOR * elapsed))
         self.run(request.task, response if reason is None else RequestRejected())
@@ -163,7 +163,7 @@ class RequestScheduler:
         for request in failed:
             self.run(request.task, RequestFailed())
 
-    def drain_outbox(self) -> list[Ask]:
+    def drain_outbox(self) -> list[EtcdRequest]:
         """Return the queued requests, and clear the queue."""
         due, self._outbox = self._outbox, []
         return due

@@ -2,13 +2,13 @@
 
 from typing import Final
 
-from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.limits import LOG_RETENTION_SECONDS
 
 
 class Holds:
     """Tracks which entries each peer needs. A hold expires when its peer has been inactive for ``seconds``."""
 
-    def __init__(self, seconds: float = RETAIN_SECONDS) -> None:
+    def __init__(self, seconds: float = LOG_RETENTION_SECONDS) -> None:
         self._seconds: Final = seconds
         self._holds: dict[bytes, tuple[int, float]] = {}
 

@@ -13,7 +13,7 @@ import msgpack
 
 from bulletin.core.limits import LOG_BUDGET_BYTES
 from bulletin.core.log.holds import Holds
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.core.value import value
 
 
@@ -24,9 +24,9 @@ class EntryKind(IntEnum):
     """An empty entry, which a new leader appends first."""
     OPERATIONS = 1
     """A batch of commands; see :func:`encode_batch`."""
-    FOUNDING = 2
+    BOOTSTRAP = 2
     """The bootstrap document. Only logs of earlier versions contain it, as entry 1."""
-    ROSTER = 3
+    MEMBERSHIP = 3
     """A new membership; see :mod:`bulletin.core.log.membership`."""
 
 
@@ -60,7 +60,7 @@ def index_of(position: int) -> int:
     return position >> OFFSET_BITS
 
 
-class LogLost(Exception):
+class LogMismatch(Exception):
     """The log does not match this server's data, so the server must stop. The message tells the operator why."""
 
 
@@ -69,13 +69,13 @@ class FollowerStatus:
     """The status of a peer, as the leader sees it.
 
     :param behind: the number of entries that the peer has not acknowledged.
-    :param heard: when it last replied, in monotonic seconds.
+    :param heard_at: when it last replied, in monotonic seconds.
     :param has_data: whether it has acknowledged anything to this leader.
     """
 
     member: bytes
     behind: int
-    heard: float
+    heard_at: float
     has_data: bool
 
 
@@ -106,17 +106,17 @@ class Log(Protocol):
 
     commit: int
     """Index of the last entry that is known to be committed and is on this server's disk."""
-    source: bytes | None
+    snapshot_source: bytes | None
     """The peer to fetch a snapshot from, if the entries that this server needs next have been trimmed."""
     snapshot_index: int
-    """While :attr:`source` is set, the index that a snapshot must reach for the log to continue from it."""
+    """While :attr:`snapshot_source` is set, the index that a snapshot must reach for the log to continue from it."""
 
     @property
     def holds(self) -> Holds:
         """The holds on entries that peers still need."""
 
     @property
-    def has_lost(self) -> bool:
+    def has_lost_entries(self) -> bool:
         """Whether this server's disk lacks entries that it has acknowledged."""
 
     @property
@@ -128,19 +128,19 @@ class Log(Protocol):
         """The id of the leader, or None if no leader is known."""
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         """Whether this server is the leader."""
 
     @property
-    def proven(self) -> bool:
+    def committed_in_term(self) -> bool:
         """Whether the leader has committed an entry in the current term."""
 
     @property
-    def roster(self) -> Roster:
+    def membership(self) -> Membership:
         """The latest membership of the cluster."""
 
     @property
-    def settled(self) -> bool:
+    def is_membership_committed(self) -> bool:
         """Whether the latest membership is committed."""
 
     def tick(self) -> None:
@@ -162,7 +162,7 @@ class Log(Protocol):
             accepts no proposals at the moment.
         """
 
-    def take(self) -> Iterable[Entry]:
+    def drain_committed(self) -> Iterable[Entry]:
         """Return the committed entries that no earlier call has returned."""
 
     def barrier(self, done: Callable[[int], object]) -> None:
@@ -172,10 +172,10 @@ class Log(Protocol):
         call.
         """
 
-    def seat(self, membership: Roster) -> bool:
+    def change_membership(self, membership: Membership) -> bool:
         """Propose a new membership. Return False if the change is unsafe, or not possible at the moment."""
 
-    def hand_over(self, excluded: frozenset[bytes] = frozenset()) -> bool:
+    def transfer_leadership(self, excluded: frozenset[bytes] = frozenset()) -> bool:
         """Transfer leadership to a server that is not in ``excluded``. Return False if there is no such server."""
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:

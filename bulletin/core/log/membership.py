@@ -22,33 +22,33 @@ from bulletin.core.limits import (
 from bulletin.core.value import value
 
 FORMAT: Final = 1
-FOUNDING_INDEX: Final = 1
-FOUNDING_TERM: Final = 1
+BOOTSTRAP_INDEX: Final = 1
+BOOTSTRAP_TERM: Final = 1
 ID_BYTES: Final = 16
 NUMBER_MAX: Final = 2**53
 """The largest number allowed in a bootstrap document."""
 
 
 @value
-class Seat:
+class Member:
     """One server in the cluster's membership.
 
-    :param member: the server's identity: 16 random bytes that are stored in its data directory.
+    :param id: the server's identity: 16 random bytes that are stored in its data directory.
     :param name: the server's label, unique among the members.
     :param endpoint: the ZeroMQ endpoint that its peers connect to.
     :param rank: counts from 1; a server with a higher rank stands for election sooner. It is at most half of
         :data:`~bulletin.core.limits.RANK_MAX`, which leaves higher ranks for servers that register later.
     """
 
-    member: bytes
+    id: bytes
     name: str
     endpoint: str
     rank: int
 
-    def plausible(self) -> bool:
+    def is_valid(self) -> bool:
         """Return whether every field has the right type and is within its limits."""
         return (
-            _is_id(self.member)
+            _is_id(self.id)
             and _is_name(self.name)
             and _is_text(self.endpoint, ENDPOINT_BYTES_MAX)
             and _is_number(self.rank, 1, RANK_MAX // 2)
@@ -56,7 +56,7 @@ class Seat:
 
 
 @value
-class FoundingDocument:
+class BootstrapDocument:
     """The initial members of a cluster, and the limits that are part of the replicated state.
 
     :param cluster: the cluster's id, 16 random bytes.
@@ -66,14 +66,14 @@ class FoundingDocument:
     """
 
     cluster: bytes
-    members: tuple[Seat, ...]
+    members: tuple[Member, ...]
     users_max: int = USERS_MAX
     channels_max: int = CHANNELS_MAX
     epoch: int = 1
     group: int = 0
 
     def encode(self) -> bytes:
-        members = [[m.member, m.name, m.endpoint, m.rank] for m in self.members]
+        members = [[m.id, m.name, m.endpoint, m.rank] for m in self.members]
         packed: bytes = msgpack.packb(
             [FORMAT, self.cluster, self.epoch, self.group, members, self.users_max, self.channels_max]
         )
@@ -91,7 +91,7 @@ class FoundingDocument:
             )
             document = cls(
                 cluster=cluster,
-                members=tuple(Seat(*member) for member in members),
+                members=tuple(Member(*member) for member in members),
                 users_max=users_max,
                 channels_max=channels_max,
                 epoch=epoch,
@@ -108,7 +108,7 @@ class FoundingDocument:
         return (
             _is_id(self.cluster)
             and 0 < len(members) <= MEMBERS_MAX
-            and all(member.plausible() for member in members)
+            and all(member.is_valid() for member in members)
             and all(
                 len(set(column)) == len(members) for column in zip(*map(_unique_fields, members), strict=True)
             )
@@ -117,9 +117,9 @@ class FoundingDocument:
         )
 
 
-def _unique_fields(member: Seat) -> tuple[bytes, str, int]:
+def _unique_fields(member: Member) -> tuple[bytes, str, int]:
     """Return the fields that must be unique among the members."""
-    return member.member, member.name, member.rank
+    return member.id, member.name, member.rank
 
 
 def _is_id(value: object) -> bool:
@@ -139,52 +139,52 @@ def _is_number(value: object, minimum: int, maximum: int = NUMBER_MAX) -> bool:
 
 
 @value
-class Roster:
+class Membership:
     """The members of a cluster.
 
     :param voters: the members that elect the leader and form quorums. There are none if the log is in etcd.
-    :param others: the learners, which replicate the whole log and serve requests, but don't vote.
+    :param learners: the learners, which replicate the whole log and serve requests, but don't vote.
     """
 
-    voters: tuple[Seat, ...]
-    others: tuple[Seat, ...] = ()
+    voters: tuple[Member, ...]
+    learners: tuple[Member, ...] = ()
 
     @classmethod
-    def of(cls, document: FoundingDocument) -> Self:
+    def initial(cls, document: BootstrapDocument) -> Self:
         """Return a cluster's initial membership, in which every member is a voter."""
         return cls(document.members)
 
     @classmethod
-    def at(cls, document: FoundingDocument, encoded: bytes) -> Self:
+    def from_stored(cls, document: BootstrapDocument, encoded: bytes) -> Self:
         """Decode a stored membership. Empty bytes stand for the initial membership.
 
         :raises ValueError: the bytes are not a valid membership.
         """
-        return cls.decode(encoded) if encoded else cls.of(document)
+        return cls.decode(encoded) if encoded else cls.initial(document)
 
     @property
-    def members(self) -> tuple[Seat, ...]:
-        return self.voters + self.others
+    def members(self) -> tuple[Member, ...]:
+        return self.voters + self.learners
 
-    def find(self, member_id: bytes) -> Seat | None:
-        return next((member for member in self.members if member.member == member_id), None)
+    def find(self, member_id: bytes) -> Member | None:
+        return next((member for member in self.members if member.id == member_id), None)
 
-    def votes(self, member_id: bytes) -> bool:
-        return any(member.member == member_id for member in self.voters)
+    def is_voter(self, member_id: bytes) -> bool:
+        return any(member.id == member_id for member in self.voters)
 
-    def with_server(self, member: Seat, *, votes: bool = False) -> Self:
+    def with_member(self, member: Member, *, as_voter: bool = False) -> Self:
         """Return a copy with this member added, replacing any member with the same id."""
-        rest = self.without(member.member)
-        if votes:
-            return type(self)((*rest.voters, member), rest.others)
-        return type(self)(rest.voters, (*rest.others, member))
+        rest = self.without(member.id)
+        if as_voter:
+            return type(self)((*rest.voters, member), rest.learners)
+        return type(self)(rest.voters, (*rest.learners, member))
 
     def without(self, member_id: bytes) -> Self:
-        return type(self)(_without(self.voters, member_id), _without(self.others, member_id))
+        return type(self)(_without(self.voters, member_id), _without(self.learners, member_id))
 
     def encode(self) -> bytes:
         packed: bytes = msgpack.packb(
-            [FORMAT, *([_row(member) for member in part] for part in (self.voters, self.others))]
+            [FORMAT, *([_row(member) for member in part] for part in (self.voters, self.learners))]
         )
         return packed
 
@@ -198,7 +198,7 @@ class Roster:
             format_, voters, others = msgpack.unpackb(
                 data, max_array_len=MEMBERS_MAX, max_map_len=0, max_ext_len=0
             )
-            membership = cls(tuple(Seat(*row) for row in voters), tuple(Seat(*row) for row in others))
+            membership = cls(tuple(Member(*row) for row in voters), tuple(Member(*row) for row in others))
             if format_ != FORMAT or not membership._is_valid() or membership.encode() != data:
                 raise ValueError("it is not one of this version")
         except (TypeError, ValueError, msgpack.UnpackException) as error:
@@ -209,23 +209,23 @@ class Roster:
         members = self.members
         return (
             len(members) <= MEMBERS_MAX
-            and all(member.plausible() for member in members)
-            and len({member.member for member in members}) == len(members)
+            and all(member.is_valid() for member in members)
+            and len({member.id for member in members}) == len(members)
         )
 
 
-def may_follow(old: Roster, new: Roster) -> bool:
+def is_safe_change(old: Membership, new: Membership) -> bool:
     """Return whether ``new`` may replace ``old`` in a single membership change.
 
     At most one voter may be added or removed, so that every old quorum overlaps every new quorum.
     """
-    before, after = ({voter.member for voter in membership.voters} for membership in (old, new))
+    before, after = ({voter.id for voter in membership.voters} for membership in (old, new))
     return len(before ^ after) <= 1 and bool(after)
 
 
-def _without(members: Iterable[Seat], member_id: bytes) -> tuple[Seat, ...]:
-    return tuple(member for member in members if member.member != member_id)
+def _without(members: Iterable[Member], member_id: bytes) -> tuple[Member, ...]:
+    return tuple(member for member in members if member.id != member_id)
 
 
-def _row(member: Seat) -> tuple[bytes, str, str, int]:
-    return member.member, member.name, member.endpoint, member.rank
+def _row(member: Member) -> tuple[bytes, str, str, int]:
+    return member.id, member.name, member.endpoint, member.rank

@@ -3,7 +3,7 @@
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from bulletin.core.log.membership import FOUNDING_TERM, Roster
+from bulletin.core.log.membership import BOOTSTRAP_TERM, Membership
 from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.state import RaftState, Send
@@ -34,7 +34,7 @@ class Elector(RaftState):
         self,
         member: bytes,
         journal: Journal,
-        membership: Roster,
+        membership: Membership,
         applied: int,
         rng: "Random",
         now: float,
@@ -51,7 +51,7 @@ class Elector(RaftState):
         self._heard_at = self.now
         """When this server last heard from the leader, or from the candidate that it voted for."""
         self._pre_vote_started_at = float("-inf")
-        self._patience = 0.0
+        self._election_timeout = 0.0
         self._pre_votes: set[bytes] = set()
         self._votes: set[bytes] = set()
         self._pre_vote_requests: dict[bytes, tuple[float, int, int]] = {}
@@ -61,12 +61,12 @@ class Elector(RaftState):
         self._is_failover_due = False
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         return self.leading is not None
 
     def _is_log_intact(self) -> bool:
         """Return whether the disk has every entry that this server ever acknowledged, and no fsync is running."""
-        return not (self.has_lost or self.journal.syncs)
+        return not (self.has_lost_entries or self.journal.is_syncing)
 
     def _can_lead(self) -> bool:
         """Return whether this server may stand for election.
@@ -76,8 +76,8 @@ class Elector(RaftState):
         """
         while len(self._memberships) > 1 and self._memberships[1][0] <= self.commit:
             del self._memberships[0]
-        is_voter = any(membership.votes(self.member) for _, membership in self._memberships)
-        return is_voter and self._is_log_intact() and self.source is None
+        is_voter = any(membership.is_voter(self.member) for _, membership in self._memberships)
+        return is_voter and self._is_log_intact() and self.snapshot_source is None
 
     def _reset_election_timeout(self, *, by_rank: bool) -> None:
         """Choose a new election timeout.
@@ -91,8 +91,8 @@ class Elector(RaftState):
             fraction = fraction / 10 + (
                 ranking.index(self.member) / len(ranking) if self.member in ranking else 1
             )
-        minimum = ELECTION_TIMEOUT_SECONDS if self.term > FOUNDING_TERM else 0
-        self._patience = minimum + ELECTION_JITTER_SECONDS * fraction
+        minimum = ELECTION_TIMEOUT_SECONDS if self.term > BOOTSTRAP_TERM else 0
+        self._election_timeout = minimum + ELECTION_JITTER_SECONDS * fraction
 
     def _handle_election_timeout(self) -> None:
         self.leader = None
@@ -120,15 +120,15 @@ class Elector(RaftState):
         self._grant_pre_votes()
 
     def _grant_pre_votes(self) -> None:
-        is_new = self.leader is None and self.term == FOUNDING_TERM  # a new cluster has no leader yet
+        is_new = self.leader is None and self.term == BOOTSTRAP_TERM  # a new cluster has no leader yet
         has_timed_out = is_new or self.now > self._heard_at + LEADER_MISSING_SECONDS
         misses_leader = has_timed_out or self._term_leader in self.disconnected
-        if self.leads or not misses_leader or not self._is_log_intact():
+        if self.is_leader or not misses_leader or not self._is_log_intact():
             return
         requests, self._pre_vote_requests = self._pre_vote_requests, {}
         for sender, (_, last, last_term) in requests.items():
             # The candidate's log decides who is a voter: this server may not know yet that it was promoted.
-            if not self._lacks_nothing(last, last_term):
+            if not self._is_up_to_date(last, last_term):
                 continue
             ranking = [*self.voters, sender]  # this log may lack the entry that made the candidate a voter
             if self.member not in ranking[: ranking.index(sender)]:
@@ -147,7 +147,7 @@ class Elector(RaftState):
         is_equal = (last, last_term) == (journal.last, journal.term_of(journal.last))
         return is_equal and self.member in self._pre_votes
 
-    def _lacks_nothing(self, last: int, last_term: int) -> bool:
+    def _is_up_to_date(self, last: int, last_term: int) -> bool:
         """Return whether a candidate's log is at least as up to date as this server's."""
         journal = self.journal
         return (last_term, last) >= (journal.term_of(journal.last), journal.last)
@@ -172,17 +172,17 @@ class Elector(RaftState):
         self._enter_term(self.term + 1, vote=self.member)
         for voter in self.voters:
             if voter != self.member:
-                self.vouch(voter, "candidate", journal.last, journal.term_of(journal.last))
-        self.vouch(self.member, "vote")
+                self.send_after_sync(voter, "candidate", journal.last, journal.term_of(journal.last))
+        self.send_after_sync(self.member, "vote")
 
     def _on_candidate(self, sender: bytes, last: int, last_term: int) -> None:
         """Grant the vote if it is still free in this term and the candidate's log is up to date."""
         journal = self.journal
         can_vote = journal.vote in {b"", sender} and self.leader is None
-        if can_vote and not self.has_lost and self._lacks_nothing(last, last_term):
+        if can_vote and not self.has_lost_entries and self._is_up_to_date(last, last_term):
             self._heard_at = self.now
             journal.save_vote(self.term, sender)
-            self.vouch(sender, "vote")
+            self.send_after_sync(sender, "vote")
 
     def _on_vote(self, sender: bytes) -> None:
         """Count a granted vote, and become the leader once there is a quorum."""
@@ -207,7 +207,7 @@ class Elector(RaftState):
 
     def _enter_term(self, term: int, vote: bytes = b"") -> None:
         self._become_follower(None)
-        self._stored = 0
+        self._synced_match = 0
         self._pre_votes, self._votes, self._pre_vote_requests = set(), set(), {}
         self._term_leader, self._is_failover_due = None, False
         self.journal.save_vote(term, vote)

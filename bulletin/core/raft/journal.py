@@ -39,7 +39,7 @@ _STATE: Final = Struct(">QQB")
 _RESET_FLAG: Final = 1
 """State flag: the log restarts with this file, and earlier files are obsolete."""
 _LOST_FLAG: Final = 2
-"""State flag: the log lacks acknowledged entries; see :attr:`Journal.has_lost`."""
+"""State flag: the log lacks acknowledged entries; see :attr:`Journal.has_lost_entries`."""
 _WATERMARK: Final = Struct(">QQQ")
 _SECTOR_BYTES: Final = 512
 
@@ -104,16 +104,16 @@ class _Watermark(NamedTuple):
     last: int = 0
 
     def record(self) -> bytes:
-        return pack(0, 0, _WATERMARK.pack(*self))
+        return pack_record(0, 0, _WATERMARK.pack(*self))
 
 
-def pack(index: int, term: int, data: bytes) -> bytes:
+def pack_record(index: int, term: int, data: bytes) -> bytes:
     """Encode a record, including its checksum."""
     rest = _HEAD.pack(0, len(data), len(data), index, term)[4:] + data
     return zlib.crc32(rest).to_bytes(4, "big") + rest
 
 
-def check(record: bytes) -> tuple[int, int]:
+def verify_record(record: bytes) -> tuple[int, int]:
     """Verify a record's checksum, and return its index and term.
 
     :raises JournalDamaged: the checksum is wrong.
@@ -125,15 +125,15 @@ def check(record: bytes) -> tuple[int, int]:
     raise JournalDamaged("a record of the log has a wrong checksum")
 
 
-def data_in(record: bytes) -> bytes:
+def record_data(record: bytes) -> bytes:
     """Return a record's payload, without the header."""
     return record[HEAD_BYTES:]
 
 
 class Journal:
-    """One server's write-ahead log, term and vote. A new journal is empty until :meth:`begin` is called.
+    """One server's write-ahead log, term and vote. A new journal is empty until :meth:`reset` is called.
 
-    :param read_only: modify no file, and load a damaged log up to the damage; see :attr:`unreadable`.
+    :param read_only: modify no file, and load a damaged log up to the damage; see :attr:`unreadable_entries`.
     :raises JournalDamaged: a file is corrupt. The files are left unchanged.
     """
 
@@ -141,14 +141,14 @@ class Journal:
         self.term = 0
         self.vote = b""
         """The id of the server that this one voted for in the current term; empty if it has not voted."""
-        self.has_lost = False
+        self.has_lost_entries = False
         """Whether this log is known to lack entries that the server had acknowledged."""
-        self.unreadable = 0
+        self.unreadable_entries = 0
         """The minimum number of entries that a read-only journal lacks because of damage."""
         self.first = 1
-        self.syncs = False
+        self.is_syncing = False
         """Whether an fsync is running."""
-        self.synced = 0
+        self.sync_count = 0
         """The number of completed syncs."""
         self.files: Final = files
         self._segments: list[_Segment] = []
@@ -158,7 +158,7 @@ class Journal:
         """Term, offset and size of each entry's record. Element 0 stands for the entry before :attr:`first`."""
         self._is_dirty = False
         self._sync_callbacks: list[Callable[[], object]] = []
-        self.come: Callable[..., object] = lambda function, *arguments: function(*arguments)
+        self.dispatch: Callable[..., object] = lambda function, *arguments: function(*arguments)
         """Runs the completion callback of an fsync. The server replaces this to treat the callback as an event."""
         self._watermark_files: list[int] = []
         """Numbers of the files that get the next watermark: those whose watermark does not point to a later file."""
@@ -168,7 +168,7 @@ class Journal:
         except JournalDamaged:
             if not read_only:
                 raise
-            self.unreadable = max(1, self._read_watermark().last - self.last)
+            self.unreadable_entries = max(1, self._read_watermark().last - self.last)
         else:
             if self._segments and not read_only:
                 self._recover(is_appendable=is_appendable)
@@ -258,7 +258,7 @@ class Journal:
         """Return the term of an entry in the log, or of the entry just before the first."""
         return self._terms[index + 1 - self.first]
 
-    def first_of(self, term: int) -> int:
+    def first_index_of_term(self, term: int) -> int:
         """Return the index of the first entry whose term is at least ``term``."""
         return self.first - 1 + bisect_left(self._terms, term, 1)
 
@@ -279,12 +279,12 @@ class Journal:
         offset, size = self._offsets[index + 1 - self.first], self._sizes[index + 1 - self.first]
         file = self._segments[bisect_right(self._segments, offset, key=attrgetter("start")) - 1]
         record = self.files.read(file.number, offset - file.start, size)
-        check(record)
+        verify_record(record)
         return record
 
     def data(self, index: int) -> bytes:
         """Read an entry's payload from its file."""
-        return data_in(self.record(index))
+        return record_data(self.record(index))
 
     # Writing
 
@@ -296,15 +296,17 @@ class Journal:
 
     def save_vote(self, term: int, vote: bytes) -> None:
         """Write a term and this server's vote in that term."""
-        self._write(pack(0, term, _STATE.pack(0, 0, _LOST_FLAG * self.has_lost) + vote), self.last)
+        self._write(
+            pack_record(0, term, _STATE.pack(0, 0, _LOST_FLAG * self.has_lost_entries) + vote), self.last
+        )
 
     def mark_lost(self) -> None:
         """Record permanently that this log lacks entries that the server had acknowledged."""
-        self.has_lost = True
+        self.has_lost_entries = True
         self.save_vote(self.term, self.vote)
         self.when_synced(lambda: None)  # requests an fsync
 
-    def begin(self, index: int, term: int) -> None:
+    def reset(self, index: int, term: int) -> None:
         """Replace the log with an empty one that continues after ``index``. This blocks until it is synced."""
         self.term = max(self.term, term)
         self._remove_unused()
@@ -359,8 +361,8 @@ class Journal:
         self._index_record(record)
 
     def _start_file(self, after: int, flags: int = 0, size: int = 0) -> None:
-        flags |= _LOST_FLAG * self.has_lost
-        state = pack(0, self.term, _STATE.pack(after, self.term_of(after), flags) + self.vote)
+        flags |= _LOST_FLAG * self.has_lost_entries
+        state = pack_record(0, self.term, _STATE.pack(after, self.term_of(after), flags) + self.vote)
         watermark = _Watermark().record()
         number = self._segments[-1].number + 1 if self._segments else 1
         self.files.create(number, max(self.files.file_bytes, len(watermark) + len(state) + size))
@@ -379,7 +381,7 @@ class Journal:
             self._offsets.append(self._end)
             self._sizes.append(len(record))
         else:
-            self.has_lost = bool(_STATE.unpack_from(record, HEAD_BYTES)[2] & _LOST_FLAG)
+            self.has_lost_entries = bool(_STATE.unpack_from(record, HEAD_BYTES)[2] & _LOST_FLAG)
             self.vote = record[HEAD_BYTES + _STATE.size :]
         self.term = max(self.term, term)
         self._end += len(record)
@@ -392,11 +394,11 @@ class Journal:
 
     def sync(self) -> None:
         """Start an fsync if any callbacks wait for one. Callbacks added during an fsync wait for the next one."""
-        while self._sync_callbacks and not self.syncs:
+        while self._sync_callbacks and not self.is_syncing:
             callbacks, self._sync_callbacks = self._sync_callbacks, []
             if self._is_dirty:
-                self._is_dirty, self.syncs = False, True
-                self.files.sync(partial(self.come, self._end_sync, callbacks, self._position()))
+                self._is_dirty, self.is_syncing = False, True
+                self.files.sync(partial(self.dispatch, self._end_sync, callbacks, self._position()))
             else:
                 self._end_sync(callbacks, None)
 
@@ -414,8 +416,8 @@ class Journal:
     def _end_sync(self, callbacks: list[Callable[[], object]], synced: _Watermark | None) -> None:
         if self._is_closed:
             return
-        self.syncs = False
-        self.synced += 1
+        self.is_syncing = False
+        self.sync_count += 1
         if synced is not None:
             self._raise_watermark(synced)
         for callback in callbacks:
@@ -439,9 +441,9 @@ class Journal:
 def _watermark_in(content: bytes) -> _Watermark | None:
     """Return a file's watermark, or None if its first sector is missing or the file is of format 8."""
     record = _record_at(content, 0)
-    if record is None or check(record) != (0, 0):
+    if record is None or verify_record(record) != (0, 0):
         return None
-    return _Watermark(*_WATERMARK.unpack(data_in(record)))
+    return _Watermark(*_WATERMARK.unpack(record_data(record)))
 
 
 def _record_at(content: bytes, offset: int) -> bytes | None:
@@ -458,7 +460,7 @@ def _record_at(content: bytes, offset: int) -> bytes | None:
     if len(record) < length:  # the power failed before the size of a new file was synced
         return None
     try:
-        check(record)
+        verify_record(record)
     except JournalDamaged:
         # A power failure loses whole sectors, and those still contain zeros.
         ends = (*range(_SECTOR_BYTES - offset % _SECTOR_BYTES, len(record), _SECTOR_BYTES), len(record))

@@ -6,8 +6,8 @@ import attrs
 
 from bulletin.core.limits import KIB, MIB
 from bulletin.core.log.interface import EntryKind
-from bulletin.core.log.membership import Roster, may_follow
-from bulletin.core.raft.journal import pack
+from bulletin.core.log.membership import Membership, is_safe_change
+from bulletin.core.raft.journal import pack_record
 from bulletin.core.raft.state import RaftState
 
 Number = TypeVar("Number", int, float)
@@ -70,7 +70,7 @@ class Leader:
         """Whether a read index request arrived in this turn."""
         self._trimmable = 0
         """The last index that no follower needs any more. Followers keep the later entries, too."""
-        self._configure()
+        self._adopt_membership()
         self.sort_followers()
         # Entries of earlier terms are committed only together with an entry of this term.
         self._first_of_term = self._append(EntryKind.NOOP, b"")
@@ -79,16 +79,16 @@ class Leader:
         last = self._journal.last
         return Progress(member, self._node.now, last + 1, last, match_hint=last)
 
-    def _configure(self) -> None:
+    def _adopt_membership(self) -> None:
         """Adopt the latest membership in the log."""
-        membership, known = self._node.roster, self.followers
+        membership, known = self._node.membership, self.followers
         self.followers = {
-            peer.member: known.get(peer.member) or self._new_progress(peer.member)
+            peer.id: known.get(peer.id) or self._new_progress(peer.id)
             for peer in membership.members
-            if peer.member != self._node.member
+            if peer.id != self._node.member
         }
         progress = {**self.followers, self._node.member: self._own}
-        self._voters = [progress[voter.member] for voter in membership.voters]
+        self._voters = [progress[voter.id] for voter in membership.voters]
         self._renew_holds()
 
     # Proposals
@@ -102,10 +102,10 @@ class Leader:
 
     def _append(self, kind: EntryKind, body: bytes) -> int:
         index = self._journal.last + 1
-        self._node.add(pack(index, self._journal.term, bytes((kind,)) + body))
+        self._node.append_record(pack_record(index, self._journal.term, bytes((kind,)) + body))
         return index
 
-    def seat(self, membership: Roster) -> bool:
+    def change_membership(self, membership: Membership) -> bool:
         """Append a membership change, and return whether it was accepted.
 
         A change adds or removes at most one voter, so every old quorum overlaps every new quorum. A quorum of
@@ -113,20 +113,20 @@ class Leader:
         back.
         """
         node = self._node
-        reachable = sum(self._is_there(voter.member) for voter in membership.voters)
+        reachable = sum(self._is_reachable(voter.id) for voter in membership.voters)
         if (
             self._successor is not None
             or node.commit < self._first_of_term
-            or not node.settled
-            or not may_follow(node.roster, membership)
+            or not node.is_membership_committed
+            or not is_safe_change(node.membership, membership)
             or reachable <= len(membership.voters) // 2
         ):
             return False
-        self._append(EntryKind.ROSTER, membership.encode())
-        self._configure()
+        self._append(EntryKind.MEMBERSHIP, membership.encode())
+        self._adopt_membership()
         return True
 
-    def _is_there(self, member: bytes) -> bool:
+    def _is_reachable(self, member: bytes) -> bool:
         if member == self._node.member:
             return True
         follower = self.followers.get(member)
@@ -136,10 +136,10 @@ class Leader:
             and self._node.now < follower.heard_at + REACHABLE_SECONDS
         )
 
-    def hand_over(self, excluded: frozenset[bytes]) -> bool:
+    def transfer_leadership(self, excluded: frozenset[bytes]) -> bool:
         """Start a leadership transfer to the most up-to-date reachable voter, and return whether one is under way."""
         others = [peer for peer in self._voters if peer is not self._own and peer.member not in excluded]
-        eligible = [peer for peer in others if self._is_there(peer.member)]
+        eligible = [peer for peer in others if self._is_reachable(peer.member)]
         if self._successor is None and eligible:
             self._successor = max(eligible, key=lambda peer: peer.match)
             self._transfer_deadline = self._node.now + TRANSFER_TIMEOUT_SECONDS
@@ -191,7 +191,7 @@ class Leader:
         rest make up the quorum.
         """
         node, last = self._node, self._journal.last
-        self._answer_questions()
+        self._answer_read_requests()
         missing = len(self._voters) // 2
         for follower in self.followers.values():
             if self._is_heartbeat_due or (missing > 0 and follower.next <= last):
@@ -199,7 +199,7 @@ class Leader:
             missing -= follower in self._voters
         if self._is_heartbeat_due or self._own.next <= last:
             self._own.next = last + 1
-            node.vouch(node.member, "appended", last)
+            node.send_after_sync(node.member, "appended", last)
         successor = self._successor
         if successor is not None and successor.match == last and self._is_heartbeat_due:
             node.send_to_peer(successor.member, "lead", node.term)
@@ -235,7 +235,7 @@ class Leader:
             )
             node.send_to_peer(follower.member, "append", node.term, *fields)
 
-    def appended(self, sender: bytes, match: int) -> None:
+    def handle_ack(self, sender: bytes, match: int) -> None:
         """Record that a member has synced all entries up to ``match``, and advance the commit index."""
         node, journal = self._node, self._journal
         follower = self._own if sender == node.member else self.followers.get(sender)
@@ -247,9 +247,9 @@ class Leader:
         follower.next = max(follower.next, match + 1)
         reached = min(self._own.match, _reached_by_quorum([peer.match for peer in self._voters]))
         if reached > node.commit and journal.term_of(reached) == node.term:
-            node.learn(reached)
-            if node.settled and not node.roster.votes(node.member):
-                self.hand_over(frozenset())
+            node.advance_commit(reached)
+            if node.is_membership_committed and not node.membership.is_voter(node.member):
+                self.transfer_leadership(frozenset())
         if follower is not self._own and journal.bytes_after(follower.next - 1) > MESSAGE_BYTES // 2:
             self._send_entries(follower)  # it is catching up, and shouldn't wait for the next tick
 
@@ -266,7 +266,7 @@ class Leader:
 
     # Linearizable reads
 
-    def asked(self, sender: bytes, request_id: int) -> None:
+    def handle_read_request(self, sender: bytes, request_id: int) -> None:
         """Queue a member's request for the read index, and start a new round of leadership confirmation."""
         follower = self._own if sender == self._node.member else self.followers.get(sender)
         if follower is not None:
@@ -281,7 +281,7 @@ class Leader:
         if follower is not None:
             follower.round = max(follower.round, read_round)
 
-    def _answer_questions(self) -> None:
+    def _answer_read_requests(self) -> None:
         """Answer the read index requests for which a quorum has confirmed the leadership.
 
         The confirmation proves that no other leader had committed anything before the request was made.
@@ -296,7 +296,7 @@ class Leader:
                 continue
             if follower is not self._own and follower.next <= node.commit:
                 self._send_entries(follower)  # its read can't wait for the next tick
-            node.say(follower.member, "answer", node.term, request_id, node.commit)
+            node.send(follower.member, "answer", node.term, request_id, node.commit)
         if self._read_requests and (self._has_new_reads or self._is_heartbeat_due):
             for follower in self._voters:
                 if follower is not self._own:

@@ -10,9 +10,9 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, Any, Final
 
-from bulletin.core.limits import LOG_BUDGET_BYTES, RETAIN_SECONDS
+from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogStatus
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.core.raft import journal as journals
 from bulletin.core.raft.election import LEADER_HOLD, LEADER_MISSING_SECONDS, Elector
 from bulletin.core.raft.journal import Journal
@@ -50,12 +50,12 @@ class Node(Elector):
         self,
         member: bytes,
         journal: Journal,
-        membership: Roster,
+        membership: Membership,
         applied: int,
         rng: "Random",
         clock: Callable[[], float],
         send_to_peer: Send,
-        retain_seconds: float = RETAIN_SECONDS,
+        retain_seconds: float = LOG_RETENTION_SECONDS,
         events: Counter[str] | None = None,
     ) -> None:
         super().__init__(
@@ -68,16 +68,16 @@ class Node(Elector):
         self._drained = applied
         self._barriers: list[Callable[[int], object]] = []
         self._barriers_in_flight: list[Callable[[int], object]] = []
-        self._question = 0
+        self._read_request_id = 0
         self._read_sent_to: bytes | None = None
         for index in range(applied + 1, journal.last + 1):
-            self._note_roster(index, journal.data(index))
+            self._track_membership(index, journal.data(index))
         self._reset_election_timeout(by_rank=True)
 
     # The interface for the server
 
     @property
-    def proven(self) -> bool:
+    def committed_in_term(self) -> bool:
         """Whether the leader has committed an entry in the current term."""
         return self.leader is not None and self.journal.term_of(self.commit) == self.term
 
@@ -89,7 +89,7 @@ class Node(Elector):
     def propose(self, kind: EntryKind, body: bytes) -> tuple[int, int] | None:
         return None if self.leading is None else self.leading.propose(kind, body)
 
-    def take(self) -> Iterator[Entry]:
+    def drain_committed(self) -> Iterator[Entry]:
         while self._drained < self.commit:
             self._drained = index = self._drained + 1
             data, term = self.journal.data(index), self.journal.term_of(index)
@@ -98,11 +98,11 @@ class Node(Elector):
     def barrier(self, done: Callable[[int], object]) -> None:
         self._barriers.append(done)
 
-    def seat(self, membership: Roster) -> bool:
-        return self.leading is not None and self.leading.seat(membership)
+    def change_membership(self, membership: Membership) -> bool:
+        return self.leading is not None and self.leading.change_membership(membership)
 
-    def hand_over(self, excluded: frozenset[bytes] = frozenset()) -> bool:
-        return self.leading is not None and self.leading.hand_over(excluded)
+    def transfer_leadership(self, excluded: frozenset[bytes] = frozenset()) -> bool:
+        return self.leading is not None and self.leading.transfer_leadership(excluded)
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
         journal, first = self.journal, self.journal.first
@@ -123,7 +123,7 @@ class Node(Elector):
     def status(self) -> LogStatus:
         journal, files = self.journal, self.journal.files
         size = journal.bytes_after(journal.first - 1)
-        synced = max(self._stored, self.commit)
+        synced = max(self._synced_match, self.commit)
         return LogStatus(
             journal.first,
             journal.last,
@@ -141,10 +141,10 @@ class Node(Elector):
         """Check the disk, retry a pending read index request, and send heartbeats or start a pre-vote."""
         self.now = now = self._clock()
         journal = self.journal
-        if not journal.syncs or journal.synced != self._sync_count:
-            self._sync_count, self._disk_heard_at = journal.synced, now
+        if not journal.is_syncing or journal.sync_count != self._sync_count:
+            self._sync_count, self._disk_heard_at = journal.sync_count, now
         if self._barriers_in_flight:  # the request or its reply may have been lost
-            self._ask()
+            self._request_read_index()
         requests = self._pre_vote_requests.items()
         self._pre_vote_requests = {
             sender: request for sender, request in requests if now < request[0] + TICK_SECONDS
@@ -155,7 +155,7 @@ class Node(Elector):
                 self._become_follower(None)
             else:
                 self.leading.tick()
-        elif now > max(self._heard_at, self._pre_vote_started_at) + self._patience:
+        elif now > max(self._heard_at, self._pre_vote_started_at) + self._election_timeout:
             self._handle_election_timeout()
         elif self._term_leader in self.disconnected and now <= self._heard_at + LEADER_MISSING_SECONDS:
             # The dead leader's last entries may have arrived during the first pre-vote.
@@ -202,10 +202,10 @@ class Node(Elector):
             self._barriers_in_flight, self._barriers = self._barriers, []
             # A new id keeps a reply for earlier reads from matching. Retries reuse the id, since the reply
             # may still be in flight.
-            self._question = self._rng.getrandbits(62)
-            self._ask()
+            self._read_request_id = self._rng.getrandbits(62)
+            self._request_read_index()
         elif self._barriers_in_flight and self.leader != self._read_sent_to:
-            self._ask()
+            self._request_read_index()
         if self.leading is not None:
             self.leading.turn_ended()
         self.journal.sync()
@@ -213,7 +213,7 @@ class Node(Elector):
     # Replication: the follower's side
 
     def _recognize_leader(self, leader: bytes) -> None:
-        if self.leads:
+        if self.is_leader:
             raise Diverged(f"two servers lead in term {self.term}")
         if self.leader != leader:
             self._become_follower(leader)
@@ -237,7 +237,7 @@ class Node(Elector):
         journal = self.journal
         self._recognize_leader(sender)
         self.holds.hold(LEADER_HOLD, trimmable, self.now)
-        if self.has_lost:
+        if self.has_lost_entries:
             return
         if journal.last < acknowledged:
             journal.mark_lost()
@@ -252,29 +252,29 @@ class Node(Elector):
             self.events["append_rejected"] += 1
             match_hint = journal.last
             if prev_index <= journal.last:
-                match_hint = journal.first_of(journal.term_of(prev_index)) - 1
+                match_hint = journal.first_index_of_term(journal.term_of(prev_index)) - 1
             self.send_to_peer(sender, "refused", self.term, max(match_hint, self.commit))
             return
-        self.source = None
+        self.snapshot_source = None
         for record in records:
-            index, term = journals.check(record)
+            index, term = journals.verify_record(record)
             if index > journal.last or journal.term_of(index) != term:
                 if index <= self.commit:
                     raise Diverged(f"the leader contradicts the committed entry {index}")
                 self.events["truncations"] += index <= journal.last
-                self.add(record)
+                self.append_record(record)
         match = prev_index + len(records)
-        self.vouch(self.member, "appended", match)
-        self.vouch(sender, "appended", match)
-        self.learn(commit)
+        self.send_after_sync(self.member, "appended", match)
+        self.send_after_sync(sender, "appended", match)
+        self.advance_commit(commit)
 
     def _on_appended(self, sender: bytes, match: int) -> None:
         if sender == self.member:
-            self._stored = max(self._stored, match)
+            self._synced_match = max(self._synced_match, match)
         if self.leading is not None:
-            self.leading.appended(sender, match)
+            self.leading.handle_ack(sender, match)
         else:
-            self.learn(0)
+            self.advance_commit(0)
 
     def _on_refused(self, sender: bytes, match_hint: int) -> None:
         if self.leading is not None:
@@ -284,30 +284,30 @@ class Node(Elector):
         """Ask for a snapshot, unless this log has entry ``prev_index``, up to which the leader has trimmed."""
         journal = self.journal
         self._recognize_leader(sender)
-        if self.has_lost:
+        if self.has_lost_entries:
             return
         if prev_index < journal.first or (
             prev_index <= journal.last and journal.term_of(prev_index) == prev_term
         ):
             # A snapshot would discard the later entries, and a commit may depend on them.
-            self.source = None
-            self.vouch(sender, "appended", prev_index)
+            self.snapshot_source = None
+            self.send_after_sync(sender, "appended", prev_index)
         else:
-            self.source, self.snapshot_index = sender, prev_index
+            self.snapshot_source, self.snapshot_index = sender, prev_index
             # The reply counts for the leader's quorum check.
             self.send_to_peer(sender, "refused", self.term, self.commit)
 
     # Linearizable reads
 
-    def _ask(self) -> None:
+    def _request_read_index(self) -> None:
         """Ask the leader for the read index: the entry to apply before the waiting reads are answered."""
         self._read_sent_to = self.leader
         if self.leader is not None:
-            self.say(self.leader, "question", self.term, self._question)
+            self.send(self.leader, "question", self.term, self._read_request_id)
 
     def _on_question(self, sender: bytes, request_id: int) -> None:
         if self.leading is not None:
-            self.leading.asked(sender, request_id)
+            self.leading.handle_read_request(sender, request_id)
 
     def _on_confirm(self, sender: bytes, read_round: int) -> None:
         if sender == self.leader:
@@ -319,8 +319,8 @@ class Node(Elector):
 
     def _on_answer(self, sender: bytes, request_id: int, commit: int) -> None:
         del sender
-        if request_id == self._question and self._barriers_in_flight:
+        if request_id == self._read_request_id and self._barriers_in_flight:
             barriers, self._barriers_in_flight = self._barriers_in_flight, []
-            self.learn(commit)
+            self.advance_commit(commit)
             for done in barriers:
                 done(commit)

@@ -8,7 +8,7 @@ from typing import Any, Final
 
 from bulletin.core.log.holds import Holds
 from bulletin.core.log.interface import EntryKind
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.core.raft import journal as journals
 from bulletin.core.raft.journal import Journal
 
@@ -26,7 +26,7 @@ class RaftState(ABC):
         self,
         member: bytes,
         journal: Journal,
-        membership: Roster,
+        membership: Membership,
         applied: int,
         now: float,
         send_to_peer: Send,
@@ -39,16 +39,16 @@ class RaftState(ABC):
         self.now = now
         self.commit = applied
         """Index of the last entry that is known to be committed and is on this server's disk."""
-        self.source: bytes | None = None
+        self.snapshot_source: bytes | None = None
         """The leader's id if this server needs a snapshot from it, because the leader has trimmed the next entry."""
         self.snapshot_index = 0
         self.holds: Final = Holds(retain_seconds)
         self.events: Final[Counter[str]] = Counter() if events is None else events
         self.disconnected: set[bytes] = set()
         """Peers to which this server's connection has closed."""
-        self._memberships: list[tuple[int, Roster]] = [(applied, membership)]
+        self._memberships: list[tuple[int, Membership]] = [(applied, membership)]
         """The committed membership and all later ones, as (index of the entry, membership)."""
-        self._stored = 0
+        self._synced_match = 0
         """Index of the last entry on this disk up to which the log is known to match the leader's."""
         self._leader_commit = applied
         """The highest commit index that a leader has announced."""
@@ -58,52 +58,52 @@ class RaftState(ABC):
         return self.journal.term
 
     @property
-    def roster(self) -> Roster:
+    def membership(self) -> Membership:
         """The latest membership in the log. It takes effect when it is appended, not when it is committed."""
         return self._memberships[-1][1]
 
     @property
-    def has_lost(self) -> bool:
+    def has_lost_entries(self) -> bool:
         """Whether the disk lacks entries that this server has acknowledged, as after restoring an old backup."""
-        return self.journal.has_lost
+        return self.journal.has_lost_entries
 
     @property
-    def settled(self) -> bool:
+    def is_membership_committed(self) -> bool:
         """Whether the latest membership is committed."""
         return self._memberships[-1][0] <= self.commit
 
     @property
     def voters(self) -> list[bytes]:
         """The ids of the voters, highest rank first."""
-        voters = sorted(self.roster.voters, key=lambda voter: (-voter.rank, voter.member))
-        return [voter.member for voter in voters]
+        voters = sorted(self.membership.voters, key=lambda voter: (-voter.rank, voter.id))
+        return [voter.id for voter in voters]
 
     @abstractmethod
     def received(self, sender: bytes, kind: str, term: int, *fields: Any) -> None:
         """Handle a message from a peer, or from this server to itself."""
 
-    def say(self, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
+    def send(self, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
         """Send a message to a peer, or deliver it directly if the receiver is this server."""
         deliver = self.received if receiver == self.member else self.send_to_peer
         deliver(receiver, kind, term, *fields)
 
-    def vouch(self, receiver: bytes, kind: str, *fields: Any) -> None:
+    def send_after_sync(self, receiver: bytes, kind: str, *fields: Any) -> None:
         """Send a message once everything written so far is synced to disk."""
-        self.journal.when_synced(partial(self.say, receiver, kind, self.term, *fields))
+        self.journal.when_synced(partial(self.send, receiver, kind, self.term, *fields))
 
-    def add(self, record: bytes) -> None:
+    def append_record(self, record: bytes) -> None:
         """Append an entry, replacing all entries from its index on."""
-        index, _ = journals.check(record)
+        index, _ = journals.verify_record(record)
         while self._memberships[-1][0] >= index:
             self._memberships.pop()
         self.journal.append(record)
-        self._note_roster(index, journals.data_in(record))
+        self._track_membership(index, journals.record_data(record))
 
-    def _note_roster(self, index: int, data: bytes) -> None:
-        if data[0] == EntryKind.ROSTER:
-            self._memberships.append((index, Roster.decode(data[1:])))
+    def _track_membership(self, index: int, data: bytes) -> None:
+        if data[0] == EntryKind.MEMBERSHIP:
+            self._memberships.append((index, Membership.decode(data[1:])))
 
-    def learn(self, committed: int) -> None:
+    def advance_commit(self, committed: int) -> None:
         """Advance the commit index, but not past the synced entries: the tables must never be ahead of the log."""
         self._leader_commit = max(self._leader_commit, committed)
-        self.commit = max(self.commit, min(self._leader_commit, self._stored))
+        self.commit = max(self.commit, min(self._leader_commit, self._synced_match))

@@ -7,11 +7,10 @@ import attrs
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MEMBERS_MAX
-from bulletin.core.log.membership import FoundingDocument, Roster, Seat
-from bulletin.core.reference.registration import NAMES_MAX, Record, Registration, bootstrap_blocker
-from bulletin.core.reference.rounds import Participant, Rounds, Route
+from bulletin.core.log.membership import BootstrapDocument, Member, Membership
+from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord, Registration, bootstrap_blocker
+from bulletin.core.reference.rounds import ClockRounds, Participant, Route
 from bulletin.core.wire.reference import (
-    Addressed,
     ClockReply,
     ClockRequest,
     ClockRow,
@@ -28,6 +27,7 @@ from bulletin.core.wire.reference import (
     ProbeAnswer,
     RankReply,
     RankRequest,
+    ReferenceMessage,
     RoundReply,
     RoundRequest,
     encode,
@@ -51,12 +51,12 @@ class Ready:
     """The I/O that the caller has to perform, in the order of the fields.
 
     :param record: must be stored and synced before the replies are sent. It is None if nothing has changed.
-    :param sentences: messages for the operator's log.
+    :param log_messages: messages for the operator's log.
     """
 
-    record: Record | None = None
+    record: ReferenceRecord | None = None
     replies: tuple[tuple[Route, bytes], ...] = ()
-    sentences: tuple[str, ...] = ()
+    log_messages: tuple[str, ...] = ()
 
 
 @attrs.frozen
@@ -86,11 +86,11 @@ class Coordinator:
     :param rng: generates the id of a new cluster.
     """
 
-    def __init__(self, record: Record, clock: LamportClock, rng: "Random", now: Instant) -> None:
+    def __init__(self, record: ReferenceRecord, clock: LamportClock, rng: "Random", now: Instant) -> None:
         self._ranks = dict(record.ranks)
-        self._document = None if record.document is None else FoundingDocument.decode(record.document)
+        self._document = None if record.document is None else BootstrapDocument.decode(record.document)
         self._cluster = record.cluster
-        self._membership = Roster(()) if self._document is None else Roster.of(self._document)
+        self._membership = Membership(()) if self._document is None else Membership.initial(self._document)
         """The cluster's membership, as the leader last reported it."""
         self._membership_version = (0, 0)
         """The leader's term and commit index in that report."""
@@ -99,9 +99,9 @@ class Coordinator:
         self._rng = rng
         self._now = now
         self._servers: dict[str, Registration] = {}
-        self.rounds = Rounds(rng, self._log, now)
+        self.rounds = ClockRounds(rng, self._log, now)
         self._bootstrap_blocker: str | None = None
-        self._replies: list[tuple[Route, Addressed]] = []
+        self._replies: list[tuple[Route, ReferenceMessage]] = []
         self._log_messages: list[str] = []
         self._logged_at: dict[str, float] = {}
         self._answered = self._malformed = self._refused = 0
@@ -112,7 +112,7 @@ class Coordinator:
         if len(parts) == 1:
             incoming = read_request(parts[0])
         else:
-            incoming = Addressed(Refusal(Code.MALFORMED, reason=Reason.FRAMES))
+            incoming = ReferenceMessage(Refusal(Code.MALFORMED, reason=Reason.FRAMES))
         request = incoming.body
         if isinstance(request, HeartbeatRequest) and request.cluster and request.cluster == self._cluster:
             self._clock.join(incoming.clock)  # the cluster may have run for a long time without the reference
@@ -164,8 +164,11 @@ class Coordinator:
         if self._changed:
             document = None if self._document is None else self._document.encode()
             ranks = sorted(self._ranks.items(), key=lambda pair: pair[1])
-            record = Record(tuple(ranks), document, self._cluster)
-        out = [*self._replies, *((route, Addressed(body)) for route, body in self.rounds.drain_outbox(now))]
+            record = ReferenceRecord(tuple(ranks), document, self._cluster)
+        out = [
+            *self._replies,
+            *((route, ReferenceMessage(body)) for route, body in self.rounds.drain_outbox(now)),
+        ]
         replies = []
         for route, reply in out:
             stamped = attrs.evolve(reply, clock=self._clock.tick(), timestamp=self.rounds.clock.read(now))
@@ -201,7 +204,7 @@ class Coordinator:
 
     def _is_member(self, name: str, member: bytes | None) -> bool:
         """Return whether a member has both this name and this id. Ids are not secret, and names can be reused."""
-        return any((each.name, each.member) == (name, member) for each in self._membership.members)
+        return any((each.name, each.id) == (name, member) for each in self._membership.members)
 
     # Requests
 
@@ -312,7 +315,7 @@ class Coordinator:
                 )
             )
         members = sorted(self._membership.members, key=lambda member: member.rank)
-        return MembersReply(tuple(self._row(member.name, member.rank, member.member) for member in members))
+        return MembersReply(tuple(self._row(member.name, member.rank, member.id) for member in members))
 
     def _row(self, name: str, rank: int, member: bytes | None = None) -> MemberRow:
         server = self._servers.get(name)
@@ -352,13 +355,13 @@ class Coordinator:
 
     def _learn_membership(self, request: HeartbeatRequest) -> None:
         """Adopt the membership in a heartbeat, unless it is stale: a former leader may still report its own."""
-        if request.roster is None or request.log is None or request.cluster != self._cluster:
+        if request.membership is None or request.log is None or request.cluster != self._cluster:
             return
         version = request.log.term, request.log.commit
         if version < self._membership_version:
             return
         try:
-            self._membership, self._membership_version = Roster.decode(request.roster), version
+            self._membership, self._membership_version = Membership.decode(request.membership), version
         except ValueError:
             self._log(
                 "roster", "The list of servers cannot be read. Use one version of the software for all roles."
@@ -369,7 +372,7 @@ class Coordinator:
         if self._document is not None and data == self._document.encode():
             return
         try:
-            document = FoundingDocument.decode(data)
+            document = BootstrapDocument.decode(data)
         except ValueError:
             explanation = "its list of members cannot be read. Use one version of the software for all roles."
             self._refuse(name, explanation, "documento", Reason.NOT_DECODABLE)
@@ -397,8 +400,12 @@ class Coordinator:
         self._log(f"refused {name}", f"The server {name} was refused: {explanation}")
         raise Refusal(Code.INVALID_FIELD, field=field, reason=reason) from None
 
-    def _adopt(self, document: FoundingDocument) -> None:
-        self._document, self._cluster, self._membership = document, document.cluster, Roster.of(document)
+    def _adopt(self, document: BootstrapDocument) -> None:
+        self._document, self._cluster, self._membership = (
+            document,
+            document.cluster,
+            Membership.initial(document),
+        )
         self._changed = True
 
     def _try_bootstrap(self) -> None:
@@ -425,10 +432,10 @@ class Coordinator:
             return
         expect = candidates[0].expect
         members = (
-            Seat(request.member or b"", request.user, request.endpoint, self._ranks[request.user])
+            Member(request.member or b"", request.user, request.endpoint, self._ranks[request.user])
             for request in candidates[:expect]
         )
-        document = FoundingDocument(cluster=self._rng.randbytes(16), members=tuple(members))
+        document = BootstrapDocument(cluster=self._rng.randbytes(16), members=tuple(members))
         self._adopt(document)
         self._log_messages.append(
             f"New cluster {document.cluster.hex()}. Its members are {_names_of(document)}."
@@ -439,5 +446,5 @@ class Coordinator:
             )
 
 
-def _names_of(document: FoundingDocument) -> str:
+def _names_of(document: BootstrapDocument) -> str:
     return ", ".join(f"{member.name} (rank {member.rank})" for member in document.members)

@@ -8,7 +8,7 @@ import attrs
 from bulletin.core.clocks import Instant
 from bulletin.core.codec import pack, unpack
 from bulletin.core.errors import Refusal
-from bulletin.core.wire.reference import SILENCE, HeartbeatRequest, RankRequest
+from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, HeartbeatRequest, RankRequest
 
 
 @attrs.define
@@ -39,7 +39,7 @@ class Registration:
 
     def is_alive(self, now: Instant) -> bool:
         """Return whether the server has been heard from recently."""
-        return now.monotonic - self.heard_at < SILENCE
+        return now.monotonic - self.heard_at < HEARTBEAT_TIMEOUT_SECONDS
 
 
 def bootstrap_blocker(candidates: Sequence[RankRequest]) -> str | None:
@@ -76,7 +76,7 @@ RECORD_BYTES_MAX: Final = 512 * 1024
 
 
 @attrs.frozen
-class Record:
+class ReferenceRecord:
     """The reference's durable state.
 
     :param ranks: pairs of name and rank, sorted by rank.

@@ -13,15 +13,15 @@ import attrs
 
 from bulletin.core.clocks import (
     AGREEMENT_SECONDS,
-    FAR_OFF,
-    FREE_AFTER,
+    FREE_RUNNING_AFTER_SECONDS,
     ROUND_SECONDS,
-    STEER,
+    STEER_RATE_MAX,
+    STEP_THRESHOLD_SECONDS,
     CorrectedClock,
     Instant,
-    Standing,
-    State,
-    agreeing,
+    RoundResult,
+    SyncState,
+    largest_agreeing_group,
 )
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.wire.reference import Adjustment, ClockRow, Probe, ProbeAnswer
@@ -29,13 +29,13 @@ from bulletin.core.wire.reference import Adjustment, ClockRow, Probe, ProbeAnswe
 if TYPE_CHECKING:
     from random import Random
 
-ROUND_PATIENCE: Final = 0.8
+ROUND_TIMEOUT_SECONDS: Final = 0.8
 """A round ends after this long, even if answers are missing."""
 
 ROUND_INTERVAL_SECONDS_MIN: Final = 1.0
 """Minimum interval between two rounds."""
 
-GATHERING: Final = 3.0
+FIRST_ROUND_WAIT_SECONDS: Final = 3.0
 """How long the first round waits for all servers.
 
 A restarted reference adopts the time of the running cluster, which only some of the servers may know.
@@ -60,7 +60,7 @@ class Participant:
 
 
 @attrs.frozen
-class _Trip:
+class _RoundTrip:
     """A probe's round trip (Cristian 1989): the server read its clock between ``sent`` and ``received``."""
 
     answer: ProbeAnswer
@@ -92,8 +92,8 @@ class _ServerClock:
 
     rank: int
     votes: bool
-    trip: _Trip | None = None
-    standing: Standing | None = None
+    trip: _RoundTrip | None = None
+    standing: RoundResult | None = None
 
 
 @attrs.frozen
@@ -111,14 +111,14 @@ class RoundsStatus:
     rounds: int
     early: int
     refused: int
-    standings: dict[Standing, int]
+    standings: dict[RoundResult, int]
     spread: float | None
     correction: float
     left: float
-    state: State
+    state: SyncState
 
 
-class Rounds:
+class ClockRounds:
     """Runs the rounds of clock synchronization, and maintains the board's time.
 
     :param rng: randomizes the first round's number, so that answers from before a restart are not accepted.
@@ -137,7 +137,7 @@ class Rounds:
         """The servers that have yet to be probed in this round."""
         self._probes_in_flight: dict[str, tuple[Route, float]] = {}
         """The route and send time of each probe that has not been answered yet."""
-        self._trips: dict[str, _Trip] = {}
+        self._trips: dict[str, _RoundTrip] = {}
         """The completed round trips of this round."""
         self._outbox: list[tuple[Route, Adjustment]] = []
         self._is_requested = False
@@ -160,7 +160,7 @@ class Rounds:
         """Start or end a round if it is due."""
         self._expected = expected
         if self._to_probe or self._probes_in_flight:
-            if now.monotonic - self._started_at >= ROUND_PATIENCE:
+            if now.monotonic - self._started_at >= ROUND_TIMEOUT_SECONDS:
                 self._end_round(now)
             return
         alive = {
@@ -169,7 +169,7 @@ class Rounds:
         self._routes = {name: route for name, route in self._routes.items() if name in alive}
         for name in [name for name in self._servers if name not in alive]:
             if self._servers[name].votes and len(self._servers) <= MEMBERS_MAX:
-                self._record_result(name, Standing.SILENT)
+                self._record_result(name, RoundResult.SILENT)
             else:
                 del self._servers[name]
         if self._is_due(sum(participant.votes for participant in alive.values()), now):
@@ -181,7 +181,7 @@ class Rounds:
             self._refused += 1
             return
         del self._probes_in_flight[answer.user]
-        self._trips[answer.user] = _Trip(answer, sent, self.clock.goal(now), now.monotonic)
+        self._trips[answer.user] = _RoundTrip(answer, sent, self.clock.target(now), now.monotonic)
         if not self._probes_in_flight:
             self._end_round(now)
 
@@ -190,7 +190,7 @@ class Rounds:
         messages: list[tuple[Route, Probe | Adjustment]] = [*self._outbox]
         self._outbox.clear()
         for name in self._to_probe:
-            self._probes_in_flight[name] = self._routes[name], self.clock.goal(now)
+            self._probes_in_flight[name] = self._routes[name], self.clock.target(now)
             messages.append((self._routes[name], Probe(self._round, 1)))
         self._to_probe.clear()
         return messages
@@ -203,7 +203,7 @@ class Rounds:
             return False
         if self._first_heard_at is None:
             self._first_heard_at = now.monotonic
-        return voters >= self._expected or now.monotonic - self._first_heard_at >= GATHERING
+        return voters >= self._expected or now.monotonic - self._first_heard_at >= FIRST_ROUND_WAIT_SECONDS
 
     def _start_round(self, alive: Iterable[Participant], now: Instant) -> None:
         self._early += self._rounds > 0 and now.monotonic - self._started_at < ROUND_SECONDS
@@ -221,30 +221,30 @@ class Rounds:
     def _end_round(self, now: Instant) -> None:
         trips, self._trips = self._trips, {}
         for name in (*self._to_probe, *self._probes_in_flight):
-            self._record_result(name, Standing.SLOW)  # it is alive, since its heartbeats arrive
+            self._record_result(name, RoundResult.SLOW)  # it is alive, since its heartbeats arrive
         self._to_probe, self._probes_in_flight = [], {}
         self._rounds += 1
         if trips:
             self._correct(trips, now)
 
-    def _correct(self, trips: dict[str, _Trip], now: Instant) -> None:
+    def _correct(self, trips: dict[str, _RoundTrip], now: Instant) -> None:
         """Adjust the board's time, and tell each server its offset from it."""
-        is_first = self.clock.state(now) is State.NEVER
+        is_first = self.clock.state(now) is SyncState.NEVER
         change = self._board_time_change(
             [trip for name, trip in trips.items() if self._servers[name].votes], is_first=is_first
         )
-        if abs(change) > FAR_OFF and not is_first:
+        if abs(change) > STEP_THRESHOLD_SECONDS and not is_first:
             self._log(
                 "board time",
                 f"The board's time is {abs(change):.0f} s {'behind' if change > 0 else 'ahead of'} the clocks of most machines. "
                 + ("It is set forward." if change > 0 else "All clocks run slower until it is right."),
             )
         elif not is_first:
-            limit = STEER * (now.monotonic - self._steered_at)
+            limit = STEER_RATE_MAX * (now.monotonic - self._steered_at)
             change = min(max(change, -limit), limit)
         self.clock.steer(change, now)
         self._steered_at = now.monotonic
-        self._source += is_first or abs(change) > FAR_OFF
+        self._source += is_first or abs(change) > STEP_THRESHOLD_SECONDS
         for name, trip in trips.items():
             self._servers[name].trip = trip
             ahead = trip.offset - change
@@ -253,32 +253,34 @@ class Rounds:
             # Small adjustments of the board's time must not count against a server's clock.
             offset = ahead if is_first else trip.offset
             self._record_result(
-                name, Standing.COUNTED if abs(offset) <= AGREEMENT_SECONDS else Standing.OUTLIER, offset
+                name, RoundResult.COUNTED if abs(offset) <= AGREEMENT_SECONDS else RoundResult.OUTLIER, offset
             )
 
-    def _board_time_change(self, trips: list[_Trip], *, is_first: bool) -> float:
+    def _board_time_change(self, trips: list[_RoundTrip], *, is_first: bool) -> float:
         """Return the seconds to add to the board's time."""
         if is_first:
-            running = agreeing([trip.offset for trip in trips if trip.answer.state is not State.NEVER])
+            running = largest_agreeing_group(
+                [trip.offset for trip in trips if trip.answer.state is not SyncState.NEVER]
+            )
             if len(running) > 1:  # a single server may be wrong
                 return median(running)
         machines = [trip.machine_offset for trip in trips]
-        agreed = agreeing(machines)
+        agreed = largest_agreeing_group(machines)
         if 2 * len(agreed) > self._expected:
             return median(agreed)
-        return median(agreeing([0.0, *machines])) if is_first else 0.0
+        return median(largest_agreeing_group([0.0, *machines])) if is_first else 0.0
 
-    def _record_result(self, name: str, standing: Standing, offset: float = 0.0) -> None:
+    def _record_result(self, name: str, standing: RoundResult, offset: float = 0.0) -> None:
         """Record a round's result for one clock, and log it if it has changed."""
         server = self._servers[name]
         previous, server.standing = server.standing, standing
-        if previous is standing or (previous is None and standing is Standing.COUNTED):
+        if previous is standing or (previous is None and standing is RoundResult.COUNTED):
             return
         messages = {
-            Standing.COUNTED: "is right again.",
-            Standing.OUTLIER: f"is {abs(offset):.3f} s {'ahead of' if offset > 0 else 'behind'} the others. It is being corrected. Run an NTP client on its machine.",
-            Standing.SLOW: "cannot be checked: the server answers too slowly. Check its CPU load and the network to it.",
-            Standing.SILENT: "cannot be checked: the server does not answer.",
+            RoundResult.COUNTED: "is right again.",
+            RoundResult.OUTLIER: f"is {abs(offset):.3f} s {'ahead of' if offset > 0 else 'behind'} the others. It is being corrected. Run an NTP client on its machine.",
+            RoundResult.SLOW: "cannot be checked: the server answers too slowly. Check its CPU load and the network to it.",
+            RoundResult.SILENT: "cannot be checked: the server does not answer.",
         }
         self._log(f"clock {standing.name} {name}", f"The clock of {name} {messages[standing]}")
 
@@ -289,18 +291,18 @@ class Rounds:
     def status(self, now: Instant) -> RoundsStatus:
         servers = self._servers.values()
         counted = [
-            server.trip.offset for server in servers if server.trip and server.standing is Standing.COUNTED
+            server.trip.offset for server in servers if server.trip and server.standing is RoundResult.COUNTED
         ]
         return RoundsStatus(
             rounds=self._rounds,
             early=self._early,
             refused=self._refused,
             standings={
-                standing: sum(server.standing is standing for server in servers) for standing in Standing
+                standing: sum(server.standing is standing for server in servers) for standing in RoundResult
             },
             spread=max(counted) - min(counted) if counted else None,
-            correction=self.clock.goal(now) - now.wall,
-            left=self.clock.left(now),
+            correction=self.clock.target(now) - now.wall,
+            left=self.clock.remaining_correction(now),
             state=self.clock.state(now),
         )
 
@@ -320,6 +322,8 @@ def _row(name: str, server: _ServerClock, now: Instant) -> ClockRow:
         ppm=answer.ppm,
         trip=trip.received - trip.sent,
         age=age,
-        state=State.FREE if answer.state is State.IN_STEP and age >= FREE_AFTER else answer.state,
+        state=SyncState.FREE
+        if answer.state is SyncState.IN_STEP and age >= FREE_RUNNING_AFTER_SECONDS
+        else answer.state,
         standing=server.standing,
     )

@@ -9,8 +9,8 @@ from collections.abc import Iterable
 
 import attrs
 
-from bulletin.core.log.membership import Roster, Seat
-from bulletin.core.server.interfaces import Reach
+from bulletin.core.log.membership import Member, Membership
+from bulletin.core.server.interfaces import PeerAddress
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import ListedServer
 
@@ -25,28 +25,30 @@ class Addresses:
     def __init__(self, member: bytes, notices: Notices) -> None:
         self._member = member
         self._notices = notices
-        self._members: dict[bytes, Seat] = {}
+        self._members: dict[bytes, Member] = {}
         self._listed: frozenset[bytes] = frozenset()
-        self._known: dict[bytes, Reach] = {}
-        self._changed: dict[bytes, Reach] = {}
+        self._known: dict[bytes, PeerAddress] = {}
+        self._changed: dict[bytes, PeerAddress] = {}
 
-    def update_from_membership(self, roster: Roster) -> None:
+    def update_from_membership(self, roster: Membership) -> None:
         """Adopt the members and endpoints of a new membership."""
-        before, self._members = self._members, {member.member: member for member in roster.members}
+        before, self._members = self._members, {member.id: member for member in roster.members}
         for member in roster.members:
             known, address = (
-                self._known.get(member.member),
-                Reach(member.member, member.name, member.endpoint),
+                self._known.get(member.id),
+                PeerAddress(member.id, member.name, member.endpoint),
             )
             if known is None:
                 self._put(address)
-            elif before.get(member.member) != member and known.endpoint != member.endpoint:
+            elif before.get(member.id) != member and known.endpoint != member.endpoint:
                 self._move(known, address)
         self._forget_unlisted()
 
     def update_from_reference(self, listed: Iterable[ListedServer]) -> None:
         """Adopt the endpoints that the reference lists. An empty list changes nothing."""
-        rows = [Reach(row.member, row.name, row.endpoint) for row in listed if row.member and row.endpoint]
+        rows = [
+            PeerAddress(row.member, row.name, row.endpoint) for row in listed if row.member and row.endpoint
+        ]
         if not rows:
             return
         self._listed = frozenset(row.member for row in rows)
@@ -58,12 +60,12 @@ class Addresses:
                 self._move(before, row)
         self._forget_unlisted()
 
-    def _move(self, before: Reach, address: Reach) -> None:
+    def _move(self, before: PeerAddress, address: PeerAddress) -> None:
         self._put(address)
         if address.member != self._member and before.endpoint:  # It is empty after a backup was restored.
             self._notices.add(f"Server {address.name} moved from {before.endpoint} to {address.endpoint}.")
 
-    def _put(self, address: Reach) -> None:
+    def _put(self, address: PeerAddress) -> None:
         self._known[address.member] = address
         if address.member != self._member:
             self._changed[address.member] = address
@@ -80,7 +82,7 @@ class Addresses:
         known = self._known.get(member)
         return "" if known is None else known.endpoint
 
-    def drain_changes(self) -> tuple[Reach, ...]:
+    def drain_changes(self) -> tuple[PeerAddress, ...]:
         """Return the addresses that have changed since the last call. The first call returns all of them."""
         if not self._changed:
             return ()

@@ -16,21 +16,21 @@ from typing import Final
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Refusal
-from bulletin.core.log.membership import FoundingDocument, Roster
+from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
-    INTERVAL,
-    SILENCE,
-    Addressed,
-    Condition,
+    HEARTBEAT_INTERVAL_SECONDS,
+    HEARTBEAT_TIMEOUT_SECONDS,
     HeartbeatReply,
     HeartbeatRequest,
     ListedServer,
     LogState,
     RankReply,
     RankRequest,
+    ReferenceMessage,
     ReferenceRequest,
+    ServerHealth,
 )
 
 BOOTSTRAP_POLL_SECONDS: Final = 0.1
@@ -45,7 +45,7 @@ REREGISTER_INTERVAL_SECONDS: Final = 10.0
 OUTSTANDING_REQUESTS_MAX: Final = 4
 """Only replies to this many of the most recent requests are accepted."""
 
-NAME_CONFLICT_SECONDS: Final = 2 * SILENCE
+NAME_CONFLICT_SECONDS: Final = 2 * HEARTBEAT_TIMEOUT_SECONDS
 """If the reference doesn't recognize a server for this long, another live server has its name. A stopped one would have been forgotten sooner."""
 
 NAME_TAKEN: Final = N_(
@@ -55,7 +55,7 @@ NAME_TAKEN: Final = N_(
 REFUSED: Final = N_("The reference refuses this server. The reference's log says why, and what to do.")
 
 
-class Formation:
+class Bootstrap:
     """Registers a server with the reference, sends its heartbeats, and receives the bootstrap document.
 
     :param endpoint: the address that its peers connect to.
@@ -72,7 +72,7 @@ class Formation:
         endpoint: str,
         member: bytes,
         expect: int,
-        document: FoundingDocument | None,
+        document: BootstrapDocument | None,
         notices: Notices,
         admin_command: str = "bulletin",
     ) -> None:
@@ -83,10 +83,10 @@ class Formation:
         self.document = document
         self._notices = notices
         self._admin_command = admin_command
-        self._document_to_store: FoundingDocument | None = None
+        self._document_to_store: BootstrapDocument | None = None
         self._is_storing = False
         self._is_registered = False
-        self.beats = False
+        self.is_recognized = False
         """Whether the reference recognized this server's last heartbeat."""
         self.rank: int | None = None
         """The rank that the reference has assigned since this server started, or None."""
@@ -101,15 +101,15 @@ class Formation:
         self._started_at: float | None = None
         self._listed: tuple[ListedServer, ...] = ()
 
-    def reference_heard(self, now: Instant) -> bool:
-        return now.monotonic - self.heard_at < SILENCE
+    def is_reference_up(self, now: Instant) -> bool:
+        return now.monotonic - self.heard_at < HEARTBEAT_TIMEOUT_SECONDS
 
     def tick(
         self,
         now: Instant,
         log: LogState | None = None,
-        condition: Condition | None = None,
-        roster: Roster | None = None,
+        condition: ServerHealth | None = None,
+        roster: Membership | None = None,
     ) -> ReferenceRequest | None:
         """Return the request that is due, if any: a registration until the rank is known, then heartbeats.
 
@@ -118,7 +118,7 @@ class Formation:
         """
         if self._started_at is None:
             self._started_at = now.monotonic
-        interval = BOOTSTRAP_POLL_SECONDS if self.document is None else INTERVAL
+        interval = BOOTSTRAP_POLL_SECONDS if self.document is None else HEARTBEAT_INTERVAL_SECONDS
         if now.monotonic - self._requested_at < interval:
             return None
         self._requested_at = now.monotonic
@@ -133,11 +133,11 @@ class Formation:
         servers = None if roster is None else roster.encode()
         return HeartbeatRequest(self._name, self._member, cluster, log, condition, servers)
 
-    def address(self, request: ReferenceRequest, clock: int, timestamp: float) -> Addressed:
+    def wrap(self, request: ReferenceRequest, clock: int, timestamp: float) -> ReferenceMessage:
         """Wrap a request from :meth:`tick` in an envelope with the clock, timestamp and nonce."""
-        return Addressed(request, Dialect.SERVICE, clock, timestamp, self._nonce)
+        return ReferenceMessage(request, Dialect.SERVICE, clock, timestamp, self._nonce)
 
-    def receive(self, reply: Addressed, now: Instant) -> None:
+    def receive(self, reply: ReferenceMessage, now: Instant) -> None:
         """Handle a reply from the reference. Replies to requests sent before this server started are dropped."""
         nonce = reply.nonce
         if nonce is None or not max(0, self._nonce - OUTSTANDING_REQUESTS_MAX) < nonce <= self._nonce:
@@ -153,7 +153,7 @@ class Formation:
                 self.rank = rank
                 self.accept_document(document, now)
             case HeartbeatReply(known=known, document=document, members=members):
-                if self.beats and not known:
+                if self.is_recognized and not known:
                     # Register again now: the reference has restarted, and its first clock round waits for all
                     # servers.
                     self._requested_at = float("-inf")
@@ -161,7 +161,7 @@ class Formation:
                     self._is_registered and known and not self._has_endpoint_conflict(members, now)
                 )
                 self._listed = members
-                self.beats = known
+                self.is_recognized = known
                 self._check_name_conflict(known=known, now=now)
                 self.accept_document(document, now)
             case Refusal() as refusal:
@@ -191,12 +191,12 @@ class Formation:
         listed, self._listed = self._listed, ()
         return listed
 
-    def pop_document(self) -> FoundingDocument | None:
+    def pop_document(self) -> BootstrapDocument | None:
         """Return the newly accepted bootstrap document, only once, so that it can be stored as entry 1."""
         document, self._document_to_store = self._document_to_store, None
         return document
 
-    def mark_stored(self, document: FoundingDocument) -> None:
+    def mark_stored(self, document: BootstrapDocument) -> None:
         """Record that the bootstrap document has been stored."""
         self.document = document
         self._is_storing = False
@@ -218,7 +218,7 @@ class Formation:
                 )
             return
         try:
-            document = FoundingDocument.decode(encoded)
+            document = BootstrapDocument.decode(encoded)
         except ValueError as error:
             self._notices.add_rate_limited(
                 "bad document",
@@ -229,7 +229,7 @@ class Formation:
             return
         self._is_storing = True
         self._document_to_store = document
-        names = {member.name: member.member for member in document.members}
+        names = {member.name: member.id for member in document.members}
         if votes and names.get(self._name, self._member) != self._member:
             self._notices.add(
                 f"This server {self._name} is new, so it has no vote: another data directory has the vote of that name. If you still have"
@@ -262,7 +262,7 @@ class Formation:
         return True
 
     def _report_waiting(self, now: Instant) -> None:
-        if self.reference_heard(now):
+        if self.is_reference_up(now):
             self._notices.add_rate_limited(
                 "few servers",
                 f"The board is created once {self._expect} servers are there (--expect). Start the others.",

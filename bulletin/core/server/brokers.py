@@ -5,17 +5,17 @@ from typing import Final
 
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.broker import (
-    BEAT,
-    BROKER_BYTES,
-    SILENCE,
+    BROKER_ID_BYTES,
+    HEARTBEAT_INTERVAL_SECONDS,
+    HEARTBEAT_TIMEOUT_SECONDS,
+    ForwardedReply,
     Replies,
-    Reply,
     ServerHeartbeat,
     ToBroker,
     batches,
 )
 
-PAUSE_TIMEOUT_SECONDS: Final = SILENCE
+PAUSE_TIMEOUT_SECONDS: Final = HEARTBEAT_TIMEOUT_SECONDS
 """After a process pause of this length, the brokers have reassigned the server's requests to other servers."""
 
 Stamp = Callable[[], tuple[int, float]]
@@ -34,17 +34,17 @@ class Brokers:
         self._heard_at = [float("-inf")] * count
         self._numbers: dict[bytes, int] = {}
         """The number of each broker, by the prefix of its request ids."""
-        self._replies: list[list[Reply]] = [[] for _ in range(count)]
+        self._replies: list[list[ForwardedReply]] = [[] for _ in range(count)]
         self._heartbeat_sent_at = float("-inf")
         self.session = 1
-        self.accepting = False
+        self.is_accepting = False
         """Whether this server accepts requests."""
         self.term = 0
         """The term in which this server is the leader, or 0."""
 
-    def connected(self, now: Instant) -> int:
+    def connected_count(self, now: Instant) -> int:
         """Return the number of brokers that have sent a heartbeat recently."""
-        return sum(now.monotonic - heard < SILENCE for heard in self._heard_at)
+        return sum(now.monotonic - heard < HEARTBEAT_TIMEOUT_SECONDS for heard in self._heard_at)
 
     def renew_session(self) -> None:
         """Start a new session. Late requests from the old one are dropped, because other servers have them by now."""
@@ -53,8 +53,8 @@ class Brokers:
 
     def advertise(self, accepting: bool, term: int) -> None:
         """Set whether this server accepts requests and which term it leads. A change triggers a heartbeat in this turn."""
-        if (accepting, term) != (self.accepting, self.term):
-            self.accepting, self.term = accepting, term
+        if (accepting, term) != (self.is_accepting, self.term):
+            self.is_accepting, self.term = accepting, term
             self._heartbeat_sent_at = float("-inf")
 
     def record_heartbeat(self, number: int, broker: bytes, now: Instant) -> None:
@@ -69,22 +69,22 @@ class Brokers:
 
     def is_sender_connected(self, id_: bytes, now: Instant) -> bool:
         """Return whether the broker that sent the request with this id is connected to this server."""
-        number = self._numbers.get(id_[:BROKER_BYTES])
-        return number is not None and now.monotonic - self._heard_at[number] < SILENCE
+        number = self._numbers.get(id_[:BROKER_ID_BYTES])
+        return number is not None and now.monotonic - self._heard_at[number] < HEARTBEAT_TIMEOUT_SECONDS
 
-    def reply(self, reply: Reply) -> None:
+    def reply(self, reply: ForwardedReply) -> None:
         """Queue a reply for the broker that sent the request, even if the request came through a peer."""
-        number = self._numbers.get(reply.id[:BROKER_BYTES])
+        number = self._numbers.get(reply.id[:BROKER_ID_BYTES])
         if number is not None:
             self._replies[number].append(reply)
 
     def drain(self, stamp: Stamp, now: Instant) -> list[tuple[int, ToBroker]]:
         """Return the heartbeats and replies to send now, each with the number of its broker."""
         messages: list[tuple[int, ToBroker]] = []
-        if now.monotonic - self._heartbeat_sent_at >= BEAT:
+        if now.monotonic - self._heartbeat_sent_at >= HEARTBEAT_INTERVAL_SECONDS:
             self._heartbeat_sent_at = now.monotonic
             for number in range(len(self._replies)):
-                heartbeat = ServerHeartbeat(self._name, self.session, self.accepting, self.term, *stamp())
+                heartbeat = ServerHeartbeat(self._name, self.session, self.is_accepting, self.term, *stamp())
                 messages.append((number, heartbeat))
         for number, replies in enumerate(self._replies):
             if replies:

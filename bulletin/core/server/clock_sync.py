@@ -4,7 +4,14 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.clocks import FAR_OFF, SLEW, CorrectedClock, Instant, Measured, State
+from bulletin.core.clocks import (
+    SLEW_RATE,
+    STEP_THRESHOLD_SECONDS,
+    CorrectedClock,
+    Instant,
+    Measurement,
+    SyncState,
+)
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import (
     Adjustment,
@@ -44,12 +51,12 @@ class ClockSyncCounters:
     asked: int = 0
 
 
-class Timekeeping:
+class ClockSync:
     """Synchronizes a server's clock with the reference."""
 
     def __init__(self, name: str, clock: CorrectedClock, notices: Notices, now: Instant) -> None:
         self.counters = ClockSyncCounters()
-        self.settled = False
+        self.is_settled = False
         """Whether the clock has been synchronized, or the wait for that has timed out."""
         self._name = name
         self._clock = clock
@@ -59,9 +66,9 @@ class Timekeeping:
         """The time reported in the latest probe answer, and when it was sent. At most one adjustment is applied relative to it."""
         self._message_count = 0
         self._requested_at = float("-inf")
-        self._state = State.NEVER
+        self._state = SyncState.NEVER
 
-    def probed(self, probe: Probe, now: Instant) -> ProbeAnswer:
+    def answer_probe(self, probe: Probe, now: Instant) -> ProbeAnswer:
         """Return the answer to a probe. It must be sent immediately, because the reference measures the round trip."""
         clock = self._clock
         self._last_answer = clock.read(now), now.monotonic
@@ -71,35 +78,37 @@ class Timekeeping:
             probe.round,
             probe.number,
             self._last_answer[0],
-            clock.bound(now),
-            clock.left(now),
+            clock.error_bound(now),
+            clock.remaining_correction(now),
             ppm=0.0,  # Earlier versions measured the drift.
             state=clock.state(now),
             machine=now.wall,
         )
 
-    def adjusted(self, adjustment: Adjustment, now: Instant) -> None:
-        if self._last_answer is None or self._last_answer[0] != adjustment.shown:
+    def apply_adjustment(self, adjustment: Adjustment, now: Instant) -> None:
+        if self._last_answer is None or self._last_answer[0] != adjustment.reading:
             self.counters.dropped += 1
             return
         difference, at, steps = adjustment.difference, self._last_answer[1], self._clock.steps
         self._last_answer = None
         try:
-            measurement = Measured(at, adjustment.shown + difference, adjustment.error, adjustment.source)
+            measurement = Measurement(
+                at, adjustment.reading + difference, adjustment.error, adjustment.source
+            )
             used = self._clock.adjust(measurement, now)
         except ValueError:
             self.counters.dropped += 1
             return
-        self.settled = True
+        self.is_settled = True
         self.counters.adjusted += used
         self.counters.kept += not used
-        if self._clock.steps != steps and abs(difference) > FAR_OFF / 2:
+        if self._clock.steps != steps and abs(difference) > STEP_THRESHOLD_SECONDS / 2:
             direction = "forward" if difference > 0 else "back"
             self._notices.add(
                 f"The clock was set {direction} by {abs(difference):.3f} s, to the board's time."
             )
-        elif used and difference < -FAR_OFF / 2:
-            seconds = -difference / SLEW
+        elif used and difference < -STEP_THRESHOLD_SECONDS / 2:
+            seconds = -difference / SLEW_RATE
             duration = f"{seconds:.0f} s" if seconds < 100.0 else f"{seconds / 60:.0f} min"
             self._notices.add_rate_limited(
                 "clock wrong",
@@ -108,7 +117,7 @@ class Timekeeping:
                 now,
             )
 
-    def exchanged(self, messages: int) -> None:
+    def count_messages(self, messages: int) -> None:
         """Count messages that were received from clients or sent to them."""
         self._message_count += messages
 
@@ -116,21 +125,24 @@ class Timekeeping:
         """Restart the timeout for the first round, because the server has just become part of a board."""
         self._waiting_since = now.monotonic
 
-    def tick(self, now: Instant, *, heard_at: float, beats: bool) -> RoundRequest | None:
+    def tick(self, now: Instant, *, heard_at: float, is_recognized: bool) -> RoundRequest | None:
         """Return a request for a round, if one is due.
 
         :param heard_at: when the reference last answered, in monotonic seconds.
-        :param beats: whether the reference recognized this server's last heartbeat.
+        :param is_recognized: whether the reference recognized this server's last heartbeat.
         """
-        if not self.settled:
+        if not self.is_settled:
             since = now.monotonic - self._waiting_since
-            self.settled = (
+            self.is_settled = (
                 since >= FIRST_ROUND_TIMEOUT_SECONDS
                 or min(since, now.monotonic - heard_at) >= NO_REFERENCE_TIMEOUT_SECONDS
             )
         self._report_state_change(now)
-        needs_round = self._message_count >= MESSAGES_PER_ROUND or self._state is State.NEVER
-        if not (needs_round and beats) or now.monotonic - self._requested_at < ROUND_REQUEST_INTERVAL_SECONDS:
+        needs_round = self._message_count >= MESSAGES_PER_ROUND or self._state is SyncState.NEVER
+        if (
+            not (needs_round and is_recognized)
+            or now.monotonic - self._requested_at < ROUND_REQUEST_INTERVAL_SECONDS
+        ):
             return None
         self._message_count = 0
         self._requested_at = now.monotonic
@@ -139,12 +151,12 @@ class Timekeeping:
 
     def _report_state_change(self, now: Instant) -> None:
         before, self._state = self._state, self._clock.state(now)
-        if before is not State.FREE and self._state is State.FREE:
+        if before is not SyncState.FREE and self._state is SyncState.FREE:
             self._notices.add_rate_limited(
                 "clock free",
                 "The reference has not checked this server's clock for 10 s. The clock runs on, and its error grows slowly."
                 " Check that the reference runs.",
                 now,
             )
-        elif before is State.FREE and self._state is not State.FREE:
+        elif before is SyncState.FREE and self._state is not SyncState.FREE:
             self._notices.add_rate_limited("clock in step", "The reference checks the clock again.", now)

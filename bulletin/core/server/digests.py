@@ -7,7 +7,7 @@ peers. A server stops if a majority agrees on a different digest. If only a mino
 from collections import Counter
 from typing import Final
 
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 
 DIGEST_INTERVAL_ENTRIES: Final = 1024
 
@@ -30,9 +30,9 @@ class Digests:
         while len(self._digests) > DIGESTS_KEPT:
             del self._digests[min(self._digests)]
 
-    def find_mismatch(self, roster: Roster) -> tuple[int, bool] | None:
+    def find_mismatch(self, roster: Membership) -> tuple[int, bool] | None:
         """Return an entry at which a peer's digest differs and whether a majority shares that digest, or None if all match."""
-        voters = {member.member for member in roster.voters or roster.members}
+        voters = {member.id for member in roster.voters or roster.members}
         mismatch = None
         for entry, digests in self._digests.items():
             own = digests.get(self._member)

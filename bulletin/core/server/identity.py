@@ -1,10 +1,10 @@
 """Checks at startup that a data directory belongs to the server that opens it."""
 
-from bulletin.core.log.membership import Roster
-from bulletin.core.store.interface import Opened
+from bulletin.core.log.membership import Membership
+from bulletin.core.store.interface import OpenedStore
 
 
-def identity_refusal(opened: Opened, name: str, *, etcd: bool = False) -> str | None:
+def check_identity(opened: OpenedStore, name: str, *, etcd: bool = False) -> str | None:
     """Return why a server must not start with this data directory, or None if it may.
 
     A directory belongs to one server. That server's name never changes, but its endpoint may.
@@ -14,7 +14,7 @@ def identity_refusal(opened: Opened, name: str, *, etcd: bool = False) -> str | 
     """
     if opened.document is None or opened.board is None:
         return None
-    roster = Roster.at(opened.document, opened.board.marks.roster)
+    roster = Membership.from_stored(opened.document, opened.board.applied_state.membership)
     if not roster.voters and not etcd:
         return "The log of this board is in etcd. Start it with --log, as before."
     own = roster.find(opened.member)

@@ -9,11 +9,11 @@ from bulletin.core.wire.broker import (
     ToBroker,
 )
 from bulletin.core.wire.peers import Frame
-from bulletin.core.wire.reference import Addressed
+from bulletin.core.wire.reference import ReferenceMessage
 
 
 @attrs.frozen
-class Reach:
+class PeerAddress:
     """The current address of a peer, which replaces any earlier one.
 
     :param endpoint: the ZeroMQ endpoint that the peer registered, or "" if the peer has left.
@@ -24,10 +24,10 @@ class Reach:
     endpoint: str
 
 
-class Outlets(Protocol):
+class ServerTransport(Protocol):
     """The server's sockets. Sending never blocks or raises: messages that can't be sent are dropped."""
 
-    def reach(self, peers: Sequence[Reach]) -> None:
+    def connect_peers(self, peers: Sequence[PeerAddress]) -> None:
         """Connect to peers at these addresses, replacing earlier connections to them."""
 
     def to_peers(self, frames: Sequence[Frame]) -> None:
@@ -36,27 +36,27 @@ class Outlets(Protocol):
     def to_brokers(self, messages: Sequence[tuple[int, ToBroker]]) -> None:
         """Send each message to the broker with the given number."""
 
-    def to_reference(self, requests: Sequence[Addressed]) -> None:
+    def to_reference(self, requests: Sequence[ReferenceMessage]) -> None:
         """Send requests to the reference."""
 
     def publish(self, publications: Sequence[tuple[bytes, bytes]]) -> None:
         """Publish each (topic, body) pair through every proxy."""
 
 
-class Voice(Protocol):
+class OperatorLog(Protocol):
     """The log that the server writes for its operator."""
 
-    def say(self, text: str, *, urgent: bool) -> None:
+    def log_notice(self, text: str, *, urgent: bool) -> None:
         """Log a line. Control characters must be escaped, because it may quote text from a client."""
 
-    def malformed(self, sender: str) -> None:
+    def log_malformed(self, sender: str) -> None:
         """Report a message that could not be decoded. This may be called very often.
 
         :param sender: a description of the sender, such as "a broker".
         """
 
-    def broken(self) -> None:
+    def log_exception(self) -> None:
         """Log the unexpected exception that is being handled. The server stops afterwards."""
 
-    def stop(self, message: str) -> None:
+    def stop_with_error(self, message: str) -> None:
         """Log why the server can't continue, and shut it down. This is called at most once."""

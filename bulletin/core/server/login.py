@@ -7,20 +7,20 @@ from typing import Final
 import attrs
 
 from bulletin.core.board.commands import (
-    Entrance,
-    Kind,
-    Proof,
+    AuthMethod,
+    CommandKind,
+    NewToken,
     invite_hash,
     token_id,
 )
 from bulletin.core.board.settings import INVITE, PASSWORD
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.passwords import (
     SALT_BYTES,
     LoginThrottle,
-    fits,
+    matches_verifier,
     normalize_secret,
     salt_of,
     stored_forms,
@@ -30,7 +30,7 @@ from bulletin.core.server.passwords import (
 from bulletin.core.server.steps import Derive, Propose, Request
 from bulletin.core.wire.replies import LoggedIn, Result
 from bulletin.core.wire.requests import (
-    Enter,
+    PasswordLogin,
 )
 
 DAY: Final = 86_400.0
@@ -57,7 +57,7 @@ class PasswordLogins:
         self._command = command
         self._throttle = LoginThrottle()
 
-    async def log_in(self, request: Request, login: Enter, board: Board) -> Result:
+    async def log_in(self, request: Request, login: PasswordLogin, board: StateMachine) -> Result:
         try:
             return await self._try_log_in(request, login, board)
         except Refusal as refusal:
@@ -65,11 +65,11 @@ class PasswordLogins:
                 raise
         return await self._try_log_in(request, login, board)  # The password was changed concurrently.
 
-    async def _try_log_in(self, request: Request, login: Enter, board: Board) -> Result:
+    async def _try_log_in(self, request: Request, login: PasswordLogin, board: StateMachine) -> Result:
         settings, user = board.settings, login.user
-        verifier, known = settings.get(PASSWORD, user), settings.known_password(user)
+        verifier, known = settings.get(PASSWORD, user), settings.verifier_hash(user)
         new_password, key = login.new or login.password, b""
-        if request.proof is not Proof.ADMINISTRATOR:
+        if request.auth_method is not AuthMethod.ADMINISTRATOR:
             if self._throttle.is_locked_out(user, self._now()):
                 raise Refusal(Code.TOO_MANY_TRIES)
             if verifier is not None:
@@ -83,9 +83,9 @@ class PasswordLogins:
         now = self._now()
         time = self._time.read(now)
         expires_at = time + login.days * DAY
-        id_ = request.incoming.heading.id or request.id.hex()
+        id_ = request.incoming.header.id or request.id.hex()
         token = token_of(key, id_, login.device, login.days, time)
-        new_token = Entrance(
+        new_token = NewToken(
             known,
             new_verifier,
             token_id(token),
@@ -94,12 +94,12 @@ class PasswordLogins:
             _invite_hash_for(login.invite, board),
         )
         # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.
-        result = await self._command(request, now, Kind.LOGIN, detail=new_token, deduplicate=False)
+        result = await self._command(request, now, CommandKind.LOGIN, detail=new_token, deduplicate=False)
         assert isinstance(result, LoggedIn)
         return attrs.evolve(result, token=token)
 
     async def _check_password(
-        self, request: Request, login: Enter, verifier: bytes
+        self, request: Request, login: PasswordLogin, verifier: bytes
     ) -> tuple[bytes, str | None]:
         """Check the password, and return its key and the new password to set, if any."""
         if login.password is None:
@@ -110,14 +110,14 @@ class PasswordLogins:
             guesses += [(form, None) for form in stored_forms(login.new)]
         for guess, new_password in guesses:
             key = await Derive(guess, salt_of(verifier))
-            if fits(verifier, key):
+            if matches_verifier(verifier, key):
                 self._throttle.record_success(login.user)
                 return key, new_password
-        self._throttle.record_failure(login.user, (request.incoming.heading.id, login.password), self._now())
+        self._throttle.record_failure(login.user, (request.incoming.header.id, login.password), self._now())
         raise Refusal(Code.WRONG_PASSWORD)
 
 
-def _invite_hash_for(code: str | None, board: Board) -> str:
+def _invite_hash_for(code: str | None, board: StateMachine) -> str:
     """Return the hash of an invitation code, in the Unicode form that matches the stored one if any does."""
     if code is None:
         return invite_hash(None)

@@ -17,11 +17,20 @@ from bulletin.core.board.validation import Text
 from bulletin.core.clocks import SECONDS_MAX, Instant
 from bulletin.core.limits import CLOCK_MAX, ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX
 from bulletin.core.log.interface import Log
-from bulletin.core.log.membership import ID_BYTES, Roster, Seat
+from bulletin.core.log.membership import ID_BYTES, Member, Membership
 from bulletin.core.server.peers import Peers
 from bulletin.core.value import value
-from bulletin.core.wire.fields import FLAG, Field, Integer, Octets, OneOf, Protocol, Real, rows
-from bulletin.core.wire.reference import SILENCE, ListedServer
+from bulletin.core.wire.fields import (
+    FLAG,
+    Field,
+    Integer,
+    MessageCodec,
+    Octets,
+    OneOf,
+    Real,
+    object_list_field,
+)
+from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ListedServer
 
 MESSAGE_BYTES_MAX: Final = 64 * KIB
 
@@ -35,7 +44,7 @@ class ListServers:
 
 @value
 class SetVote:
-    """A request to promote or demote a server. Repeat it until the outcome is :attr:`Outcome.DONE`."""
+    """A request to promote or demote a server. Repeat it until the outcome is :attr:`VoteOutcome.DONE`."""
 
     member: Annotated[bytes, _MEMBER]
     votes: Annotated[bool, Field("vota", FLAG)]
@@ -60,13 +69,13 @@ class ServerRow:
 
 
 @value
-class Servers:
+class ServerList:
     """The list of all members, voters first."""
 
-    rows: Annotated[tuple[ServerRow, ...], rows("servidores", ServerRow, MEMBERS_MAX)]
+    rows: Annotated[tuple[ServerRow, ...], object_list_field("servidores", ServerRow, MEMBERS_MAX)]
 
 
-class Outcome(StrEnum):
+class VoteOutcome(StrEnum):
     """The result of a :class:`SetVote`."""
 
     DONE = "done"
@@ -87,17 +96,17 @@ class Outcome(StrEnum):
 
 
 @value
-class VoteSet:
+class VoteReply:
     """The answer to a :class:`SetVote`. It also answers :class:`ListServers` if there is no leader."""
 
-    outcome: Annotated[Outcome, Field("resultado", OneOf(Outcome))]
+    outcome: Annotated[VoteOutcome, Field("resultado", OneOf(VoteOutcome))]
 
 
 Question = ListServers | SetVote
-Answer = Servers | VoteSet
+Answer = ServerList | VoteReply
 
-QUESTIONS: Final = Protocol[Question]({"list": ListServers, "vote": SetVote}, bytes_max=MESSAGE_BYTES_MAX)
-ANSWERS: Final = Protocol[Answer]({"list": Servers, "vote": VoteSet}, bytes_max=MESSAGE_BYTES_MAX)
+QUESTIONS: Final = MessageCodec[Question]({"list": ListServers, "vote": SetVote}, bytes_max=MESSAGE_BYTES_MAX)
+ANSWERS: Final = MessageCodec[Answer]({"list": ServerList, "vote": VoteReply}, bytes_max=MESSAGE_BYTES_MAX)
 
 
 if TYPE_CHECKING:
@@ -150,44 +159,47 @@ class MembershipManager:
     def tick(self, now: Instant) -> None:
         """Time out forwarded requests, and update the membership if this server is the leader."""
         self.expire_forwarded(now.monotonic)
-        if not self._log.leads:
+        if not self._log.is_leader:
             return
         desired = self._desired_membership(now)
-        if desired is not self._log.roster:
-            self._log.seat(desired)
+        if desired is not self._log.membership:
+            self._log.change_membership(desired)
 
     def expire_forwarded(self, due: float = inf) -> None:
         """Fail the forwarded requests whose deadline is ``due`` or earlier."""
         for number in [number for number, (deadline, _) in self._forwarded.items() if deadline <= due]:
             self._forwarded.pop(number)[1](None)
 
-    def _desired_membership(self, now: Instant) -> Roster:
-        before = roster = self._log.roster
-        alive = self._listed if now.monotonic - self._listed_at < SILENCE else {}
-        heard = {follower.member: follower.heard for follower in self._log.followers()}
-        for member in before.others:
-            silence = now.monotonic - heard.get(member.member, now.monotonic)
-            if silence >= LEARNER_REMOVAL_SECONDS and member.member not in alive:
-                roster = roster.without(member.member)
+    def _desired_membership(self, now: Instant) -> Membership:
+        before = roster = self._log.membership
+        alive = self._listed if now.monotonic - self._listed_at < HEARTBEAT_TIMEOUT_SECONDS else {}
+        heard = {follower.member: follower.heard_at for follower in self._log.followers()}
+        for member in before.learners:
+            silence = now.monotonic - heard.get(member.id, now.monotonic)
+            if silence >= LEARNER_REMOVAL_SECONDS and member.id not in alive:
+                roster = roster.without(member.id)
         for member_id, server in alive.items():
-            known, member = before.find(member_id), Seat(member_id, server.name, server.endpoint, server.rank)
+            known, member = (
+                before.find(member_id),
+                Member(member_id, server.name, server.endpoint, server.rank),
+            )
             if known is not None:
                 member = attrs.evolve(member, rank=known.rank)
             is_possible = len(roster.members) < MEMBERS_MAX if known is None else known.name == member.name
-            if member != known and is_possible and member.plausible():
-                roster = roster.with_server(member, votes=before.votes(member_id))
+            if member != known and is_possible and member.is_valid():
+                roster = roster.with_member(member, as_voter=before.is_voter(member_id))
         return roster
 
     # Administrators' requests
 
     def ask(self, question: Question, done: Callable[[Answer], object], now: Instant) -> None:
         """Answer an administrator's request, or forward it if another server is the leader."""
-        if self._log.leads or self._log.leader is None:
+        if self._log.is_leader or self._log.leader is None:
             done(self._answer(question, now))
         else:
 
             def on_answer(answer: bytes | None) -> None:
-                done(VoteSet(Outcome.NO_LEADER) if answer is None else ANSWERS.decode(answer))
+                done(VoteReply(VoteOutcome.NO_LEADER) if answer is None else ANSWERS.decode(answer))
 
             self.forward_to_leader("asked", QUESTIONS.encode(question), on_answer, now)
 
@@ -213,30 +225,30 @@ class MembershipManager:
             done(answer)
 
     def _answer(self, question: Question, now: Instant) -> Answer:
-        if not self._log.leads:
-            return VoteSet(Outcome.NO_LEADER)
+        if not self._log.is_leader:
+            return VoteReply(VoteOutcome.NO_LEADER)
         if isinstance(question, ListServers):
             return self._servers(now)
-        return VoteSet(self._set_vote(question.member, votes=question.votes, now=now))
+        return VoteReply(self._set_vote(question.member, votes=question.votes, now=now))
 
-    def _servers(self, now: Instant) -> Servers:
+    def _servers(self, now: Instant) -> ServerList:
         followers = {follower.member: follower for follower in self._log.followers()}
-        roster = self._log.roster
+        roster = self._log.membership
         rows = []
         for member in roster.members:
-            follower = followers.get(member.member)
+            follower = followers.get(member.id)
             rows.append(
                 ServerRow(
-                    member.member,
+                    member.id,
                     member.name,
                     member.endpoint,
-                    roster.votes(member.member),
+                    roster.is_voter(member.id),
                     leads=follower is None,
                     behind=0 if follower is None else follower.behind,
-                    silent=0.0 if follower is None else max(0.0, now.monotonic - follower.heard),
+                    silent=0.0 if follower is None else max(0.0, now.monotonic - follower.heard_at),
                 )
             )
-        return Servers(tuple(rows))
+        return ServerList(tuple(rows))
 
     def _track_request(self, member: bytes, *, votes: bool, now: Instant) -> float:
         """Return for how many seconds an administrator has been repeating the request for this change.
@@ -250,46 +262,50 @@ class MembershipManager:
         self._last_requested_at = now.monotonic
         return now.monotonic - self._first_requested_at
 
-    def _set_vote(self, member: bytes, *, votes: bool, now: Instant) -> Outcome:
+    def _set_vote(self, member: bytes, *, votes: bool, now: Instant) -> VoteOutcome:
         """Try to promote or demote a server. The administrator repeats the request until the change is committed."""
-        roster = self._log.roster
+        roster = self._log.membership
         target = roster.find(member)
         if not roster.voters:
-            return Outcome.NO_VOTES
+            return VoteOutcome.NO_VOTES
         if target is None and votes:
-            return Outcome.UNKNOWN
-        if target is None or roster.votes(member) is votes:  # A non-member has no vote to remove.
-            return Outcome.DONE if self._log.settled else Outcome.WAIT
+            return VoteOutcome.UNKNOWN
+        if target is None or roster.is_voter(member) is votes:  # A non-member has no vote to remove.
+            return VoteOutcome.DONE if self._log.is_membership_committed else VoteOutcome.WAIT
         waited = self._track_request(member, votes=votes, now=now)
         followers = {follower.member: follower for follower in self._log.followers()}
         since = now.monotonic - waited + MESSAGE_DELAY_MAX_SECONDS
         responsive = {
-            follower.member for follower in followers.values() if follower.has_data and follower.heard > since
+            follower.member
+            for follower in followers.values()
+            if follower.has_data and follower.heard_at > since
         }
         if votes:
             follower = followers.get(member)
             if follower is None:
-                return Outcome.WAIT  # It is this server, which was demoted and is transferring leadership.
+                return (
+                    VoteOutcome.WAIT
+                )  # It is this server, which was demoted and is transferring leadership.
             timeout = RESPONSE_TIMEOUT_SECONDS if follower.has_data else SNAPSHOT_RESPONSE_TIMEOUT_SECONDS
-            if min(waited, now.monotonic - follower.heard) >= timeout:
-                return Outcome.SILENT
+            if min(waited, now.monotonic - follower.heard_at) >= timeout:
+                return VoteOutcome.SILENT
             if member not in responsive or follower.behind > PROMOTION_LAG_MAX_ENTRIES:
-                return Outcome.BEHIND if follower.heard > since else Outcome.WAIT
-        desired = roster.with_server(target, votes=votes)
-        if sum(desired.votes(voter) for voter in responsive | {self._member}) <= len(desired.voters) // 2:
-            return Outcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else Outcome.MAJORITY
-        self._log.seat(desired)
-        return Outcome.WAIT
+                return VoteOutcome.BEHIND if follower.heard_at > since else VoteOutcome.WAIT
+        desired = roster.with_member(target, as_voter=votes)
+        if sum(desired.is_voter(voter) for voter in responsive | {self._member}) <= len(desired.voters) // 2:
+            return VoteOutcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else VoteOutcome.MAJORITY
+        self._log.change_membership(desired)
+        return VoteOutcome.WAIT
 
 
-def describe_changes(before: Roster, after: Roster, admin_command: str) -> list[str]:
+def describe_changes(before: Membership, after: Membership, admin_command: str) -> list[str]:
     """Return a message for the operator about each difference between two memberships."""
     messages = []
     for member in after.members:
         if not after.voters:
-            if before.find(member.member) is None:
+            if before.find(member.id) is None:
                 messages.append(f"Server {member.name} is there.")
-        elif before.find(member.member) is None and not after.votes(member.member):
+        elif before.find(member.id) is None and not after.is_voter(member.id):
             # A voter of the same name means that this server has lost its disk.
             had_vote = any(voter.name == member.name for voter in after.voters)
             verb = "replace" if had_vote else "add"
@@ -297,9 +313,9 @@ def describe_changes(before: Roster, after: Roster, admin_command: str) -> list[
                 f"Server {member.name} has joined the board, without a vote. To give it one, run:"
                 f" {admin_command} {verb} {shlex.quote(member.name)}"
             )
-        elif after.votes(member.member) is not before.votes(member.member):
+        elif after.is_voter(member.id) is not before.is_voter(member.id):
             messages.append(
-                f"Server {member.name} has {'a vote' if after.votes(member.member) else 'no vote any more'}."
+                f"Server {member.name} has {'a vote' if after.is_voter(member.id) else 'no vote any more'}."
             )
     if before.voters and not after.voters:
         return messages  # The log has moved to etcd, which has not listed the servers yet.

@@ -15,7 +15,7 @@ from typing import Final
 
 from bulletin.core.board.commands import secret_hash
 from bulletin.core.clocks import Instant
-from bulletin.core.wire.replies import TOKEN_MARK
+from bulletin.core.wire.replies import TOKEN_PREFIX
 
 SALT_BYTES: Final = 16
 TOKEN_BYTES: Final = 24
@@ -60,7 +60,7 @@ def salt_of(verifier: bytes) -> bytes:
     return verifier[1 : 1 + SALT_BYTES]
 
 
-def fits(verifier: bytes, key: bytes) -> bool:
+def matches_verifier(verifier: bytes, key: bytes) -> bool:
     return compare_digest(verifier, verifier_of(salt_of(verifier), key))
 
 
@@ -74,7 +74,7 @@ def token_of(key: bytes, id_: str, device: str, days: float, time: float) -> str
     """
     login = repr((id_, device, days, time // 3600)).encode()
     secret = blake2b(login, key=key[len(key) // 2 :], digest_size=TOKEN_BYTES)
-    return TOKEN_MARK + urlsafe_b64encode(secret.digest()).decode()
+    return TOKEN_PREFIX + urlsafe_b64encode(secret.digest()).decode()
 
 
 class LoginThrottle:

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from bulletin.core.clocks import Instant
 from bulletin.core.log.interface import Log
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.core.server.addresses import Addresses
 from bulletin.core.server.digests import Digests
 from bulletin.core.server.notices import Notices
@@ -34,7 +34,7 @@ class Peers:
         self._member: Final = member
         self._addresses: Final = addresses
         self._notices: Final = notices
-        self.roster = Roster(())
+        self.roster = Membership(())
         self._messages: defaultdict[bytes, list[Message]] = defaultdict(list)
         self._heard_at: dict[bytes, float] = {}
         self.dropped = 0
@@ -55,7 +55,7 @@ class Peers:
         return None if peer is None else peer.name
 
     def _peer_ids(self) -> list[bytes]:
-        return [peer.member for peer in self.roster.members if peer.member != self._member]
+        return [peer.id for peer in self.roster.members if peer.id != self._member]
 
     # Sending
 
@@ -96,7 +96,7 @@ class Peers:
             self._heard_at[frame.sender] = now.monotonic
             if frame.entry:
                 self.digests.record(frame.entry, frame.sender, frame.digest)
-            if frame.unfit:
+            if frame.should_step_down:
                 self._unfit_at[frame.sender] = now.monotonic
             elif self._unfit_at:
                 self._unfit_at.pop(frame.sender, None)
@@ -116,7 +116,7 @@ class Peers:
         return [
             peer.name
             for peer in voters
-            if peer.member != self._member and self._heard_at.get(peer.member, cutoff) <= cutoff
+            if peer.id != self._member and self._heard_at.get(peer.id, cutoff) <= cutoff
         ]
 
     def report_silence(self, log: Log, now: Instant) -> None:
@@ -124,7 +124,7 @@ class Peers:
         silent = set()
         for follower in log.followers():
             name = self.name_of(follower.member)
-            silence = now.monotonic - max(follower.heard, self._heard_at.get(follower.member, 0.0))
+            silence = now.monotonic - max(follower.heard_at, self._heard_at.get(follower.member, 0.0))
             if silence < SILENT_SECONDS and follower.member in self._reported_silent:
                 self._notices.add(f"Server {name} answers again.")
             elif silence >= SILENT_SECONDS and (

@@ -4,9 +4,9 @@ from collections.abc import Hashable, Sequence
 from typing import Any, Final
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.outcome import Amended, Outcome
-from bulletin.core.board.permissions import is_secret
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.outcome import ChangedPost, Outcome
+from bulletin.core.board.permissions import is_read_restricted
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import (
@@ -22,9 +22,9 @@ from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.similar_names import add_suggestion
 from bulletin.core.server.steps import Request
 from bulletin.core.wire.requests import (
-    Amend,
+    EditPost,
     React,
-    Set,
+    SetSetting,
     Write,
     result_of,
 )
@@ -59,17 +59,17 @@ class Proposals:
             start += len(batch)
         self.queued = queued[start:]
 
-    def complete(self, request: Request, outcome: Outcome, board: Board, now: Instant) -> None:
+    def complete(self, request: Request, outcome: Outcome, board: StateMachine, now: Instant) -> None:
         """Queue the publication and the result of a command that this server proposed and has now applied."""
-        post, settings, operation = outcome.post, board.settings, request.asked
+        post, settings, operation = outcome.post, board.settings, request.operation
         if post is not None:
-            is_hidden = settings.restricts and is_secret(settings, post.kind, post.stream)
+            is_hidden = settings.has_restrictions and is_read_restricted(settings, post.kind, post.stream)
             self._publisher.publish(post, now, secret=is_hidden)
-        elif isinstance(operation, Amend | React) and not outcome.answer.code:
+        elif isinstance(operation, EditPost | React) and not outcome.answer.code:
             # Publish even if an earlier attempt made the change: its server may have died before it notified the readers.
             kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
-            self._publisher.publish_post_change(Amended(kind, operation.stream, operation.seq), now)
-        elif isinstance(operation, Set) and operation.channel and not outcome.answer.code:
+            self._publisher.publish_post_change(ChangedPost(kind, operation.stream, operation.seq), now)
+        elif isinstance(operation, SetSetting) and operation.channel and not outcome.answer.code:
             self._publisher.publish_settings_change(operation.channel, now)
         assert isinstance(operation, Write)
         result = result_of(operation, outcome.answer)

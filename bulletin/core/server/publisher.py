@@ -10,10 +10,10 @@ posts, and continues to publish their heads.
 from typing import Final
 
 from bulletin.core.board.model import Post, StreamKind
-from bulletin.core.board.outcome import Amended
+from bulletin.core.board.outcome import ChangedPost
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.wire.publications import (
-    Changes,
+    ChangeNotice,
     Election,
     Frames,
     Head,
@@ -53,7 +53,7 @@ class Publisher:
         self._was_leader = False
         self.published = 0
         """The number of posts that this server proposed, including those that had no subscribers."""
-        self.wanted = True
+        self.has_subscribers = True
         """Whether there are any subscribers. Publications are skipped if there are none."""
 
     def record_head(self, post: Post, now: Instant) -> None:
@@ -71,7 +71,7 @@ class Publisher:
             readers fetch it.
         """
         self.published += 1
-        if not self.wanted:
+        if not self.has_subscribers:
             return
         if secret:
             head = Head(post.kind, post.stream, post.seq)
@@ -80,17 +80,17 @@ class Publisher:
             self._queue.append(write_post(post, flat_only=self._flat_only))
 
     def publish_presence(self, user: str, now: Instant) -> None:
-        if self.wanted:
+        if self.has_subscribers:
             self._queue.append(write(Presence(user, self._lamport.tick(), now.wall)))
 
-    def publish_post_change(self, change: Amended, now: Instant) -> None:
-        if self.wanted:
+    def publish_post_change(self, change: ChangedPost, now: Instant) -> None:
+        if self.has_subscribers:
             head = Head(change.kind, change.stream, change.seq)
-            self._queue.append(write(Changes((head,), self._lamport.tick(), now.wall)))
+            self._queue.append(write(ChangeNotice((head,), self._lamport.tick(), now.wall)))
 
     def publish_settings_change(self, channel: str, now: Instant) -> None:
-        if self.wanted:
-            self._queue.append(write(Changes((), self._lamport.tick(), now.wall, (channel,))))
+        if self.has_subscribers:
+            self._queue.append(write(ChangeNotice((), self._lamport.tick(), now.wall, (channel,))))
 
     def publish_election(self, name: str, now: Instant) -> None:
         self._queue.append(write(Election(name, self._lamport.tick(), now.wall)))
@@ -109,7 +109,7 @@ class Publisher:
             if now.monotonic - changed_at < retention:
                 break
             del self._heads[stream]
-        if leads and self._heads and self.wanted:
+        if leads and self._heads and self.has_subscribers:
             heads = [Head(kind, stream, seq) for stream, (kind, seq, _) in self._heads.items()]
             self._queue.extend(write_heads(heads, self._lamport.tick(), now.wall))
 

@@ -4,36 +4,36 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.board.attachments import stream_of
-from bulletin.core.board.commands import Proof
+from bulletin.core.board.attachments import file_stream_name
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.history import PageQuery, conversation_sides
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.permissions import administers, may_manage_webhooks, may_read
+from bulletin.core.board.permissions import has_admin_rights, may_manage_webhooks, may_read
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.board.settings import (
-    ACT_FIELDS,
-    ACTS,
     ADMINISTRATOR,
     ARCHIVED,
-    ENTRIES_MAX,
-    INVITED,
+    AUDIT_ENTRY_FIELDS,
+    AUDIT_LOG,
+    DEFAULT_FILE_LIMITS,
+    INVITE_ONLY,
     KEEP_DAYS,
     KEEP_POSTS,
     LEGACY_WEBHOOK_DEVICE,
     MUTED,
-    PAGE,
+    PAGE_URL,
     PASSWORD,
     POLICY,
     PRIVATE,
-    READ,
+    READ_MARKER,
     ROLE,
-    SPACES,
     TITLE,
     TOKEN,
     TOPIC,
+    VALUES_PER_SETTING_MAX,
     WEBHOOK,
 )
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX
 from bulletin.core.server.similar_names import unknown_name_refusal
@@ -69,7 +69,7 @@ TableQuery = PageQuery | SearchQuery
 class QueryResolver:
     """Resolves queries against the state in memory."""
 
-    def __init__(self, board: Board) -> None:
+    def __init__(self, board: StateMachine) -> None:
         self._board = board
 
     def resolve(self, request: Request, query: Query, *, trusted: bool) -> TableQuery | Result:
@@ -89,10 +89,10 @@ class QueryResolver:
         return self._from_memory(request, query)
 
     def _from_memory(self, request: Request, query: Query) -> Result:
-        if self._board.settings.policy == INVITED and request.proof is Proof.OPEN:
+        if self._board.settings.policy == INVITE_ONLY and request.auth_method is AuthMethod.UNAUTHENTICATED:
             raise Refusal(Code.NOT_AUTHORIZED)
         # JSON escapes some characters of a name as two bytes.
-        bytes_max = LIST_BYTES_MAX // (2 if request.incoming.heading.encoding is Encoding.JSON else 1)
+        bytes_max = LIST_BYTES_MAX // (2 if request.incoming.header.encoding is Encoding.JSON else 1)
         match query:
             case ListUsers():
                 return self._list_users(request, *self._board.users(query.after, bytes_max))
@@ -101,7 +101,7 @@ class QueryResolver:
             case ListWebhooks():
                 return self._list_webhooks(request, query.channel)
         assert isinstance(query, ShowSettings)
-        if query.acts:
+        if query.audit_log:
             return self._audit_log(request)
         return (
             self._channel_settings(request, query.channel)
@@ -110,7 +110,7 @@ class QueryResolver:
         )
 
     def _may_read(self, request: Request, kind: StreamKind, stream: str) -> bool:
-        return may_read(self._board.settings, request.user, request.proof, kind, stream)
+        return may_read(self._board.settings, request.user, request.auth_method, kind, stream)
 
     def _check_channel(self, request: Request, channel: str) -> None:
         """Raise a refusal if a channel does not exist or the user may not read it."""
@@ -125,7 +125,7 @@ class QueryResolver:
         if query.kind is StreamKind.CHANNEL:
             if not board.has_channel(query.stream):
                 raise unknown_name_refusal(board, query.kind, query.stream, "canal")
-            gone = board.settings.gone(query.stream)
+            gone = board.settings.purged_seq(query.stream)
             return attrs.evolve(query, gone=gone) if gone else query
         for name, field in ((query.stream, "user"), (query.partner, "com")):
             if name is not None and not board.has_user(name):
@@ -134,7 +134,7 @@ class QueryResolver:
 
     def _restrict_to_readable(self, request: Request, query: PageQuery) -> PageQuery:
         """Restrict a history query to the posts that the user may read."""
-        if not self._board.settings.restricts:
+        if not self._board.settings.has_restrictions:
             return query
         if query.partner is None:
             if not self._may_read(request, query.kind, query.stream):
@@ -145,20 +145,20 @@ class QueryResolver:
             side.inbox
             for side in sides
             if not self._may_read(request, query.kind, side.inbox)
-            and (request.proof is Proof.OPEN or request.user != side.sender)
+            and (request.auth_method is AuthMethod.UNAUTHENTICATED or request.user != side.sender)
         ]
         if len(hidden) == len(sides):
             raise _forbidden(request)
-        return attrs.evolve(query, hidden=hidden[0]) if hidden else query
+        return attrs.evolve(query, hidden_inbox=hidden[0]) if hidden else query
 
     def _search_query(self, request: Request, search: Search) -> SearchQuery:
         """Build a search over the posts that the user may read. Private messages are included only for authenticated users."""
         settings, channel = self._board.settings, search.channel
         if channel is not None:
             self._check_channel(request, channel)
-        elif settings.policy == INVITED and request.proof is Proof.OPEN:
+        elif settings.policy == INVITE_ONLY and request.auth_method is AuthMethod.UNAUTHENTICATED:
             raise _forbidden(request)
-        private = settings.places(PRIVATE)
+        private = settings.by_subject(PRIVATE)
         hidden = frozenset(name for name in private if settings.get(ROLE, name, request.user) is None)
         inbox = request.user if channel is None else ""
         return SearchQuery(search.text, channel, hidden, inbox, search.before, search.limit)
@@ -170,46 +170,50 @@ class QueryResolver:
             raise Refusal(Code.NO_SUCH_FILE, "arquivo")
         kind = StreamKind.CHANNEL if self._board.has_channel(stored.stream) else StreamKind.INBOX
         is_sender = (
-            kind is StreamKind.INBOX and request.proof is not Proof.OPEN and request.user == stored.owner
+            kind is StreamKind.INBOX
+            and request.auth_method is not AuthMethod.UNAUTHENTICATED
+            and request.user == stored.owner
         )
         if not is_sender and not self._may_read(request, kind, stored.stream):
             raise _forbidden(request)
-        stream = stream_of(download.file)
+        stream = file_stream_name(download.file)
         return PageQuery(StreamKind.FILE, stream, None, download.since or 0, None, PAGE_POSTS_MAX)
 
     def _list_users(self, request: Request, names: tuple[str, ...], more: bool) -> UserNames:
         settings = self._board.settings
-        if not administers(settings, request.user, request.proof):
+        if not has_admin_rights(settings, request.user, request.auth_method):
             return UserNames(names, more)
-        accounts = tuple(filter(settings.protected, names))
+        accounts = tuple(filter(settings.has_password, names))
         administrators = tuple(name for name in accounts if settings.get(ADMINISTRATOR, "", name))
         return UserNames(names, more, accounts, administrators)
 
     def _list_channels(self, request: Request, names: tuple[str, ...], more: bool) -> ChannelNames:
         settings = self._board.settings
         hidden = {
-            name for name in settings.places(PRIVATE) if not self._may_read(request, StreamKind.CHANNEL, name)
+            name
+            for name in settings.by_subject(PRIVATE)
+            if not self._may_read(request, StreamKind.CHANNEL, name)
         }
-        seqs = tuple(None if name in hidden else self._board.last(name) for name in names)
+        seqs = tuple(None if name in hidden else self._board.last_seq(name) for name in names)
         readable = [name for name in names if name not in hidden]
         titles = {name: title for name in readable if (title := settings.get(TITLE, name)) is not None}
-        return ChannelNames(names, more, seqs, titles, tuple(filter(settings.archived, readable)))
+        return ChannelNames(names, more, seqs, titles, tuple(filter(settings.is_archived, readable)))
 
     def _list_webhooks(self, request: Request, channel: str) -> WebhookList:
         settings = self._board.settings
         if channel and not self._board.has_channel(channel):
             raise unknown_name_refusal(self._board, StreamKind.CHANNEL, channel, "canal")
-        if not may_manage_webhooks(settings, request.user, request.proof, channel):
+        if not may_manage_webhooks(settings, request.user, request.auth_method, channel):
             raise _forbidden(request)
         webhooks = [
             Webhook(id_, place, *webhook)
-            for place in ([channel] if channel else settings.places(WEBHOOK))
-            for id_, webhook in settings.all_of(WEBHOOK, place).items()
+            for place in ([channel] if channel else settings.by_subject(WEBHOOK))
+            for id_, webhook in settings.get_all(WEBHOOK, place).items()
         ]
         if not channel:
             webhooks += [
                 Webhook(id_, "", user, "", since)
-                for user, tokens in settings.places(TOKEN).items()
+                for user, tokens in settings.by_subject(TOKEN).items()
                 for id_, (device, since, _) in tokens.items()
                 if device == LEGACY_WEBHOOK_DEVICE
             ]
@@ -218,10 +222,12 @@ class QueryResolver:
 
     def _audit_log(self, request: Request) -> SettingsShown:
         settings = self._board.settings
-        if not administers(settings, request.user, request.proof):
+        if not has_admin_rights(settings, request.user, request.auth_method):
             raise _forbidden(request)
-        acts = sorted(settings.all_of(ACTS).items())
-        return SettingsShown({ACTS: [dict(zip(ACT_FIELDS, act, strict=True)) for _, act in acts]})
+        acts = sorted(settings.get_all(AUDIT_LOG).items())
+        return SettingsShown(
+            {AUDIT_LOG: [dict(zip(AUDIT_ENTRY_FIELDS, act, strict=True)) for _, act in acts]}
+        )
 
     def _channel_settings(self, request: Request, channel: str) -> SettingsShown:
         self._check_channel(request, channel)
@@ -230,44 +236,44 @@ class QueryResolver:
             {
                 TOPIC: settings.get(TOPIC, channel) or "",
                 PRIVATE: settings.get(PRIVATE, channel) is not None,
-                ROLE: dict(settings.all_of(ROLE, channel)),
-                MUTED: dict(settings.all_of(MUTED, channel)),
+                ROLE: dict(settings.get_all(ROLE, channel)),
+                MUTED: dict(settings.get_all(MUTED, channel)),
                 KEEP_DAYS: settings.get(KEEP_DAYS, channel),
                 KEEP_POSTS: settings.get(KEEP_POSTS, channel),
                 TITLE: settings.get(TITLE, channel) or "",
-                ARCHIVED: settings.archived(channel),
+                ARCHIVED: settings.is_archived(channel),
             }
         )
 
     def _user_settings(self, request: Request, named_user: str) -> SettingsShown:
         board, settings, user = self._board, self._board.settings, named_user or request.user
-        if request.proof is Proof.ADMINISTRATOR and user and not board.has_user(user):
+        if request.auth_method is AuthMethod.ADMINISTRATOR and user and not board.has_user(user):
             raise unknown_name_refusal(board, StreamKind.INBOX, user, "user")
         is_administrator = settings.get(ADMINISTRATOR, "", user) is not None
         shown = {
             POLICY: settings.policy,
-            PASSWORD: settings.protected(user),
-            ADMINISTRATOR: request.proof is not Proof.OPEN and is_administrator,
-            MUTED: dict(settings.all_of(MUTED)),
-            "privados": list(settings.places(PRIVATE)),
-            PAGE: settings.get(PAGE) or "",
-            **{what: settings.get(what) or most for what, most in SPACES.items()},
+            PASSWORD: settings.has_password(user),
+            ADMINISTRATOR: request.auth_method is not AuthMethod.UNAUTHENTICATED and is_administrator,
+            MUTED: dict(settings.get_all(MUTED)),
+            "privados": list(settings.by_subject(PRIVATE)),
+            PAGE_URL: settings.get(PAGE_URL) or "",
+            **{what: settings.get(what) or most for what, most in DEFAULT_FILE_LIMITS.items()},
         }
-        if request.user == user or not settings.protected(user):
-            shown[READ] = dict(settings.all_of(READ, user))
+        if request.user == user or not settings.has_password(user):
+            shown[READ_MARKER] = dict(settings.get_all(READ_MARKER, user))
             shown[TOKEN] = {
                 token: {"aparelho": device, "desde": since, "ate": until, "este": token == request.token}
-                for token, (device, since, until) in settings.all_of(TOKEN, user).items()
+                for token, (device, since, until) in settings.get_all(TOKEN, user).items()
             }
         if request.user == user != "":
             # Posts in restricted channels are not published, so the client needs their heads.
             restricted = (
                 board.channels(None, LIST_BYTES_MAX)[0]
-                if settings.policy == INVITED
-                else settings.places(PRIVATE)
+                if settings.policy == INVITE_ONLY
+                else settings.by_subject(PRIVATE)
             )
             shown["canais"] = {
-                name: board.last(name)
+                name: board.last_seq(name)
                 for name in restricted
                 if self._may_read(request, StreamKind.CHANNEL, name)
             }
@@ -277,8 +283,11 @@ class QueryResolver:
     def _unopened_channels(self, request: Request) -> list[str]:
         """Return the channels that the user has never read and that are private or newer than the user."""
         settings = self._board.settings
-        read = settings.all_of(READ, request.user)
-        names = [*settings.places(PRIVATE), *self._board.channels_since(request.user, ENTRIES_MAX)]
+        read = settings.get_all(READ_MARKER, request.user)
+        names = [
+            *settings.by_subject(PRIVATE),
+            *self._board.channels_since(request.user, VALUES_PER_SETTING_MAX),
+        ]
         return [
             name
             for name in dict.fromkeys(names)
@@ -288,4 +297,6 @@ class QueryResolver:
 
 def _forbidden(request: Request) -> Refusal:
     """Return the refusal for a read that is not allowed. For unauthenticated users, its code suggests logging in."""
-    return Refusal(Code.NOT_AUTHORIZED if request.proof is Proof.OPEN else Code.FORBIDDEN)
+    return Refusal(
+        Code.NOT_AUTHORIZED if request.auth_method is AuthMethod.UNAUTHENTICATED else Code.FORBIDDEN
+    )

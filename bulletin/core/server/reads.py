@@ -20,9 +20,9 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.board.history import Page, PageQuery, post_bytes, take
+from bulletin.core.board.history import HistoryPage, PageQuery, post_bytes, take_within_size
 from bulletin.core.board.search import SearchQuery
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
@@ -73,7 +73,7 @@ class Reads:
     :param finished: receives each request with its result.
     """
 
-    def __init__(self, log: Log, board: Board, finished: list[tuple[Request, Any]]) -> None:
+    def __init__(self, log: Log, board: StateMachine, finished: list[tuple[Request, Any]]) -> None:
         self._log = log
         self._board = board
         self._resolver = QueryResolver(board)
@@ -141,7 +141,7 @@ class Reads:
                 pages.append((reading, reading.table_query))
         return pages
 
-    def page_read(self, reading: PendingRead, page: Page) -> None:
+    def page_read(self, reading: PendingRead, page: HistoryPage) -> None:
         """Answer a read with its page. Permissions are checked again, because they may have changed in the meantime."""
         if reading not in self._pages:
             return
@@ -160,15 +160,17 @@ class Reads:
         else:
             self._finish(reading, self._decorate(page, reading.table_query))
 
-    def _has_removed_posts(self, page: Page) -> bool:
+    def _has_removed_posts(self, page: HistoryPage) -> bool:
         """Return whether posts were removed while the page was being read. They may belong to a deleted private channel."""
-        return any(post.seq <= self._board.settings.gone(post.stream) for post in page.posts)
+        return any(post.seq <= self._board.settings.purged_seq(post.stream) for post in page.posts)
 
-    def _decorate(self, page: Page, table_query: TableQuery) -> Page:
+    def _decorate(self, page: HistoryPage, table_query: TableQuery) -> HistoryPage:
         """Add attachments and reactions to a page's posts, and drop the last-read posts if the page becomes too large."""
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
-        posts, ended = take(map(self._board.settings.shown, page.posts[::step]), post_bytes, PAGE_BYTES_MAX)
-        return Page(
+        posts, ended = take_within_size(
+            map(self._board.settings.with_files_and_reactions, page.posts[::step]), post_bytes, PAGE_BYTES_MAX
+        )
+        return HistoryPage(
             tuple(posts[::step]),
             page.more or ended,
             table_query.gone if isinstance(table_query, PageQuery) else 0,
@@ -219,7 +221,7 @@ class Reads:
         if isinstance(resolved, PageQuery | SearchQuery):
             # Lagging tables may lack a stream that is known in memory, or the last pieces of a file.
             is_fresh = reading.query.level is ReadLevel.LINEARIZABLE or isinstance(reading.query, Download)
-            reading.written = self._applied if is_fresh else self._board.erased
+            reading.written = self._applied if is_fresh else self._board.erased_index
             return resolved
         self._finish(reading, resolved)
         return None

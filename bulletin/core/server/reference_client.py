@@ -3,19 +3,19 @@
 from typing import Final
 
 from bulletin.core.clocks import CorrectedClock, Instant
-from bulletin.core.server.bootstrap import Formation
-from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.bootstrap import Bootstrap
+from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
-from bulletin.core.server.interfaces import Outlets
+from bulletin.core.server.interfaces import ServerTransport
 from bulletin.core.server.replica import Replica
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
-    Addressed,
     Adjustment,
-    Condition,
     LogState,
     Probe,
+    ReferenceMessage,
     ReferenceRequest,
+    ServerHealth,
 )
 
 
@@ -28,8 +28,8 @@ class ReferenceClient:
     def __init__(
         self,
         context: ServerContext,
-        bootstrap: Formation,
-        clock_sync: Timekeeping,
+        bootstrap: Bootstrap,
+        clock_sync: ClockSync,
         time: CorrectedClock,
         *,
         uses_etcd: bool,
@@ -39,22 +39,26 @@ class ReferenceClient:
         self._clock_sync: Final = clock_sync
         self._time: Final = time
         self._uses_etcd: Final = uses_etcd
-        self.outbox: list[Addressed] = []
+        self.outbox: list[ReferenceMessage] = []
         """The requests to send at the end of the turn."""
 
     def receive(
-        self, message: Addressed, replica: Replica | None, transport: Outlets | None, now: Instant
+        self,
+        message: ReferenceMessage,
+        replica: Replica | None,
+        transport: ServerTransport | None,
+        now: Instant,
     ) -> None:
         """Handle a message from the reference."""
         self._context.lamport.receive(message.clock)
         match message.body:
             case Probe() as probe:
                 # Answer now rather than at the end of the turn, because the reference measures the round trip.
-                answer = self._wrap(self._clock_sync.probed(probe, now), self._context.clock())
+                answer = self._wrap(self._clock_sync.answer_probe(probe, now), self._context.clock())
                 if transport is not None:
                     transport.to_reference([answer])
             case Adjustment() as adjustment:
-                self._clock_sync.adjusted(adjustment, now)
+                self._clock_sync.apply_adjustment(adjustment, now)
             case _:
                 self._bootstrap.receive(message, now)
         listed = () if self._uses_etcd else self._bootstrap.drain_listed()
@@ -69,20 +73,22 @@ class ReferenceClient:
         :param unready: why the server is not ready, or None.
         """
         context, bootstrap = self._context, self._bootstrap
-        condition = Condition(context.settings.version, unready, context.disk.free, context.disk.used)
+        condition = ServerHealth(context.settings.version, unready, context.disk.free, context.disk.used)
         if replica is not None:
             log, status = replica.log, replica.log.status()
             state = LogState(log.term, status.last, status.commit, leader)
-            request = bootstrap.tick(now, state, condition, replica.roster if log.leads else None)
+            request = bootstrap.tick(now, state, condition, replica.roster if log.is_leader else None)
         elif self._uses_etcd:
             request = None  # The reference must not bootstrap a board.
         else:
             request = bootstrap.tick(now, None, condition)
         if request is not None:
-            self.outbox.append(bootstrap.address(request, context.lamport.tick(), self._time.read(now)))
-        round_request = self._clock_sync.tick(now, heard_at=bootstrap.heard_at, beats=bootstrap.beats)
+            self.outbox.append(bootstrap.wrap(request, context.lamport.tick(), self._time.read(now)))
+        round_request = self._clock_sync.tick(
+            now, heard_at=bootstrap.heard_at, is_recognized=bootstrap.is_recognized
+        )
         if round_request is not None:
             self.outbox.append(self._wrap(round_request, now))
 
-    def _wrap(self, request: ReferenceRequest, now: Instant) -> Addressed:
-        return Addressed(request, Dialect.SERVICE, self._context.lamport.tick(), self._time.read(now))
+    def _wrap(self, request: ReferenceRequest, now: Instant) -> ReferenceMessage:
+        return ReferenceMessage(request, Dialect.SERVICE, self._context.lamport.tick(), self._time.read(now))

@@ -9,9 +9,9 @@ from math import inf
 from typing import TYPE_CHECKING, Final
 
 from bulletin.core.board.outcome import Outcome
-from bulletin.core.board.rows import Applied
+from bulletin.core.board.rows import WriteBatch
 from bulletin.core.board.search import SearchQuery
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import (
     KIB,
@@ -25,11 +25,11 @@ from bulletin.core.log.interface import (
     decode_batch,
     position_of,
 )
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.core.raft.node import Node
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.digests import DIGEST_INTERVAL_ENTRIES
-from bulletin.core.server.interfaces import Outlets
+from bulletin.core.server.interfaces import ServerTransport
 from bulletin.core.server.membership import MembershipManager, describe_changes
 from bulletin.core.server.peers import Peers
 from bulletin.core.server.reads import Reads
@@ -38,10 +38,10 @@ from bulletin.core.server.snapshot_transfer import (
     SnapshotSender,
     TransferContext,
 )
-from bulletin.core.store.interface import Opened
+from bulletin.core.store.interface import OpenedStore
 
 if TYPE_CHECKING:
-    from bulletin.core.etcd.backend import Etcd
+    from bulletin.core.etcd.backend import EtcdBackend
 
 LOCAL_READS_AFTER_SECONDS: Final = 2.0
 """A server that finds no leader after startup accepts requests after this long, so that it can serve local reads."""
@@ -77,8 +77,8 @@ class Replica:
     def __init__(
         self,
         context: ServerContext,
-        opened: Opened,
-        etcd: "Etcd | None",
+        opened: OpenedStore,
+        etcd: "EtcdBackend | None",
         install_snapshot: Callable[[], object],
         now: Instant,
     ) -> None:
@@ -87,13 +87,15 @@ class Replica:
         assert tables is not None
         self._context: Final = context
         self.peers: Final = Peers(document.cluster, context.member, context.addresses, context.notices)
-        self.roster = self._reported_roster = Roster.at(document, tables.marks.roster)
-        self.applied = tables.marks.applied
+        self.roster = self._reported_roster = Membership.from_stored(
+            document, tables.applied_state.membership
+        )
+        self.applied = tables.applied_state.applied
         """The index of the last entry applied to the state machine."""
         self.written = self.applied
         """The index of the last entry written to the tables."""
         self.log: Final = self._open_log(opened, etcd)
-        self.board: Final = Board(tables, context.settings.window)
+        self.board: Final = StateMachine(tables, context.settings.dedup_window)
         self.reads: Final = Reads(self.log, self.board, context.finished)
         self.membership_manager: Final = MembershipManager(self.log, context.member, self.peers, context.rng)
         transfer = TransferContext(
@@ -123,19 +125,21 @@ class Replica:
         self._is_transferring_leadership = False
         """Whether the last attempt to transfer leadership found a successor."""
 
-        context.lamport.restore(tables.marks.clock)
+        context.lamport.restore(tables.applied_state.clock)
         self.log.barrier(self._set_catch_up_index)
         self.peers.roster = self.roster
         context.addresses.update_from_membership(self.roster)
 
-    def _open_log(self, opened: Opened, etcd: "Etcd | None") -> Log:
+    def _open_log(self, opened: OpenedStore, etcd: "EtcdBackend | None") -> Log:
         context, send = self._context, self.peers.send
         member, retain = context.member, context.settings.retain_seconds
         if etcd is not None:
             assert opened.document is not None
-            return etcd.node(member, opened.document, self.roster, self.applied, opened.term, send, retain)
+            return etcd.create_log(
+                member, opened.document, self.roster, self.applied, opened.term, send, retain
+            )
         assert opened.journal is not None
-        opened.journal.come = context.dispatch
+        opened.journal.dispatch = context.dispatch
         return Node(
             member,
             opened.journal,
@@ -157,7 +161,7 @@ class Replica:
         self.reads.abandon()
         self.membership_manager.expire_forwarded()
 
-    def turn(self, transport: Outlets, now: Instant) -> None:
+    def turn(self, transport: ServerTransport, now: Instant) -> None:
         """Send this turn's frames to the peers, apply committed entries, advance reads and write new rows."""
         context, log = self._context, self.log
         if log.leader is not None:
@@ -166,7 +170,7 @@ class Replica:
         self._track_log_changes(now)
         changed_addresses = context.addresses.drain_changes()
         if changed_addresses:
-            transport.reach(changed_addresses)
+            transport.connect_peers(changed_addresses)
         frames = list(self.peers.drain_frames(context.lamport.tick, now))
         if frames:
             transport.to_peers(frames)
@@ -197,23 +201,23 @@ class Replica:
         if self.applied >= self.log.commit or context.store.backlog > BACKLOG_BYTES_MAX:
             return
         budget = COMMANDS_PER_TURN
-        for entry in self.log.take():
+        for entry in self.log.drain_committed():
             if entry.kind is EntryKind.OPERATIONS:
                 budget -= self._apply_commands(entry, now)
-            elif entry.kind is EntryKind.ROSTER:
-                self.board.keep(entry.body)
+            elif entry.kind is EntryKind.MEMBERSHIP:
+                self.board.store_membership(entry.body)
             self.applied, self._applied_term = entry.index, entry.term
-            self.board.applied_entry(entry.index)
+            self.board.finish_entry(entry.index)
             self._unwritten_bytes += len(entry.body)
             if entry.index % DIGEST_INTERVAL_ENTRIES == 0:
-                self.peers.announce_digest(entry.index, self.board.marks().digest)
+                self.peers.announce_digest(entry.index, self.board.applied_state().digest)
                 self.check_digests(now)
             if budget <= 0:
                 context.schedule_turn()
                 break
         if self._unwritten_since is None:
             self._unwritten_since = now.monotonic
-        context.lamport.restore(self.board.marks().clock)
+        context.lamport.restore(self.board.applied_state().clock)
 
     def _apply_commands(self, entry: Entry, now: Instant) -> int:
         """Apply the commands of one entry, and return their number."""
@@ -240,7 +244,7 @@ class Replica:
         entry, is_outvoted = mismatch
         if is_outvoted:
             wrong = f"it differs from that of most servers, at entry {entry}"
-            context.store.distrust(wrong)
+            context.store.mark_damaged(wrong)
             context.fail(f"The data of this server is wrong: {wrong}. Start it again: it then begins anew.")
         else:
             context.notices.add_rate_limited(
@@ -272,14 +276,14 @@ class Replica:
             or self._unwritten_bytes >= WRITE_BATCH_BYTES
         ):
             return
-        applied = self.board.applied(self._unwritten)
+        applied = self.board.write_batch(self._unwritten)
         self._unwritten, self._unwritten_bytes, self._unwritten_since = [], 0, None
         done = partial(self._context.dispatch, self._on_written, applied)
         self._context.store.write(applied, self._applied_term, done)
 
-    def _on_written(self, applied: Applied) -> None:
+    def _on_written(self, applied: WriteBatch) -> None:
         self._context.counters.rows += len(applied.rows)
-        self.written = applied.marks.applied
+        self.written = applied.applied_state.applied
 
     # Compaction and snapshots
 
@@ -297,7 +301,7 @@ class Replica:
         if self._is_closed:
             return
         index, self._synced_index = self._synced_index, synced_index
-        status, erased = self.log.status(), self.board.marks().erased
+        status, erased = self.log.status(), self.board.applied_state().erased_index
         free = self._context.disk.free
         budget = LOG_BUDGET_BYTES if free is None else min(LOG_BUDGET_BYTES, (free + status.size) // 4)
         retains_none = status.first <= erased or status.size > min(RETAINED_BYTES, budget)
@@ -321,12 +325,12 @@ class Replica:
     def _track_log_changes(self, now: Instant) -> None:
         """Adopt and report changes of the membership and the leader."""
         context, log = self._context, self.log
-        if log.roster is not self.roster:
-            self.roster = self.peers.roster = log.roster
+        if log.membership is not self.roster:
+            self.roster = self.peers.roster = log.membership
             context.addresses.update_from_membership(self.roster)
         if not self.is_caught_up:
             # Don't report old changes while catching up, except that this server joined as a learner.
-            is_voter = self.roster.votes(context.member)
+            is_voter = self.roster.is_voter(context.member)
             self._reported_roster = self.roster if is_voter else self.roster.without(context.member)
         elif self.roster is not self._reported_roster:
             for message in describe_changes(
@@ -342,11 +346,11 @@ class Replica:
                 self._reported_leader = log.leader
             if name is not None:
                 context.notices.add(f"Server {name} is the leader now (term {log.term}).")
-        if log.leads and log.proven and log.term != self._announced_term:
+        if log.is_leader and log.committed_in_term and log.term != self._announced_term:
             self._announced_term = log.term
             context.counters.events["elected"] += 1
             # Brokers resend their open requests when they learn of the new term, so don't wait for the next tick.
-            context.brokers.advertise(context.brokers.accepting, log.term)
+            context.brokers.advertise(context.brokers.is_accepting, log.term)
             context.publisher.publish_election(context.settings.name, now)
 
     def is_leaderless(self, seconds: float, now: Instant) -> bool:
@@ -358,7 +362,10 @@ class Replica:
 
         The brokers resend all open requests to the successor.
         """
-        if self.log.leads and now.monotonic - self._transfer_tried_at >= LEADERSHIP_TRANSFER_RETRY_SECONDS:
+        if (
+            self.log.is_leader
+            and now.monotonic - self._transfer_tried_at >= LEADERSHIP_TRANSFER_RETRY_SECONDS
+        ):
             self._transfer_tried_at = now.monotonic
-            self._is_transferring_leadership = self.log.hand_over(self.peers.unfit_members(now))
-        return self.log.leads and self._is_transferring_leadership
+            self._is_transferring_leadership = self.log.transfer_leadership(self.peers.unfit_members(now))
+        return self.log.is_leader and self._is_transferring_leadership

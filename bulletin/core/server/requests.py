@@ -16,27 +16,27 @@ import attrs
 from bulletin.core.board.commands import (
     REVISION,
     SALT_BYTES as COMMAND_SALT_BYTES,
-    Amendment,
-    Change,
+    AuthMethod,
     Command,
+    CommandKind,
     Detail,
-    Extras,
-    Kind,
-    Piece,
-    Proof,
+    IdScope,
+    PostEdit,
+    PostExtras,
     Reaction,
-    Scope,
+    SettingChange,
+    UploadPiece,
     WebhookChange,
     encode,
     invite_hash,
     secret_hash,
     token_id,
 )
-from bulletin.core.board.history import Page, PageQuery
+from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.permissions import may_read, refusal
-from bulletin.core.board.settings import INVITE, RULES, TITLE, Place
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.permissions import check_permission, may_read
+from bulletin.core.board.settings import INVITE, RULES, TITLE, SettingScope
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.login import PasswordLogins
@@ -50,13 +50,13 @@ from bulletin.core.server.steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.replies import Noted, Result, refuse, write
 from bulletin.core.wire.requests import (
-    Amend,
     CancelUpload,
     CreateChannel,
     CreateWebhook,
-    Enter,
+    EditPost,
     History,
     Login,
+    PasswordLogin,
     Present,
     Publish,
     PublishByWebhook,
@@ -65,7 +65,7 @@ from bulletin.core.wire.requests import (
     ReadLevel,
     RevokeWebhook,
     Send,
-    Set,
+    SetSetting,
     Upload,
     Write,
     read,
@@ -86,7 +86,7 @@ SALTS_PER_BATCH: Final = 64
 _RETRY_ELSEWHERE: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
 """The error codes that ask the broker to retry on another server before it tells the client."""
 
-_TOKEN_AUTH_METHODS: Final = (Proof.TOKEN, Proof.WEBHOOK)
+_TOKEN_AUTH_METHODS: Final = (AuthMethod.TOKEN, AuthMethod.WEBHOOK)
 
 
 @attrs.define
@@ -125,7 +125,7 @@ class Requests:
         self.now = now
         self._random_bytes = random_bytes
         self._publisher = publisher
-        self.board: Board | None = None
+        self.board: StateMachine | None = None
         """The current state machine, or None until the server has data."""
         self.counts = RequestCounts()
         self._logins = PasswordLogins(time, now, random_bytes(SALT_BYTES), self.command)
@@ -134,7 +134,7 @@ class Requests:
 
     # The path of every request
 
-    def open(self, raw: wire.Request, now: Instant) -> Request:
+    def open(self, raw: wire.ForwardedRequest, now: Instant) -> Request:
         """Decode a request. This never raises: malformed bytes yield a request that carries a refusal."""
         incoming = read(raw.body)
         left = min(REQUEST_TIMEOUT_SECONDS, raw.milliseconds_left / 1000.0 - DEADLINE_MARGIN_SECONDS)
@@ -142,7 +142,7 @@ class Requests:
 
     def begin(self, request: Request, now: Instant) -> Step[Any] | Result | Refusal:
         """Return the first step of a request, or its result if it needs no step."""
-        operation, incoming, board = request.asked, request.incoming, self.board
+        operation, incoming, board = request.operation, request.incoming, self.board
         if isinstance(operation, Refusal):
             return operation
         self._lamport.receive(incoming.clock)
@@ -152,7 +152,7 @@ class Requests:
             return Refusal(Code.NOT_AUTHORIZED)
         is_authenticated = (
             incoming.token is None
-            or isinstance(operation, Enter)
+            or isinstance(operation, PasswordLogin)
             or self._authenticate(request, incoming.token, now)
         )
         if is_authenticated and type(operation) in _PLAIN_WRITES:
@@ -173,30 +173,36 @@ class Requests:
         except Refusal as refusal:
             return refusal.as_value()
 
-    def reply(self, request: Request, result: Result | Refusal, now: Instant) -> wire.Reply:
+    def reply(self, request: Request, result: Result | Refusal, now: Instant) -> wire.ForwardedReply:
         """Encode the reply for the broker.
 
-        ``LATER`` asks the broker to try another server, and to pass the refusal to the client if there is
+        ``RETRY_ELSEWHERE`` asks the broker to try another server, and to pass the refusal to the client if there is
         none. Retries are safe because an operation takes effect once, however many servers propose it.
         """
-        heading, counts = request.incoming.heading, self.counts
+        heading, counts = request.incoming.header, self.counts
         clock, timestamp = self._lamport.tick(), self._time.read(now)
         if not isinstance(result, Refusal):
             counts.succeeded += 1
             status, body = wire.SUCCESS, write(heading, result, clock, timestamp)
         else:
             is_later = result.code in _RETRY_ELSEWHERE
-            status, counted = (wire.LATER, counts.later) if is_later else (wire.REFUSAL, counts.refused)
+            status, counted = (
+                (wire.RETRY_ELSEWHERE, counts.later) if is_later else (wire.REFUSAL, counts.refused)
+            )
             counted[result.word] = counted.get(result.word, 0) + 1
             body = refuse(heading, self._adjust_details(request, result), clock, timestamp)
-        return wire.Reply(request.id, request.attempt, status, body)
+        return wire.ForwardedReply(request.id, request.attempt, status, body)
 
     def _adjust_details(self, request: Request, refusal: Refusal) -> Refusal:
         """Add or remove details about a channel in a refusal, according to what the caller may read."""
         if self.board is None:
             return refusal
         settings = self.board.settings
-        proof = Proof.OPEN if request.proof is Proof.ENDED else request.proof
+        proof = (
+            AuthMethod.UNAUTHENTICATED
+            if request.auth_method is AuthMethod.INVALID_TOKEN
+            else request.auth_method
+        )
 
         def is_readable(channel: str) -> bool:
             return may_read(settings, request.user, proof, StreamKind.CHANNEL, channel)
@@ -205,41 +211,44 @@ class Requests:
         if similar is not None and settings.get(TITLE, similar) is not None and not is_readable(similar):
             # The suggestion would reveal which private channel has a guessed title.
             return attrs.evolve(refusal, similar=None)
-        match request.asked:
-            case Publish(channel=channel) | Amend(stream=channel) | React(stream=channel):
-                if refusal.code is Code.FORBIDDEN and settings.archived(channel) and is_readable(channel):
+        match request.operation:
+            case Publish(channel=channel) | EditPost(stream=channel) | React(stream=channel):
+                if refusal.code is Code.FORBIDDEN and settings.is_archived(channel) and is_readable(channel):
                     return attrs.evolve(refusal, reason=Reason.ARCHIVED)
         return refusal
 
     def _authenticate(self, request: Request, token: str, now: Instant) -> bool:
         """Authenticate a request by its token. Return False if the token is unknown, another user's, or not valid for this operation."""
         assert self.board is not None
-        settings, operation = self.board.settings, request.asked
+        settings, operation = self.board.settings, request.operation
         request.token = token_id(token)
         if isinstance(operation, PublishByWebhook):
             if settings.webhook_name(operation.channel, request.token) == operation.user:
-                request.proof = Proof.WEBHOOK
+                request.auth_method = AuthMethod.WEBHOOK
                 return True
         elif settings.legacy_webhook_user(request.token) is not None:
             # A token's device never changes, so this needs no second check when the command is applied.
             return False
-        holder = settings.holder(request.token, self._time.read(now))
+        holder = settings.token_owner(request.token, self._time.read(now))
         if holder is None or getattr(operation, "user", "") not in ("", holder):
             return False
-        request.user, request.proof = holder, Proof.TOKEN
-        if isinstance(operation, CreateChannel | Set | CreateWebhook | RevokeWebhook) and not operation.user:
-            request.asked = attrs.evolve(operation, user=holder)
+        request.user, request.auth_method = holder, AuthMethod.TOKEN
+        if (
+            isinstance(operation, CreateChannel | SetSetting | CreateWebhook | RevokeWebhook)
+            and not operation.user
+        ):
+            request.operation = attrs.evolve(operation, user=holder)
         return True
 
     def _propose_plain(self, request: Request, now: Instant) -> Propose:
-        kind, target, message, detail = _PLAIN_WRITES[type(request.asked)](request.asked)
+        kind, target, message, detail = _PLAIN_WRITES[type(request.operation)](request.operation)
         return self.command(request, now, kind, target, message, detail)
 
     def command(
         self,
         request: Request,
         now: Instant,
-        kind: Kind,
+        kind: CommandKind,
         target: str = "",
         message: str = "",
         detail: Detail | None = None,
@@ -251,12 +260,12 @@ class Requests:
         :param deduplicate: whether the command carries the request's id, so that the state machine recognizes
             retries.
         """
-        incoming, operation = request.incoming, request.asked
+        incoming, operation = request.incoming, request.operation
         assert isinstance(operation, Write)
         time = self._time.read(now)
-        scope, id_ = Scope.USER, incoming.heading.id
+        scope, id_ = IdScope.USER, incoming.header.id
         if id_ is None or not deduplicate:
-            scope, id_ = Scope.BROKER, (request.id if deduplicate else self._random_bytes(16)).hex()
+            scope, id_ = IdScope.BROKER, (request.id if deduplicate else self._random_bytes(16)).hex()
         if self._salts_used == len(self._salts):
             self._salts, self._salts_used = self._random_bytes(COMMAND_SALT_BYTES * SALTS_PER_BATCH), 0
         start = self._salts_used
@@ -268,14 +277,16 @@ class Requests:
                     scope,
                     id_,
                     operation.user,
-                    bytes.fromhex(request.token) if request.proof in _TOKEN_AUTH_METHODS else request.proof,
+                    bytes.fromhex(request.token)
+                    if request.auth_method in _TOKEN_AUTH_METHODS
+                    else request.auth_method,
                     target,
                     message,
                     time if incoming.timestamp is None else incoming.timestamp,
                     incoming.sent,
                     self._lamport.tick(),
                     time,
-                    self._time.bound(now),
+                    self._time.error_bound(now),
                     self._salts[start:end],
                     b"" if detail is None else detail.pack(),
                     0 if detail is None else REVISION,
@@ -285,12 +296,12 @@ class Requests:
 
     # Requests with several steps
 
-    async def _run(self, request: Request, board: Board, *, is_authenticated: bool) -> Result:
+    async def _run(self, request: Request, board: StateMachine, *, is_authenticated: bool) -> Result:
         if not is_authenticated:
             # Another server may have issued the token a moment ago.
             await CATCH_UP
             self._reauthenticate(request)
-        operation = request.asked
+        operation = request.operation
         if isinstance(operation, Present):
             return self._announce_presence(request, operation, board)
         if isinstance(operation, Query):
@@ -299,110 +310,126 @@ class Requests:
         refused = check_new_names(board, operation)
         if refused is not None:
             raise refused
-        if isinstance(operation, Enter):
+        if isinstance(operation, PasswordLogin):
             return await self._logins.log_in(request, operation, board)
-        if isinstance(operation, Amend | React):
+        if isinstance(operation, EditPost | React):
             return await self._change_post(request, operation, board)
         return await self._propose_plain(request, self.now())
 
     def _reauthenticate(self, request: Request) -> None:
-        token, operation = request.incoming.token, request.asked
+        token, operation = request.incoming.token, request.operation
         assert token is not None
         if self._authenticate(request, token, self.now()):
             return
         assert self.board is not None
         belongs_to_another_user = (
-            self.board.settings.holder(request.token, self._time.read(self.now())) is not None
+            self.board.settings.token_owner(request.token, self._time.read(self.now())) is not None
         )
         if belongs_to_another_user or not isinstance(operation, Write) or not operation.user:
             raise Refusal(Code.NOT_AUTHORIZED)
         # An earlier attempt may have taken effect while the token was valid. The state machine then repeats
         # its result, and refuses anything else.
-        request.proof = Proof.ENDED
+        request.auth_method = AuthMethod.INVALID_TOKEN
 
-    def _announce_presence(self, request: Request, operation: Present, board: Board) -> Result:
+    def _announce_presence(self, request: Request, operation: Present, board: StateMachine) -> Result:
         now = self.now()
-        code = refusal(board.settings, Kind.LOGIN, operation.user, request.proof, "", now.wall)
+        code = check_permission(
+            board.settings, CommandKind.LOGIN, operation.user, request.auth_method, "", now.wall
+        )
         if code is not None:
             raise Refusal(code)
         self._publisher.publish_presence(operation.user, now)
         return Noted()
 
-    async def _change_post(self, request: Request, operation: Amend | React, board: Board) -> Result:
+    async def _change_post(
+        self, request: Request, operation: EditPost | React, board: StateMachine
+    ) -> Result:
         """Edit, delete or react to a post. It is read first, because only the tables know its author and whether it still exists."""
         kind = StreamKind.INBOX if operation.inbox else StreamKind.CHANNEL
         query = PageQuery(kind, operation.stream, None, operation.seq - 1, None, 1)
-        id_ = request.incoming.heading.id
+        id_ = request.incoming.header.id
         try:
             page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
         except Refusal as error:
             if error.retry_after is not None:
                 # An earlier attempt of the same change may have reached the log through another server.
                 raise request.refusal(error.code) from None
-            if id_ is not None and board.remembers(operation.user, id_):
+            if id_ is not None and board.has_operation(operation.user, id_):
                 # The channel was deleted after an earlier attempt took effect.
                 raise attrs.evolve(error, definite=False) from None
             raise
-        assert isinstance(page, Page)
+        assert isinstance(page, HistoryPage)
         post = next((post for post in page.posts if post.seq == operation.seq), None)
         # A deleted post can be deleted again but not edited. However, an earlier attempt of this edit may
         # have preceded the deletion.
-        is_deletion = isinstance(operation, Amend) and not operation.message
-        is_known = id_ is not None and board.remembers(operation.user, id_)
+        is_deletion = isinstance(operation, EditPost) and not operation.message
+        is_known = id_ is not None and board.has_operation(operation.user, id_)
         if post is None or (post.deleted and not (is_deletion or is_known)):
             raise Refusal(Code.NO_SUCH_POST, "seq", definite=not is_known)
         now = self.now()
         if isinstance(operation, React):
             reaction = Reaction(operation.inbox, operation.seq, operation.emoji, operation.removes)
-            return await self.command(request, now, Kind.REACT, operation.stream, "", reaction)
+            return await self.command(request, now, CommandKind.REACT, operation.stream, "", reaction)
         has_secret = secret_hash(operation.secret.encode()) == post.secret
         is_owned = has_secret and self._time.read(now) - post.received <= SECRET_VALID_SECONDS
         # A user who registers the name of a revoked webhook is not the author of its posts.
-        author = "" if post.proof == Proof.WEBHOOK and post.user == operation.user else post.user
-        amendment = Amendment(operation.inbox, operation.seq, author, is_owned)
-        return await self.command(request, now, Kind.AMEND, operation.stream, operation.message, amendment)
+        author = "" if post.auth == AuthMethod.WEBHOOK and post.user == operation.user else post.user
+        amendment = PostEdit(operation.inbox, operation.seq, author, is_owned)
+        return await self.command(
+            request, now, CommandKind.EDIT, operation.stream, operation.message, amendment
+        )
 
 
-def _change_of(operation: Set) -> Change:
+def _change_of(operation: SetSetting) -> SettingChange:
     value = operation.value
     if operation.what == INVITE and isinstance(value, str):
         value = invite_hash(normalize_secret(value))
-    match RULES[operation.what].place:
-        case Place.OWN:
-            return Change(operation.what, operation.user, operation.which, value)
-        case Place.USER:
-            return Change(operation.what, operation.which, "", value)
-    return Change(operation.what, operation.channel, operation.which, value)
+    match RULES[operation.what].scope:
+        case SettingScope.OWN:
+            return SettingChange(operation.what, operation.user, operation.which, value)
+        case SettingScope.USER:
+            return SettingChange(operation.what, operation.which, "", value)
+    return SettingChange(operation.what, operation.channel, operation.which, value)
 
 
-def _extras_of(operation: Publish | Send) -> Extras | None:
+def _extras_of(operation: Publish | Send) -> PostExtras | None:
     if not (operation.secret or operation.reply or operation.files):
         return None
     secret = secret_hash(operation.secret.encode()) if operation.secret else b""
     files = tuple([file.id, file.name, file.type, file.width, file.height] for file in operation.files)
-    return Extras(operation.reply, secret, files)
+    return PostExtras(operation.reply, secret, files)
 
 
-_PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[Kind, str, str, Detail | None]]]] = {
-    Publish: lambda operation: (Kind.PUBLISH, operation.channel, operation.message, _extras_of(operation)),
-    Send: lambda operation: (Kind.SEND, operation.receiver, operation.message, _extras_of(operation)),
-    Login: lambda _: (Kind.LOGIN, "", "", None),
-    CreateChannel: lambda operation: (Kind.CREATE_CHANNEL, operation.channel, "", None),
-    Set: lambda operation: (Kind.SET, "", "", _change_of(operation)),
+_PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Detail | None]]]] = {
+    Publish: lambda operation: (
+        CommandKind.PUBLISH,
+        operation.channel,
+        operation.message,
+        _extras_of(operation),
+    ),
+    Send: lambda operation: (CommandKind.SEND, operation.receiver, operation.message, _extras_of(operation)),
+    Login: lambda _: (CommandKind.LOGIN, "", "", None),
+    CreateChannel: lambda operation: (CommandKind.CREATE_CHANNEL, operation.channel, "", None),
+    SetSetting: lambda operation: (CommandKind.SET, "", "", _change_of(operation)),
     Upload: lambda operation: (
-        Kind.UPLOAD,
+        CommandKind.UPLOAD,
         operation.file,
         operation.data,
-        Piece(operation.number, operation.size),
+        UploadPiece(operation.number, operation.size),
     ),
-    CancelUpload: lambda operation: (Kind.CANCEL_UPLOAD, operation.file, "", None),
-    PublishByWebhook: lambda operation: (Kind.PUBLISH, operation.channel, operation.message, None),
+    CancelUpload: lambda operation: (CommandKind.CANCEL_UPLOAD, operation.file, "", None),
+    PublishByWebhook: lambda operation: (CommandKind.PUBLISH, operation.channel, operation.message, None),
     CreateWebhook: lambda operation: (
-        Kind.WEBHOOK,
+        CommandKind.WEBHOOK,
         operation.channel,
         "",
         WebhookChange(token_id(operation.key), operation.name),
     ),
-    RevokeWebhook: lambda operation: (Kind.WEBHOOK, operation.channel, "", WebhookChange(operation.webhook)),
+    RevokeWebhook: lambda operation: (
+        CommandKind.WEBHOOK,
+        operation.channel,
+        "",
+        WebhookChange(operation.webhook),
+    ),
 }
 """The single-step writes. Each function returns the kind, target, text and detail of the command."""

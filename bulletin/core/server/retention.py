@@ -5,19 +5,19 @@ The leader decides what to remove. Its commands go through the log, so all serve
 
 from typing import Final
 
-from bulletin.core.board.commands import Change, Kind, Proof
-from bulletin.core.board.history import Page, PageQuery
+from bulletin.core.board.commands import AuthMethod, CommandKind, SettingChange
+from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import FILE, GONE, KEEP_DAYS, KEEP_POSTS
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.settings import FILE, KEEP_DAYS, KEEP_POSTS, PURGED
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.login import DAY
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.steps import Read, Request
-from bulletin.core.wire.envelope import Dialect, Encoding, Heading
+from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.replies import Noted, Result
-from bulletin.core.wire.requests import History, Incoming, ReadLevel, Set
+from bulletin.core.wire.requests import DecodedRequest, History, ReadLevel, SetSetting
 
 SCAN_INTERVAL_SECONDS: Final = 5.0
 """The pause between two scans of all channels."""
@@ -28,7 +28,7 @@ REMOVAL_BATCH_POSTS: Final = 2000
 STEP_TIMEOUT_SECONDS: Final = 3.0
 """The timeout for each step of a scan."""
 
-TRUSTED_AFTER: Final = 600.0
+CLOCK_STABLE_SECONDS: Final = 600.0
 """Nothing is removed by age until the clock has run this long without a jump. A machine may boot with its clock a month ahead, and NTP takes a moment to correct it."""
 
 
@@ -47,27 +47,29 @@ class Retention:
         self._oldest: dict[str, float] = {}
         """For each channel, when the oldest post that was too young to remove was received."""
 
-    def start_if_due(self, board: Board, now: Instant) -> Request | None:
+    def start_if_due(self, board: StateMachine, now: Instant) -> Request | None:
         """Return a request that runs the next scan, if one is due. Only the leader may call this."""
         if self._current_scan is not None or now.monotonic - self._ended_at < self._interval:
             return None
-        operation = Set("", GONE, "", "", None)
-        incoming = Incoming(Heading(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
-        self._current_scan = Request(b"", 1, 0.0, incoming, operation, Proof.ADMINISTRATOR)
+        operation = SetSetting("", PURGED, "", "", None)
+        incoming = DecodedRequest(Header(Dialect.SERVICE, Encoding.MSGPACK, ""), None, None, None, operation)
+        self._current_scan = Request(b"", 1, 0.0, incoming, operation, AuthMethod.ADMINISTRATOR)
         self._current_scan.steps = self._scan(self._current_scan, board)
         return self._current_scan
 
-    async def _scan(self, request: Request, board: Board) -> Result:
+    async def _scan(self, request: Request, board: StateMachine) -> Result:
         try:
             now = self._start_step(request)
             if self._is_time_trusted(now):
                 begun_before = self._time.read(now) - DAY
-                waiting = board.settings.files.waiting
+                waiting = board.settings.files.unattached
                 for file in [file for file, begun in waiting.items() if begun < begun_before]:
-                    await self._set(request, Change(FILE, file, "", None))
-            for channel in sorted({*board.settings.places(KEEP_DAYS), *board.settings.places(KEEP_POSTS)}):
+                    await self._set(request, SettingChange(FILE, file, "", None))
+            for channel in sorted(
+                {*board.settings.by_subject(KEEP_DAYS), *board.settings.by_subject(KEEP_POSTS)}
+            ):
                 while last := await self._last_expired_seq(request, board, channel):
-                    await self._set(request, Change(GONE, channel, "", last))
+                    await self._set(request, SettingChange(PURGED, channel, "", last))
         finally:
             self._current_scan = None
             self._ended_at = self._requests.now().monotonic
@@ -78,26 +80,26 @@ class Retention:
         request.deadline = now.monotonic + STEP_TIMEOUT_SECONDS
         return now
 
-    async def _set(self, request: Request, change: Change) -> None:
+    async def _set(self, request: Request, change: SettingChange) -> None:
         now = self._start_step(request)
-        await self._requests.command(request, now, Kind.SET, detail=change, deduplicate=False)
+        await self._requests.command(request, now, CommandKind.SET, detail=change, deduplicate=False)
 
     def _is_time_trusted(self, now: Instant) -> bool:
-        return now.monotonic - self._time.jumped_at >= TRUSTED_AFTER
+        return now.monotonic - self._time.jumped_at >= CLOCK_STABLE_SECONDS
 
-    async def _last_expired_seq(self, request: Request, board: Board, channel: str) -> int:
+    async def _last_expired_seq(self, request: Request, board: StateMachine, channel: str) -> int:
         """Return the ``seq`` of the last post to remove from a channel now, or 0 if there is none."""
         head = board.head(StreamKind.CHANNEL, channel)
         if head is None:
             return 0  # The channel was deleted after the scan began.
-        gone = board.settings.gone(channel)
+        gone = board.settings.purged_seq(channel)
         posts_max: int | None = board.settings.get(KEEP_POSTS, channel)
         days: int | None = board.settings.get(KEEP_DAYS, channel)
         if posts_max is not None and head.seq - posts_max > gone:
             return min(head.seq - posts_max, gone + REMOVAL_BATCH_POSTS)
         now = self._start_step(request)
         # Removal is irreversible and this machine's clock may be wrong, so require a synchronized clock.
-        bound = self._time.bound(now)
+        bound = self._time.error_bound(now)
         if days is None or head.seq == gone or bound is None or not self._is_time_trusted(now):
             return 0
         limit = days * DAY
@@ -106,7 +108,7 @@ class Retention:
             return 0  # Wait a little longer, so that a busy channel's posts are removed in batches.
         query = PageQuery(StreamKind.CHANNEL, channel, None, gone, None, PAGE_POSTS_MAX)
         page = await Read(History(ReadLevel.LINEARIZABLE, query), trusted=True)
-        assert isinstance(page, Page)
+        assert isinstance(page, HistoryPage)
         old = [post.seq for post in page.posts if post.received < time - limit]
         if len(old) < len(page.posts):
             self._oldest[channel] = page.posts[len(old)].received

@@ -4,13 +4,13 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Final
 
-from bulletin.core.board.commands import Proof
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import (
-    FILES_ROOM,
+    UPLOAD_FREE_BYTES_MIN,
 )
-from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.key_derivation import DerivationQueue
 from bulletin.core.server.passwords import DeriveKey
@@ -43,7 +43,7 @@ class RequestRouter:
     """
 
     def __init__(
-        self, context: ServerContext, requests: Requests, clock_sync: Timekeeping, derive: DeriveKey
+        self, context: ServerContext, requests: Requests, clock_sync: ClockSync, derive: DeriveKey
     ) -> None:
         self._context: Final = context
         self._requests: Final = requests
@@ -55,14 +55,14 @@ class RequestRouter:
         self.derivations: Final = DerivationQueue(context.finished)
         self.replica: Replica | None = None
         """The server's current replica, which the server keeps up to date."""
-        self.held: list[tuple[float, broker_wire.Request]] = []
+        self.held: list[tuple[float, broker_wire.ForwardedRequest]] = []
         """The undecoded requests that must be forwarded to the leader, each with its deadline."""
         self.in_progress: Final[dict[bytes, Request]] = {}
         """The brokers' requests that this server is handling, by id."""
 
     # Accepting requests
 
-    def accept(self, raw: broker_wire.Request, now: Instant, forwarded_by: bytes = b"") -> None:
+    def accept(self, raw: broker_wire.ForwardedRequest, now: Instant, forwarded_by: bytes = b"") -> None:
         """Decode a broker's request and start it, or hold it if only the leader can handle it."""
         known = self.in_progress.get(raw.id)
         if known is not None:
@@ -70,7 +70,7 @@ class RequestRouter:
                 known.attempt, known.forwarded_by = raw.attempt, forwarded_by
             return
         request, replica = self._requests.open(raw, now), self.replica
-        if isinstance(request.asked, Write) and replica is not None and not replica.log.leads:
+        if isinstance(request.operation, Write) and replica is not None and not replica.log.is_leader:
             self.hold(raw, replica, now)
             return
         request.is_from_broker, request.forwarded_by = True, forwarded_by
@@ -79,17 +79,17 @@ class RequestRouter:
 
     def accept_forwarded(self, peer: bytes, requests: list[Any], now: Instant) -> None:
         """Start the requests that a peer has forwarded. A server that no longer leads drops them, and the broker resends them."""
-        if self.replica is not None and self.replica.log.leads:
+        if self.replica is not None and self.replica.log.is_leader:
             for fields in requests:
-                self.accept(broker_wire.Request._make(fields), now, peer)
+                self.accept(broker_wire.ForwardedRequest._make(fields), now, peer)
 
     def accept_from_admin(self, body: bytes, done: Callable[[bytes], object], now: Instant) -> None:
         """Start a request with an administrator's permissions, or forward it if only the leader can handle it."""
         id_ = self._context.rng.randbytes(broker_wire.ID_BYTES)
-        raw = broker_wire.Request(id_, 1, ADMIN_REQUEST_TIMEOUT_MILLISECONDS, body)
+        raw = broker_wire.ForwardedRequest(id_, 1, ADMIN_REQUEST_TIMEOUT_MILLISECONDS, body)
         request, replica = self._requests.open(raw, now), self.replica
-        request.proof, request.deliver = Proof.ADMINISTRATOR, done
-        if isinstance(request.asked, Write) and replica is not None and not replica.log.leads:
+        request.auth_method, request.deliver = AuthMethod.ADMINISTRATOR, done
+        if isinstance(request.operation, Write) and replica is not None and not replica.log.is_leader:
 
             def on_reply(reply: bytes | None) -> None:
                 if reply is None:
@@ -104,7 +104,7 @@ class RequestRouter:
             self._start(request, now)
 
     def _start(self, request: Request, now: Instant) -> None:
-        operation, replica, disk = request.asked, self.replica, self._context.disk
+        operation, replica, disk = request.operation, self.replica, self._context.disk
         if isinstance(operation, Refusal):
             if operation.code is Code.REPLICATED_FORBIDDEN:
                 self._context.notices.add_rate_limited(
@@ -112,12 +112,12 @@ class RequestRouter:
                     "Refused a request with the field 'replicado': clients must not send it.",
                     now,
                 )
-        elif replica is None or (request.is_from_broker and not self._brokers.accepting):
+        elif replica is None or (request.is_from_broker and not self._brokers.is_accepting):
             operation = request.refusal(Code.NO_SERVERS)
         elif request.deadline <= now.monotonic and not replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
             operation = request.refusal(Code.TIMED_OUT)
         elif (isinstance(operation, Write) and disk.is_full and not replica.try_leadership_transfer(now)) or (
-            isinstance(operation, Upload) and (disk.free or FILES_ROOM) < FILES_ROOM
+            isinstance(operation, Upload) and (disk.free or UPLOAD_FREE_BYTES_MIN) < UPLOAD_FREE_BYTES_MIN
         ):
             operation = request.refusal(Code.DISK_FULL)
         if isinstance(operation, Refusal):
@@ -172,13 +172,13 @@ class RequestRouter:
             if request.deliver is not None:
                 request.deliver(self._requests.reply(request, result, now).body)
             return
-        self._clock_sync.exchanged(1)
+        self._clock_sync.count_messages(1)
         if self.in_progress.pop(request.id, None) is not request:
             return
         reply = self._requests.reply(request, result, now)
         if (
             request.forwarded_by
-            and not isinstance(request.asked, Query)
+            and not isinstance(request.operation, Query)
             and not self._brokers.is_sender_connected(reply.id, now)
             and self.replica is not None
         ):
@@ -189,7 +189,7 @@ class RequestRouter:
 
     # Forwarding to the leader
 
-    def hold(self, raw: broker_wire.Request, replica: Replica, now: Instant) -> None:
+    def hold(self, raw: broker_wire.ForwardedRequest, replica: Replica, now: Instant) -> None:
         """Hold a request for the leader, or refuse it if there has been no leader for too long."""
         if replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now):
             request = self._requests.open(raw, now)

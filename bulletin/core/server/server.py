@@ -1,6 +1,6 @@
 """The entry point of a server's core: it decodes inputs, runs turns and timers, and shuts down.
 
-Input handlers only record work and schedule a *turn*. :meth:`Server.turn` then does that work in one batch.
+Input handlers only record work and schedule a *turn*. :meth:`ServerCore.turn` then does that work in one batch.
 
 The path of a post::
 
@@ -15,24 +15,24 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from bulletin.core.board.state_machine import CannotApply
+from bulletin.core.board.state_machine import UnknownCommandError
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.log.interface import (
-    LogLost,
+    LogMismatch,
 )
-from bulletin.core.log.membership import Roster, Seat
+from bulletin.core.log.membership import Member, Membership
 from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import Diverged
 from bulletin.core.server.addresses import Addresses
-from bulletin.core.server.bootstrap import Formation
+from bulletin.core.server.bootstrap import Bootstrap
 from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS, Brokers
-from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.counters import ServerCounters
 from bulletin.core.server.disk_space import DiskSpace
-from bulletin.core.server.interfaces import Outlets, Voice
-from bulletin.core.server.membership import Answer, Outcome as Verdict, Question, VoteSet
+from bulletin.core.server.interfaces import OperatorLog, ServerTransport
+from bulletin.core.server.membership import Answer, Question, VoteOutcome as Verdict, VoteReply
 from bulletin.core.server.notices import Notices
 from bulletin.core.server.passwords import DeriveKey, derive_at_once
 from bulletin.core.server.proposals import Proposals
@@ -43,10 +43,10 @@ from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import ServerSettings
-from bulletin.core.server.status import OLD_COPY, ServerStatus
+from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus
 from bulletin.core.server.steps import Request
 from bulletin.core.store.errors import StoreError
-from bulletin.core.store.interface import Opened, Store
+from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import BrokerHeartbeat
 from bulletin.core.wire.requests import (
@@ -56,11 +56,11 @@ from bulletin.core.wire.requests import (
 if TYPE_CHECKING:
     from random import Random
 
-    from bulletin.core.etcd.backend import Etcd
+    from bulletin.core.etcd.backend import EtcdBackend
     from bulletin.core.etcd.keys import Json
-    from bulletin.core.etcd.requests import Ask
+    from bulletin.core.etcd.requests import EtcdRequest
 
-BROKEN: Final = "Internal error. The server stopped before it could do harm. Start it again, and report the traceback in its log."
+INTERNAL_ERROR: Final = "Internal error. The server stopped before it could do harm. Start it again, and report the traceback in its log."
 
 SHUTDOWN_GRACE_SECONDS: Final = 2.0
 """The grace period for open requests during shutdown."""
@@ -72,15 +72,15 @@ CallSoon = Callable[[Callable[[], None]], Callable[[], object]]
 """Schedules a function for the next iteration of the event loop, and returns a function that cancels the call."""
 
 
-class Server:
+class ServerCore:
     """A server without I/O. All methods must be called from one thread, and none of them blocks.
 
     :param opened: the data found on disk at startup.
     :param rng: the system's random generator, or a seeded one in a simulation.
     :param soon: schedules the turns.
     :param now: returns the current time.
-    :param voice: writes the operator's log.
-    :param links: sends the server's messages. It may be set later, but before the first turn.
+    :param operator_log: writes the operator's log.
+    :param transport: sends the server's messages. It may be set later, but before the first turn.
     :param derive: derives keys from passwords. The default is only suitable for simulations.
     :param etcd: the etcd backend that holds the log, or None if the servers replicate it with Raft.
     """
@@ -89,26 +89,26 @@ class Server:
         self,
         settings: ServerSettings,
         store: Store,
-        opened: Opened,
+        opened: OpenedStore,
         *,
         rng: "Random",
         soon: CallSoon,
         now: Callable[[], Instant],
-        voice: Voice,
-        links: Outlets | None = None,
+        operator_log: OperatorLog,
+        transport: ServerTransport | None = None,
         derive: DeriveKey = derive_at_once,
-        etcd: "Etcd | None" = None,
+        etcd: "EtcdBackend | None" = None,
     ) -> None:
         self.settings: Final = settings
         self.member: Final = opened.member
         """This server's id, which was generated when its data directory was created."""
-        self.links = links
+        self.transport = transport
         self.is_stopped = False
         self._store, self._call_soon, self._now, self._operator_log, self._etcd = (
             store,
             soon,
             now,
-            voice,
+            operator_log,
             etcd,
         )
         self._cancel_turn: Callable[[], object] | None = None
@@ -118,11 +118,11 @@ class Server:
         self.notices: Final = Notices()
         self.lamport: Final = LamportClock()
         self.time: Final = CorrectedClock(self.now, settings.clock_offset, settings.clock_drift_ppm)
-        self.timekeeping: Final = Timekeeping(settings.name, self.time, self.notices, self.now)
+        self.clock_sync: Final = ClockSync(settings.name, self.time, self.notices, self.now)
         self.publisher: Final = Publisher(self.lamport, flat_only=settings.flat_publications)
         self.requests: Final = Requests(self.lamport, self.time, now, rng.randbytes, self.publisher)
         self.brokers: Final = Brokers(settings.name, settings.brokers)
-        self.formation: Final = Formation(
+        self.bootstrap: Final = Bootstrap(
             settings.name,
             settings.endpoint,
             opened.member,
@@ -132,8 +132,8 @@ class Server:
             settings.admin_command,
         )
         self.addresses: Final = Addresses(opened.member, self.notices)
-        self.disk: Final = DiskSpace(settings.low_room, self.notices)
-        self._retention: Final = Retention(self.requests, self.time, settings.look_seconds)
+        self.disk: Final = DiskSpace(settings.free_bytes_min, self.notices)
+        self._retention: Final = Retention(self.requests, self.time, settings.retention_scan_seconds)
         self._finished: Final[list[tuple[Request, Any]]] = []
         self._proposals: Final = Proposals(self.publisher, self._finished)
         self._context: Final = ServerContext(
@@ -155,11 +155,11 @@ class Server:
             proposals=self._proposals,
             finished=self._finished,
         )
-        self.router: Final = RequestRouter(self._context, self.requests, self.timekeeping, derive)
+        self.router: Final = RequestRouter(self._context, self.requests, self.clock_sync, derive)
         self._reference: Final = ReferenceClient(
-            self._context, self.formation, self.timekeeping, self.time, uses_etcd=etcd is not None
+            self._context, self.bootstrap, self.clock_sync, self.time, uses_etcd=etcd is not None
         )
-        self._status: Final = ServerStatus(self._context, self.formation, self.timekeeping)
+        self._status: Final = ServerStatus(self._context, self.bootstrap, self.clock_sync)
         self.replica: Replica | None = None
         """This server's data, or None before the board is bootstrapped and while a snapshot is being installed."""
         self._last_replica: Replica | None = None
@@ -186,10 +186,10 @@ class Server:
         elif message.session != self.brokers.session:
             self.counters.dropped["requests"] += len(message.requests)
         else:
-            self.timekeeping.exchanged(len(message.requests))
+            self.clock_sync.count_messages(len(message.requests))
             replica = self.replica
             for raw in message.requests:
-                if replica is None or replica.log.leads or may_be_query(raw.body):
+                if replica is None or replica.log.is_leader or may_be_query(raw.body):
                     self.router.accept(raw, self.now)
                 else:
                     self.router.hold(raw, replica, self.now)
@@ -211,7 +211,7 @@ class Server:
         if self.replica is not None:
             self._dispatch(self.replica.log.link_changed, peer, is_up)
 
-    def unexpected(self, _parts: list[bytes]) -> None:
+    def report_unexpected_message(self, _parts: list[bytes]) -> None:
         """Report a message that arrived on a send-only socket."""
         self._report_malformed("peers", "another server")
 
@@ -235,13 +235,13 @@ class Server:
                 self.router.accept_forwarded(sender, fields[0], self.now)
             case "replies":
                 for reply in fields[0]:
-                    self.brokers.reply(broker_wire.Reply._make(reply))
+                    self.brokers.reply(broker_wire.ForwardedReply._make(reply))
             case "copy":
                 replica.send_snapshot(sender, fields[0], fields[1], self.now)
             case "piece":
                 replica.snapshot_receiver.on_chunk(sender, fields[0])
             case "ordered":
-                if replica.log.leads:
+                if replica.log.is_leader:
                     done = partial(replica.peers.send, sender, "told", fields[0])
                     self.router.accept_from_admin(fields[1], done, self.now)
             case "asked":
@@ -253,7 +253,7 @@ class Server:
 
     def _report_malformed(self, source: str, sender_description: str) -> None:
         self.counters.malformed[source] += 1
-        self._operator_log.malformed(sender_description)
+        self._operator_log.log_malformed(sender_description)
 
     # Inputs from the reference
 
@@ -265,17 +265,17 @@ class Server:
         except (Refusal, ValueError):
             self._report_malformed("reference", "the reference")
         else:
-            self._dispatch(lambda: self._reference.receive(reply, self.replica, self.links, self.now))
+            self._dispatch(lambda: self._reference.receive(reply, self.replica, self.transport, self.now))
 
     # Inputs from etcd
 
-    def from_etcd(self, ask: "Ask", answer: "Json | str") -> None:
+    def from_etcd(self, ask: "EtcdRequest", answer: "Json | str") -> None:
         """Handle etcd's response to a request. A string says why there was no response."""
         self._dispatch(self._on_etcd_response, ask, answer)
 
-    def _on_etcd_response(self, request: "Ask", response: "Json | str") -> None:
+    def _on_etcd_response(self, request: "EtcdRequest", response: "Json | str") -> None:
         assert self._etcd is not None, "a response from etcd, although the log is not in etcd"
-        self._etcd.answered(request, response, self.now)
+        self._etcd.handle_response(request, response, self.now)
 
     # Inputs from administrators
 
@@ -285,11 +285,11 @@ class Server:
 
     def _on_membership_question(self, question: Question, done: Callable[[Answer], object]) -> None:
         if self.replica is None:
-            done(VoteSet(Verdict.NO_LEADER))
+            done(VoteReply(Verdict.NO_LEADER))
         else:
             self.replica.membership_manager.ask(question, done, self.now)
 
-    def ask(self, body: bytes, done: Callable[[bytes], object]) -> None:
+    def admin_request(self, body: bytes, done: Callable[[bytes], object]) -> None:
         """Execute a request with all permissions, for a caller who has access to the data directory.
 
         :param body: the request, encoded as a client would send it.
@@ -299,7 +299,7 @@ class Server:
 
     # Inputs from the disk
 
-    def measured(self, free: int, used: int) -> None:
+    def update_disk_space(self, free: int, used: int) -> None:
         """Record the free bytes on the disk and the size of the data directory."""
         self.disk.update(free, used)
 
@@ -343,13 +343,13 @@ class Server:
                 " lost data. Keep all directories as they are, and restore the board from a backup."
             )
         except JournalDamaged as error:
-            self._store.distrust(str(error))
+            self._store.mark_damaged(str(error))
             self.fail(f"The data of this server is damaged: {error}. Start it again: it then begins anew.")
-        except (CannotApply, LogLost, StoreError) as error:
+        except (UnknownCommandError, LogMismatch, StoreError) as error:
             self.fail(str(error))
         except Exception:  # noqa: BLE001 - logged with its traceback
-            self._operator_log.broken()
-            self.fail(BROKEN)
+            self._operator_log.log_exception()
+            self.fail(INTERNAL_ERROR)
 
     def turn(self) -> None:
         """Do the work that the inputs since the last turn have recorded, and send the resulting messages."""
@@ -359,13 +359,13 @@ class Server:
             self._call_guarded(self._turn)
 
     def _turn(self) -> None:
-        transport, replica, router, proposals = self.links, self.replica, self.router, self._proposals
+        transport, replica, router, proposals = self.transport, self.replica, self.router, self._proposals
         assert transport is not None
         if replica is None:
             self._store_bootstrap_document()
         else:
             log = replica.log
-            if log.leads:
+            if log.is_leader:
                 proposals.propose(log)
             elif proposals.queued or proposals.in_flight:
                 router.abandon_writes()
@@ -378,9 +378,9 @@ class Server:
                 router.run_step(request, self.requests.resume(request, result), self.now)
         self._flush(transport)
 
-    def _flush(self, transport: Outlets) -> None:
+    def _flush(self, transport: ServerTransport) -> None:
         for notice in self.notices.drain():
-            self._operator_log.say(notice.text, urgent=notice.urgent)
+            self._operator_log.log_notice(notice.text, urgent=notice.urgent)
         to_brokers = self.brokers.drain(self._stamp, self.now)
         if to_brokers:
             transport.to_brokers(to_brokers)
@@ -408,14 +408,14 @@ class Server:
         self.router.derivations.tick(self.now)
         if self.replica is not None:
             self._tick_replica(self.replica)
-        self._reference.tick(self._last_replica, self.leader, self.unready(), self.now)
+        self._reference.tick(self._last_replica, self.leader, self.not_ready_reason(), self.now)
 
-    def _tick_etcd(self, etcd: "Etcd") -> None:
-        member = Seat(self.member, self.settings.name, self.formation.endpoint, self.formation.rank or 1)
+    def _tick_etcd(self, etcd: "EtcdBackend") -> None:
+        member = Member(self.member, self.settings.name, self.bootstrap.endpoint, self.bootstrap.rank or 1)
         etcd.tick(member, self.now, empty=self.replica is None)
         if self.replica is None and etcd.document is not None:
-            self.formation.accept_document(etcd.document, self.now, votes=False)
-        problem = etcd.trouble(self.now)
+            self.bootstrap.accept_document(etcd.document, self.now, votes=False)
+        problem = etcd.describe_problem(self.now)
         if problem is not None:
             self.notices.add_rate_limited("etcd", problem, self.now, urgent=True)
         elif self._status.etcd_problem is not None:
@@ -423,7 +423,7 @@ class Server:
                 "etcd again", "This server can use the log in etcd again.", self.now
             )
         self._status.etcd_problem = problem
-        advice = etcd.take_advice()
+        advice = etcd.pop_advice()
         if advice is not None:
             self.notices.add(advice, urgent=True)
 
@@ -431,23 +431,23 @@ class Server:
         log, status, now = replica.log, self._status, self.now
         replica.tick(now)
         self.router.expire(replica, now)
-        if log.has_lost:
-            self.notices.add_rate_limited("old copy", OLD_COPY, now, urgent=True)
+        if log.has_lost_entries:
+            self.notices.add_rate_limited("old copy", STALE_DATA_DIRECTORY, now, urgent=True)
         if replica.is_leaderless(NO_LEADER_WARNING_SECONDS, now) and self._etcd is None:
             self.notices.add_rate_limited(
                 "leaderless", status.no_leader_reason(replica, now), now, urgent=True
             )
         replica.peers.is_unfit = (
-            self.disk.is_full or status.draining_since is not None or not self.brokers.connected(now)
+            self.disk.is_full or status.draining_since is not None or not self.brokers.connected_count(now)
         )
         if replica.peers.is_unfit:
             replica.try_leadership_transfer(now)
         accepts_requests = status.unavailable_reason(replica) is None
         if accepts_requests:
-            self.time.fix()
-        self.brokers.advertise(accepts_requests, log.term if log.leads else 0)
-        self.publisher.tick(now, leads=log.leads)
-        if log.leads:
+            self.time.mark_in_use()
+        self.brokers.advertise(accepts_requests, log.term if log.is_leader else 0)
+        self.publisher.tick(now, leads=log.is_leader)
+        if log.is_leader:
             request = self._retention.start_if_due(replica.board, now)
             if request is not None:
                 self.router.run_step(request, self.requests.resume(request, None), now)
@@ -455,25 +455,25 @@ class Server:
 
     # Creating and replacing the replica
 
-    def _open_replica(self, opened: Opened) -> Replica:
+    def _open_replica(self, opened: OpenedStore) -> Replica:
         replica = Replica(self._context, opened, self._etcd, self._install_snapshot, self.now)
         self.replica = self.router.replica = self._last_replica = replica
         self.requests.board = replica.board
-        self.timekeeping.restart_timeout(self.now)
+        self.clock_sync.restart_timeout(self.now)
         return replica
 
     def _store_bootstrap_document(self) -> None:
-        document = self.formation.pop_document()
+        document = self.bootstrap.pop_document()
         if document is not None:
-            self._store.found(document, partial(self._dispatch, self._on_bootstrapped))
+            self._store.bootstrap(document, partial(self._dispatch, self._on_bootstrapped))
 
-    def _on_bootstrapped(self, opened: Opened) -> None:
+    def _on_bootstrapped(self, opened: OpenedStore) -> None:
         assert opened.document is not None
-        self.formation.mark_stored(opened.document)
+        self.bootstrap.mark_stored(opened.document)
         self._open_replica(opened)
-        initial = Roster.of(opened.document)
+        initial = Membership.initial(opened.document)
         names = ", ".join(member.name for member in initial.members)
-        if initial.votes(self.member):
+        if initial.is_voter(self.member):
             self.notices.add(f"The board is created. Its servers are {names}.")
         else:
             self.notices.add(f"This server joins the board that was created by {names}.")
@@ -486,9 +486,9 @@ class Server:
         self._status.is_installing_snapshot = True
         self.router.abandon_writes()
         replica.close()
-        self._store.install(partial(self._dispatch, self._on_snapshot_installed))
+        self._store.install_snapshot(partial(self._dispatch, self._on_snapshot_installed))
 
-    def _on_snapshot_installed(self, opened: Opened) -> None:
+    def _on_snapshot_installed(self, opened: OpenedStore) -> None:
         replica = self._open_replica(opened)
         self._status.is_installing_snapshot = False
         self.counters.events["snapshots_installed"] += 1
@@ -503,11 +503,11 @@ class Server:
         """The name of the leader, or None if none is known."""
         return None if self.replica is None else self.replica.peers.name_of(self.replica.log.leader)
 
-    def impediment(self) -> str | None:
+    def unavailable_reason(self) -> str | None:
         """Return why this server accepts no requests, or None if it does."""
         return self._status.unavailable_reason(self.replica)
 
-    def unready(self) -> str | None:
+    def not_ready_reason(self) -> str | None:
         """Return why this server is not fully operational, or None if it is. ``/readyz`` shows the result."""
         return self._status.not_ready_reason(self.replica, self.now)
 
@@ -525,14 +525,14 @@ class Server:
             self._status.draining_since = self.now.monotonic
             self.brokers.advertise(False, 0)
             if self.replica is not None:
-                self.replica.log.hand_over(self.replica.peers.unfit_members(self.now))
+                self.replica.log.transfer_leadership(self.replica.peers.unfit_members(self.now))
 
     def is_drained(self, now: Instant) -> bool:
         """Return whether all requests are answered and leadership is transferred, or the grace period is over."""
         since, replica = self._status.draining_since, self.replica
         if since is None:
             return False
-        must_transfer = replica is not None and len(replica.roster.voters) > 1 and replica.log.leads
+        must_transfer = replica is not None and len(replica.roster.voters) > 1 and replica.log.is_leader
         is_idle = not self.router.in_progress and not must_transfer
         return is_idle or now.monotonic - since >= SHUTDOWN_GRACE_SECONDS
 
@@ -540,9 +540,9 @@ class Server:
         """Stop immediately, and log the reason without notifying clients or peers."""
         if not self.is_stopped:
             for notice in self.notices.drain():
-                self._operator_log.say(notice.text, urgent=notice.urgent)
+                self._operator_log.log_notice(notice.text, urgent=notice.urgent)
             self.close()
-            self._operator_log.stop(message)
+            self._operator_log.stop_with_error(message)
 
     def close(self) -> None:
         """Cancel the pending turn, and ignore all further input."""

@@ -3,10 +3,10 @@
 import attrs
 
 from bulletin.core.limits import (
+    DEDUP_WINDOW_OPERATIONS,
     ENTRIES_RETAINED,
+    LOG_RETENTION_SECONDS,
     MIB,
-    OPERATIONS_REMEMBERED,
-    RETAIN_SECONDS,
 )
 from bulletin.core.server.retention import SCAN_INTERVAL_SECONDS
 
@@ -23,10 +23,10 @@ class ServerSettings:
     :param clock_drift_ppm: the rate at which that error grows.
     :param retained: the number of entries that the log keeps for absent servers.
     :param retain_seconds: how long the log keeps the entries that an absent server lacks.
-    :param low_room: the free disk space in bytes below which the server refuses writes.
+    :param free_bytes_min: the free disk space in bytes below which the server refuses writes.
     :param version: the program's version, which is reported to the reference.
-    :param window: the size of the deduplication window, in operations. It must be the same on all servers; simulations use small ones.
-    :param look_seconds: the interval between two scans for expired posts.
+    :param dedup_window: the size of the deduplication window, in operations. It must be the same on all servers; simulations use small ones.
+    :param retention_scan_seconds: the interval between two scans for expired posts.
     :param admin_command: how the operator types the admin command for this server, for use in messages.
     """
 
@@ -38,9 +38,9 @@ class ServerSettings:
     clock_offset: float = 0.0
     clock_drift_ppm: float = 0.0
     retained: int = ENTRIES_RETAINED
-    retain_seconds: float = RETAIN_SECONDS
-    low_room: int = 64 * MIB
+    retain_seconds: float = LOG_RETENTION_SECONDS
+    free_bytes_min: int = 64 * MIB
     version: str = ""
-    window: int = OPERATIONS_REMEMBERED
-    look_seconds: float = SCAN_INTERVAL_SECONDS
+    dedup_window: int = DEDUP_WINDOW_OPERATIONS
+    retention_scan_seconds: float = SCAN_INTERVAL_SECONDS
     admin_command: str = "bulletin"

@@ -4,22 +4,22 @@ import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import RULES
-from bulletin.core.board.state_machine import Board
-from bulletin.core.board.validation import is_blank, look
+from bulletin.core.board.state_machine import StateMachine
+from bulletin.core.board.validation import is_blank, visible_form
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.wire.requests import (
     CreateChannel,
     CreateWebhook,
-    Enter,
     Login,
+    PasswordLogin,
     Publish,
     Send,
-    Set,
+    SetSetting,
     Write,
 )
 
 
-def check_new_names(board: Board, request: Write) -> Refusal | None:
+def check_new_names(board: StateMachine, request: Write) -> Refusal | None:
     """Return a refusal if a write would create a name that is blank or looks like an existing one.
 
     A `careful` write is also refused if its new name differs from an existing one only in case, or if its
@@ -28,7 +28,7 @@ def check_new_names(board: Board, request: Write) -> Refusal | None:
     Only the names that this server has applied are checked, so two similar names can still be created
     concurrently.
     """
-    careful = getattr(request, "careful", isinstance(request, Set))
+    careful = getattr(request, "careful", isinstance(request, SetSetting))
     if (
         not careful
         and not isinstance(request, CreateChannel | CreateWebhook)
@@ -44,8 +44,8 @@ def check_new_names(board: Board, request: Write) -> Refusal | None:
             continue
         if creates and is_blank(name):
             return Refusal(Code.INVALID_FIELD, field, Reason.EMPTY)
-        similar = board.similar(kind, name)
-        if similar is None or not (careful or (creates and look(similar) == look(name))):
+        similar = board.similar_name(kind, name)
+        if similar is None or not (careful or (creates and visible_form(similar) == visible_form(name))):
             continue
         return (
             Refusal(Code.SIMILAR_NAME, field, similar=similar)
@@ -58,7 +58,7 @@ def check_new_names(board: Board, request: Write) -> Refusal | None:
 def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
     """Return the kind, value and field of each name in a write, and whether the write may create that name."""
     match request:
-        case Login(user) | Enter(user):
+        case Login(user) | PasswordLogin(user):
             return ((StreamKind.INBOX, user, "user", True),)
         case CreateChannel(_, channel):
             return ((StreamKind.CHANNEL, channel, "canal", True),)
@@ -68,21 +68,21 @@ def _names_in(request: Write) -> tuple[tuple[StreamKind, str, str, bool], ...]:
             return (StreamKind.INBOX, receiver, "receptor", False), (StreamKind.INBOX, user, "user", True)
         case CreateWebhook(_, channel, name):
             return (StreamKind.CHANNEL, channel, "canal", False), (StreamKind.INBOX, name, "nome", True)
-        case Set(_, what, channel, which):
+        case SetSetting(_, what, channel, which):
             place = ((StreamKind.CHANNEL, channel, "canal", False),) if channel else ()
-            return (*place, (StreamKind.INBOX, which, "qual", False)) if RULES[what].names else place
+            return (*place, (StreamKind.INBOX, which, "qual", False)) if RULES[what].is_per_user else place
     return ()
 
 
-def add_suggestion(board: Board, request: Write, refusal: Refusal) -> Refusal:
+def add_suggestion(board: StateMachine, request: Write, refusal: Refusal) -> Refusal:
     """Add a suggestion to a refusal whose field names a channel or user that does not exist."""
     for kind, name, field, creates in _names_in(request):
         if field == refusal.field and not creates:
-            return attrs.evolve(refusal, similar=board.similar(kind, name))
+            return attrs.evolve(refusal, similar=board.similar_name(kind, name))
     return refusal
 
 
-def unknown_name_refusal(board: Board, kind: StreamKind, name: str, field: str) -> Refusal:
+def unknown_name_refusal(board: StateMachine, kind: StreamKind, name: str, field: str) -> Refusal:
     """Return the refusal for an unknown channel or user, with a similar name if there is one."""
     code = Code.NO_SUCH_CHANNEL if kind is StreamKind.CHANNEL else Code.NO_SUCH_USER
-    return Refusal(code, field, similar=board.similar(kind, name))
+    return Refusal(code, field, similar=board.similar_name(kind, name))

@@ -17,7 +17,7 @@ from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.log.interface import Log
 from bulletin.core.store.interface import Store
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.store.snapshots import SnapshotChunk
 
 CHUNK_TIMEOUT_SECONDS: Final = 3.0
 """The timeout of a request for a chunk. The sender may have to create the snapshot first."""
@@ -67,9 +67,9 @@ class SnapshotSender:
         context.log.holds.hold(peer, 0, now.monotonic)
         if peer not in self._pending:
             self._pending.add(peer)
-            context.store.copy(offset, partial(context.dispatch, self._send, peer), min_index)
+            context.store.read_snapshot_chunk(offset, partial(context.dispatch, self._send, peer), min_index)
 
-    def _send(self, peer: bytes, chunk: Piece | None) -> None:
+    def _send(self, peer: bytes, chunk: SnapshotChunk | None) -> None:
         self._pending.discard(peer)
         if chunk is None:
             self._context.log.holds.release(peer)
@@ -116,7 +116,7 @@ class SnapshotReceiver:
         self._now = now.monotonic
         if self._is_writing:
             return
-        source = self._context.log.source
+        source = self._context.log.snapshot_source
         if source != self._source:
             self._discard()
             self._source, self._size, self._requested_at = source, 0, -inf
@@ -127,7 +127,7 @@ class SnapshotReceiver:
     def _discard(self) -> None:
         if self._snapshot:
             self._context.events["snapshots_abandoned"] += 1
-            self._context.store.take(None, lambda _: None)
+            self._context.store.accept_snapshot_chunk(None, lambda _: None)
         self._snapshot, self._offset = b"", 0
 
     def _request(self) -> None:
@@ -137,16 +137,18 @@ class SnapshotReceiver:
 
     def on_chunk(self, peer: bytes, encoded: bytes) -> None:
         """Write a received chunk to disk, if it is the next one."""
-        chunk, context = Piece.of(encoded), self._context
+        chunk, context = SnapshotChunk.decode(encoded), self._context
         if chunk is None or peer != self._source or self._is_writing:
             return
-        if chunk.copy != self._snapshot:
+        if chunk.snapshot_id != self._snapshot:
             self._discard()
             self._size = chunk.size
         if chunk.offset == self._offset and not self._missing_room():
-            self._snapshot, self._is_writing = chunk.copy, True
+            self._snapshot, self._is_writing = chunk.snapshot_id, True
             context.events["snapshot_parts_received"] += 1
-            context.store.take(chunk, partial(context.dispatch, self._on_chunk_written, chunk.index))
+            context.store.accept_snapshot_chunk(
+                chunk, partial(context.dispatch, self._on_chunk_written, chunk.index)
+            )
 
     def _on_chunk_written(self, index: int, next_offset: int | None) -> None:
         self._is_writing = False
@@ -154,7 +156,7 @@ class SnapshotReceiver:
         if next_offset is not None:
             self._offset = next_offset
             self._request()
-        elif log.source is not None and index >= log.snapshot_index:
+        elif log.snapshot_source is not None and index >= log.snapshot_index:
             self._install()
         else:  # The log has moved on, and may have acknowledged entries that the snapshot lacks.
             self._discard()

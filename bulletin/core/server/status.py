@@ -4,8 +4,8 @@ from typing import Final
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_
-from bulletin.core.server.bootstrap import Formation
-from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.server.bootstrap import Bootstrap
+from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.context import ServerContext
 from bulletin.core.server.replica import BACKLOG_BYTES_MAX, Replica
 from bulletin.core.server.snapshot_transfer import (
@@ -15,9 +15,9 @@ from bulletin.core.wire import reference as reference_wire
 
 CATCHING_UP: Final = N_("The server is catching up with the others.")
 
-DISK_BEHIND: Final = N_("The disk is too slow for what is written. Check it.")
+DISK_TOO_SLOW: Final = N_("The disk is too slow for what is written. Check it.")
 
-OLD_COPY: Final = N_(
+STALE_DATA_DIRECTORY: Final = N_(
     "The data directory is an old copy: this server had acknowledged more. It takes no part. Stop it, and put the newer one "
     "back. If that one is lost, start the server with an empty directory, and replace the old server."
 )
@@ -26,7 +26,7 @@ OLD_COPY: Final = N_(
 class ServerStatus:
     """Decides whether a server accepts requests and is ready, and gives the reason if not."""
 
-    def __init__(self, context: ServerContext, bootstrap: Formation, clock_sync: Timekeeping) -> None:
+    def __init__(self, context: ServerContext, bootstrap: Bootstrap, clock_sync: ClockSync) -> None:
         self._context: Final = context
         self._bootstrap: Final = bootstrap
         self._clock_sync: Final = clock_sync
@@ -45,14 +45,14 @@ class ServerStatus:
         log = replica.log
         for applies, reason in (
             (self.draining_since is not None, N_("The server is stopping.")),
-            (log.has_lost, OLD_COPY),
-            (log.source is not None, self.etcd_problem or replica.snapshot_receiver.progress()),
+            (log.has_lost_entries, STALE_DATA_DIRECTORY),
+            (log.snapshot_source is not None, self.etcd_problem or replica.snapshot_receiver.progress()),
             (not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
             (
-                not self._clock_sync.settled,
+                not self._clock_sync.is_settled,
                 N_("The server waits until the reference has checked its clock."),
             ),
-            (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_BEHIND),
+            (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_TOO_SLOW),
             (log.status().stalled, N_("The disk does not answer. Check it.")),
         ):
             if applies:
@@ -73,11 +73,11 @@ class ServerStatus:
             return self._context.disk.full_message
         if log.leader is None:
             return self.no_leader_reason(replica, now)
-        if not log.proven:
+        if not log.committed_in_term:
             return N_("The servers have just elected a new leader.")
         if replica.applied < log.commit:
             return f"The server is catching up: {replica.applied} of {log.commit} entries are done."
-        if not self._context.brokers.connected(now):
+        if not self._context.brokers.connected_count(now):
             return reference_wire.NO_BROKER
         return None
 
@@ -98,7 +98,7 @@ class ServerStatus:
                 f" servers have a leader, and that their machines can connect to {current}."
             )
         is_isolated = len(silent) == len(replica.roster.voters) - 1
-        if previous != current and not bootstrap.reference_heard(now) and is_isolated:
+        if previous != current and not bootstrap.is_reference_up(now) and is_isolated:
             return (
                 f"There is no leader: this server moved from {previous} to {current}, and the other servers do not know the new address"
                 " yet. Start the reference, which tells them."

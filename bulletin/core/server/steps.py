@@ -6,12 +6,12 @@ from typing import Any, Final, Generic, TypeVar
 import attrs
 
 from bulletin.core.board.commands import (
-    Proof,
+    AuthMethod,
 )
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import (
-    Incoming,
+    DecodedRequest,
     Query,
     ReadLevel,
     Write,
@@ -67,8 +67,8 @@ class Request:
     :param attempt: the broker's attempt number, starting at 1. Earlier attempts may have gone to other
         servers.
     :param deadline: when it must be answered, in monotonic seconds.
-    :param asked: the decoded operation, or the refusal if it could not be decoded.
-    :param proof: how the user is authenticated.
+    :param operation: the decoded operation, or the refusal if it could not be decoded.
+    :param auth_method: how the user is authenticated.
     :param is_from_broker: whether a broker waits for the reply, rather than an administrator or the server
         itself.
     :param forwarded_by: the peer that forwarded it, or empty if it came directly from the broker.
@@ -81,9 +81,9 @@ class Request:
     id: bytes
     attempt: int
     deadline: float
-    incoming: Incoming
-    asked: Write | Query | Refusal
-    proof: Proof = Proof.OPEN
+    incoming: DecodedRequest
+    operation: Write | Query | Refusal
+    auth_method: AuthMethod = AuthMethod.UNAUTHENTICATED
     is_from_broker: bool = False
     forwarded_by: bytes = b""
     deliver: Callable[[bytes], object] | None = None
@@ -98,4 +98,6 @@ class Request:
             have reached the log through another server, so the refusal of a write is definite only on the
             first attempt.
         """
-        return Refusal(code, definite=isinstance(self.asked, Query) or (had_no_effect and self.attempt == 1))
+        return Refusal(
+            code, definite=isinstance(self.operation, Query) or (had_no_effect and self.attempt == 1)
+        )

@@ -9,19 +9,19 @@ from typing import Final, Protocol
 
 import attrs
 
-from bulletin.core.board.history import Page, PageQuery
-from bulletin.core.board.rows import Applied, RestoredBoard
+from bulletin.core.board.history import HistoryPage, PageQuery
+from bulletin.core.board.rows import StoredState, WriteBatch
 from bulletin.core.board.search import SearchQuery
-from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.raft.journal import Journal
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
-from bulletin.core.store.snapshots import Piece
+from bulletin.core.store.snapshots import SnapshotChunk
 
-__all__: Final = ["Opened", "Store", "StoreBusy", "StoreDamaged", "StoreError", "StoreFull"]
+__all__: Final = ["OpenedStore", "Store", "StoreBusy", "StoreDamaged", "StoreError", "StoreFull"]
 
 
 @attrs.frozen
-class Opened:
+class OpenedStore:
     """The data that a store contained when it was opened.
 
     :param member: this server's id, 16 random bytes that are generated with the data directory.
@@ -35,8 +35,8 @@ class Opened:
     """
 
     member: bytes
-    document: FoundingDocument | None = None
-    board: RestoredBoard | None = None
+    document: BootstrapDocument | None = None
+    board: StoredState | None = None
     journal: Journal | None = None
     term: int = 0
     notes: tuple[str, ...] = ()
@@ -53,7 +53,7 @@ class Store(Protocol):
     def backlog(self) -> int:
         """The approximate number of bytes waiting to be written to the tables."""
 
-    def open(self) -> Opened:
+    def open(self) -> OpenedStore:
         """Lock the data directory, then verify and read its data. This blocks.
 
         Damaged data is moved into the folder ``damaged``, and the server starts empty.
@@ -63,10 +63,10 @@ class Store(Protocol):
             folder.
         """
 
-    def found(self, document: FoundingDocument, done: Callable[[Opened], object]) -> None:
+    def bootstrap(self, document: BootstrapDocument, done: Callable[[OpenedStore], object]) -> None:
         """Store and sync the bootstrap document. From then on, the server is no longer empty."""
 
-    def write(self, applied: Applied, term: int, done: Callable[[], object]) -> None:
+    def write(self, applied: WriteBatch, term: int, done: Callable[[], object]) -> None:
         """Write rows to the tables atomically. When ``done`` is called, they are readable but not synced.
 
         :param term: the term of the last entry that the rows come from.
@@ -75,32 +75,36 @@ class Store(Protocol):
     def sync(self, done: Callable[[int], object]) -> None:
         """Sync the tables. ``done`` receives their last applied index, up to which the log may be trimmed."""
 
-    def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
+    def page(self, query: PageQuery, done: Callable[[HistoryPage], object]) -> None:
         """Read a page of history. A stream that does not exist yields an empty page."""
 
-    def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
+    def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
         """Find posts by their words, newest first. Posts that are not indexed yet are not found."""
 
-    def copy(self, offset: int, done: Callable[[Piece | None], object], min_index: int = 0) -> None:
+    def read_snapshot_chunk(
+        self, offset: int, done: Callable[[SnapshotChunk | None], object], min_index: int = 0
+    ) -> None:
         """Read a snapshot chunk for a peer. ``done`` receives None if there is no disk space for a snapshot.
 
         :param offset: where the chunk starts. An offset beyond the end of the snapshot is treated as 0.
         :param min_index: an existing snapshot that does not reach this index is replaced by a new one.
         """
 
-    def take(self, chunk: Piece | None, done: Callable[[int | None], object]) -> None:
+    def accept_snapshot_chunk(
+        self, chunk: SnapshotChunk | None, done: Callable[[int | None], object]
+    ) -> None:
         """Store a chunk of a peer's snapshot. Passing None discards the chunks received so far.
 
         ``done`` receives the offset of the next chunk to fetch, or None once the snapshot is complete.
         """
 
-    def install(self, done: Callable[[Opened], object]) -> None:
+    def install_snapshot(self, done: Callable[[OpenedStore], object]) -> None:
         """Replace the tables with the received snapshot and sync them. The log continues from the snapshot.
 
         The current journal is closed. Until ``done`` is called, only :meth:`close` may be used.
         """
 
-    def distrust(self, reason: str) -> None:
+    def mark_damaged(self, reason: str) -> None:
         """Mark the data as damaged, so that the next start moves it into the folder ``damaged``."""
 
     def close(self, done: Callable[[], object]) -> None:

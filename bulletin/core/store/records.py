@@ -18,12 +18,12 @@ from typing import Any, Final, TypeVar
 import attrs
 import msgpack
 
-from bulletin.core.board.commands import Proof
-from bulletin.core.board.dedup import operations_in
+from bulletin.core.board.commands import AuthMethod
+from bulletin.core.board.dedup import operation_count
 from bulletin.core.board.hash_chain import HASH_BYTES as TEXT_HASH_BYTES, chain_start, text_hash
-from bulletin.core.board.model import Post, StreamKind, StreamState
-from bulletin.core.board.rows import Marks, OperationBlock, SessionsRow, SettingRow, StreamRow
-from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.board.model import Post, StreamHead, StreamKind
+from bulletin.core.board.rows import AppliedState, OperationBlock, SessionsRow, SettingRow, StreamRow
+from bulletin.core.log.membership import BootstrapDocument
 
 SEQ_BITS: Final = 40
 """A post's key is its stream's number, followed by ``seq`` in this many bits."""
@@ -64,15 +64,15 @@ _VALUES_MAX: Final = 32
 
 _pack: Final = msgpack.Packer().pack
 _stored_fields: Final = attrgetter(*POST_FIELDS)
-_AUTH_METHOD_INDEX: Final = POST_FIELDS.index("proof")
+_AUTH_METHOD_INDEX: Final = POST_FIELDS.index("auth")
 _REPLY_INDEX: Final = POST_FIELDS.index("reply")
 _DEFAULTS: Final = tuple(field.default for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)
-_AUTH_METHODS: Final = {int(method): method for method in Proof}
+_AUTH_METHODS: Final = {int(method): method for method in AuthMethod}
 
 Decoded = TypeVar("Decoded")
 
 
-class Damaged(Exception):
+class RowDamaged(Exception):
     """A stored row is damaged or missing. The message names the row."""
 
 
@@ -83,25 +83,25 @@ def _seed(table: str, key: int | str) -> int:
     return zlib.crc32(key.encode(), _SEEDS[table])
 
 
-def seal(table: str, key: int | str, values: tuple[Any, ...]) -> bytes:
+def encode_row(table: str, key: int | str, values: tuple[Any, ...]) -> bytes:
     """Encode values as a row, with a checksum."""
     packed: bytes = _pack(values)
     return _CRC.pack(zlib.crc32(packed, _seed(table, key))) + packed
 
 
-def unseal(table: str, key: int | str, body: Any) -> list[Any]:
+def decode_row(table: str, key: int | str, body: Any) -> list[Any]:
     """Verify a row's checksum, and return its values.
 
     :param body: the stored row, which is bytes unless it is damaged.
-    :raises Damaged: the row is missing, has a wrong checksum, or is not an array.
+    :raises RowDamaged: the row is missing, has a wrong checksum, or is not an array.
     """
     packed = verify_checksum(table, key, body)
     try:
         values = msgpack.unpackb(packed, max_array_len=_VALUES_MAX, max_map_len=0, max_ext_len=0)
     except (ValueError, TypeError, msgpack.UnpackException) as error:
-        raise Damaged(f"row {key} of table {table}") from error
+        raise RowDamaged(f"row {key} of table {table}") from error
     if type(values) is not list:
-        raise Damaged(f"row {key} of table {table}")
+        raise RowDamaged(f"row {key} of table {table}")
     return values
 
 
@@ -110,26 +110,26 @@ def _read(table: str, key: int | str, body: Any, factory: Callable[..., Decoded]
 
     A correct checksum does not prove that the values are valid: the row may come from a peer's snapshot.
 
-    :raises Damaged: the checksum is wrong, or the values are invalid.
+    :raises RowDamaged: the checksum is wrong, or the values are invalid.
     """
-    values = unseal(table, key, body)
+    values = decode_row(table, key, body)
     try:
         return factory(*values)
     except (TypeError, ValueError) as error:
-        raise Damaged(f"row {key} of table {table}") from error
+        raise RowDamaged(f"row {key} of table {table}") from error
 
 
 def verify_checksum(table: str, key: int | str, body: Any) -> bytes:
     """Verify a row's checksum, and return the packed values that follow it.
 
     :param body: the stored row, which is bytes unless it is damaged.
-    :raises Damaged: the row is missing or has a wrong checksum.
+    :raises RowDamaged: the row is missing or has a wrong checksum.
     """
     if not isinstance(body, bytes) or len(body) < _CRC.size:
-        raise Damaged(f"row {key} of table {table}")
+        raise RowDamaged(f"row {key} of table {table}")
     packed = body[_CRC.size :]
     if _CRC.unpack_from(body)[0] != zlib.crc32(packed, _seed(table, key)):
-        raise Damaged(f"row {key} of table {table}")
+        raise RowDamaged(f"row {key} of table {table}")
     return packed
 
 
@@ -143,15 +143,15 @@ def encode_post(number: int, post: Post) -> bytes:
     values, size = _stored_fields(post), len(POST_FIELDS)
     while size > _REPLY_INDEX and values[size - 1] == _DEFAULTS[size - 1]:
         size -= 1
-    return seal("posts", post_key(number, post.seq), values[:size])
+    return encode_row("posts", post_key(number, post.seq), values[:size])
 
 
 def decode_posts(kind: StreamKind, stream: str, rows: Iterable[tuple[int, Any]]) -> Iterator[Post]:
     """Decode posts of one stream from (key, row) pairs.
 
-    :raises Damaged: a row is damaged.
+    :raises RowDamaged: a row is damaged.
     """
-    # `unseal` is inlined here for speed: a page has hundreds of posts.
+    # `decode_row` is inlined here for speed: a page has hundreds of posts.
     seed, unpack, checksum, stored_checksum = _SEEDS["posts"], msgpack.unpackb, zlib.crc32, _CRC.unpack_from
     for key, body in rows:
         try:
@@ -164,25 +164,25 @@ def decode_posts(kind: StreamKind, stream: str, rows: Iterable[tuple[int, Any]])
             values[_AUTH_METHOD_INDEX] = _AUTH_METHODS[values[_AUTH_METHOD_INDEX]]
             post = Post(kind, stream, key & SEQ_MAX, *values)
         except (LookupError, TypeError, ValueError, struct.error, msgpack.UnpackException) as error:
-            raise Damaged(f"row {key} of table posts") from error
+            raise RowDamaged(f"row {key} of table posts") from error
         yield post
 
 
 def decode_post(kind: StreamKind, stream: str, key: int, body: Any) -> Post:
     """Decode a row of ``posts``.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
     return next(decode_posts(kind, stream, ((key, body),)))
 
 
-def amend_post(key: int, body: Any, message: str, time: float) -> bytes:
+def replace_post_text(key: int, body: Any, message: str, time: float) -> bytes:
     """Return a post's row with its text replaced. An empty text deletes the post permanently.
 
     The hash of the original text replaces the salt, because the hash chain needs it.
 
     :param time: when the post was edited.
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
 
     def replace_text(*values: Any) -> bytes:
@@ -192,7 +192,7 @@ def amend_post(key: int, body: Any, message: str, time: float) -> bytes:
         if len(fields["salt"]) != TEXT_HASH_BYTES:
             fields["salt"] = text_hash(fields["salt"], fields["message"])
         fields |= {"message": message, "edited": time if message else None, "deleted": not message}
-        return seal("posts", key, tuple(fields.values()))
+        return encode_row("posts", key, tuple(fields.values()))
 
     return _read("posts", key, body, replace_text)
 
@@ -204,13 +204,13 @@ def setting_key(row: SettingRow) -> str:
 
 def encode_setting(row: SettingRow) -> bytes:
     """Encode a row of ``settings``, or return empty bytes if the setting was removed."""
-    return b"" if row.value is None else seal("settings", setting_key(row), (row.value,))
+    return b"" if row.value is None else encode_row("settings", setting_key(row), (row.value,))
 
 
 def decode_setting(key: str, body: Any) -> SettingRow:
     """Decode a row of ``settings``.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
 
     def setting(value: Any) -> SettingRow:
@@ -222,18 +222,18 @@ def decode_setting(key: str, body: Any) -> SettingRow:
 
 def encode_stream(row: StreamRow) -> bytes:
     """Encode a row of ``streams``."""
-    return seal("streams", row.number, (row.kind, row.name, row.position))
+    return encode_row("streams", row.number, (row.kind, row.name, row.position))
 
 
 def encode_head(number: int, post: Post) -> bytes:
     """Encode a row of ``heads``, which describes a stream's last post."""
-    return seal("heads", number, (post.seq, post.chain, post.received))
+    return encode_row("heads", number, (post.seq, post.chain, post.received))
 
 
 def decode_head(number: int, body: Any) -> tuple[int, bytes, float]:
     """Decode a row of ``heads`` into the ``seq``, ``chain`` and ``received`` of a stream's last post.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
 
     def head(seq: int, chain: bytes, received: float) -> tuple[int, bytes, float]:
@@ -242,11 +242,11 @@ def decode_head(number: int, body: Any) -> tuple[int, bytes, float]:
     return _read("heads", number, body, head)
 
 
-def decode_stream(number: int, body: Any, head: Any) -> StreamState:
+def decode_stream(number: int, body: Any, head: Any) -> StreamHead:
     """Decode a stream's state from its rows in ``streams`` and ``heads``.
 
     :param head: the row of ``heads``, or None if the stream has no posts.
-    :raises Damaged: a row is damaged.
+    :raises RowDamaged: a row is damaged.
     """
 
     def stream(kind: int, name: str, position: int) -> tuple[StreamKind, str, int]:
@@ -254,37 +254,37 @@ def decode_stream(number: int, body: Any, head: Any) -> StreamState:
 
     kind, name, position = _read("streams", number, body, stream)
     if head is None:
-        return StreamState(number, kind, name, position, 0, chain_start(kind, name), 0.0)
-    return StreamState(number, kind, name, position, *decode_head(number, head))
+        return StreamHead(number, kind, name, position, 0, chain_start(kind, name), 0.0)
+    return StreamHead(number, kind, name, position, *decode_head(number, head))
 
 
 def encode_removed(number: int, seq: int, chain: bytes) -> bytes:
     """Encode a row of ``removed``, which describes the last post that was removed from a stream."""
-    return seal("removed", number, (seq, chain))
+    return encode_row("removed", number, (seq, chain))
 
 
 def decode_removed(number: int, body: Any) -> tuple[int, bytes]:
     """Return the ``seq`` and ``chain`` of a stream's last removed post. ``body`` is None if none was removed.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
     return (0, b"") if body is None else _read("removed", number, body, lambda seq, chain: (seq, chain))
 
 
 def encode_operations(block: OperationBlock) -> bytes:
     """Encode a row of ``operations``, which holds one block of the deduplication window."""
-    return seal("operations", block.number, (block.keys, block.ends, block.records))
+    return encode_row("operations", block.number, (block.keys, block.ends, block.records))
 
 
 def decode_operations(number: int, body: Any) -> OperationBlock:
     """Decode a row of ``operations`` into a block of the deduplication window.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
 
     def block(keys: bytes, ends: bytes, records: bytes) -> OperationBlock:
         decoded = OperationBlock(number, keys, ends, records)
-        operations_in(decoded)
+        operation_count(decoded)
         return decoded
 
     return _read("operations", number, body, block)
@@ -297,58 +297,60 @@ def sessions_key(user: str) -> str:
 
 def encode_sessions(row: SessionsRow) -> bytes:
     """Encode a row of ``sessions``, which holds all sessions of one user."""
-    return seal("sessions", sessions_key(row.user), (row.packed,))
+    return encode_row("sessions", sessions_key(row.user), (row.packed,))
 
 
 def decode_sessions(key: str, body: Any) -> SessionsRow:
     """Decode a row of ``sessions``.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
     return _read("sessions", key, body, lambda packed: SessionsRow(key[1:], packed))
 
 
-def values_of(state: Marks) -> tuple[int | bytes, ...]:
+def applied_state_values(state: AppliedState) -> tuple[int | bytes, ...]:
     """Return the fields of the applied state in order, omitting the last two if both have their defaults."""
     values = state.applied, state.clock, state.ordinal, state.digest
-    return (*values, state.roster, state.erased) if state.roster or state.erased else values
+    return (
+        (*values, state.membership, state.erased_index) if state.membership or state.erased_index else values
+    )
 
 
-def encode_marks(state: Marks) -> bytes:
+def encode_applied_state(state: AppliedState) -> bytes:
     """Encode the row of ``state`` that holds the applied state."""
-    return seal("state", "board", values_of(state))
+    return encode_row("state", "board", applied_state_values(state))
 
 
-def decode_marks(body: Any) -> Marks:
+def decode_applied_state(body: Any) -> AppliedState:
     """Decode the row of ``state`` that holds the applied state.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
-    return _read("state", "board", body, Marks)
+    return _read("state", "board", body, AppliedState)
 
 
-def encode_last(index: int, term: int) -> bytes:
+def encode_last_entry(index: int, term: int) -> bytes:
     """Encode the row of ``state`` that holds the index and term of the last entry in the tables."""
-    return seal("state", "anchor", (index, term))
+    return encode_row("state", "anchor", (index, term))
 
 
-def decode_last(body: Any) -> tuple[int, int]:
+def decode_last_entry(body: Any) -> tuple[int, int]:
     """Decode the index and term of the last entry in the tables.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
     # Earlier versions also stored a hash.
     return _read("state", "anchor", body, lambda index, term, *_: (index, term))
 
 
-def encode_founding(document: FoundingDocument) -> bytes:
+def encode_bootstrap(document: BootstrapDocument) -> bytes:
     """Encode the row of ``state`` that holds the bootstrap document, which must survive trimming of the log."""
-    return seal("state", "founding", (document.encode(),))
+    return encode_row("state", "founding", (document.encode(),))
 
 
-def decode_founding(body: Any) -> FoundingDocument:
+def decode_bootstrap(body: Any) -> BootstrapDocument:
     """Decode the row of ``state`` that holds the bootstrap document.
 
-    :raises Damaged: the row is damaged.
+    :raises RowDamaged: the row is damaged.
     """
-    return _read("state", "founding", body, FoundingDocument.decode)
+    return _read("state", "founding", body, BootstrapDocument.decode)

@@ -13,23 +13,23 @@ import msgpack
 from bulletin.core.limits import KIB
 from bulletin.core.value import value
 
-PIECE_BYTES: Final = 256 * KIB
+CHUNK_BYTES: Final = 256 * KIB
 ID_BYTES: Final = 16
 _HASH_BYTES: Final = 32
 
 
 @value
-class Piece:
+class SnapshotChunk:
     """One chunk of a snapshot.
 
-    :param copy: the snapshot's id, 16 random bytes.
+    :param snapshot_id: the snapshot's id, 16 random bytes.
     :param index: the index of the last log entry that the snapshot contains.
     :param size: the size of the whole snapshot, in bytes.
     :param hash: the SHA-256 of the whole snapshot.
     :param offset: where the chunk starts in the snapshot.
     """
 
-    copy: bytes
+    snapshot_id: bytes
     index: int
     size: int
     hash: bytes
@@ -37,12 +37,12 @@ class Piece:
     data: bytes
 
     def encode(self) -> bytes:
-        values = self.copy, self.index, self.size, self.hash, self.offset, self.data
+        values = self.snapshot_id, self.index, self.size, self.hash, self.offset, self.data
         packed: bytes = msgpack.packb(values)
         return packed
 
     @classmethod
-    def of(cls, packed: bytes) -> Self | None:
+    def decode(cls, packed: bytes) -> Self | None:
         """Decode a chunk, or return None if the bytes are not a valid chunk."""
         try:
             values: Any = msgpack.unpackb(packed, max_array_len=6, max_map_len=0, max_ext_len=0)
@@ -59,7 +59,7 @@ class Piece:
         return None
 
 
-class Incoming:
+class SnapshotAssembler:
     """Reassembles a snapshot from its chunks, and verifies its hash.
 
     :param write: writes bytes at an offset of the snapshot. Offset 0 starts a new snapshot.
@@ -71,7 +71,7 @@ class Incoming:
         self._end = 0
         self._hash = hashlib.sha256()
 
-    def take(self, chunk: Piece | None) -> int | None:
+    def accept(self, chunk: SnapshotChunk | None) -> int | None:
         """Write a chunk if it is the expected one.
 
         :param chunk: the received chunk, or None to start over.
@@ -80,8 +80,8 @@ class Incoming:
         if chunk is None:
             self._end = 0
         elif chunk.offset == 0:
-            self._snapshot_id, self._end, self._hash = chunk.copy, 0, hashlib.sha256()
-        elif chunk.copy != self._snapshot_id:
+            self._snapshot_id, self._end, self._hash = chunk.snapshot_id, 0, hashlib.sha256()
+        elif chunk.snapshot_id != self._snapshot_id:
             self._end = 0
         if chunk is None or chunk.offset != self._end:
             return self._end

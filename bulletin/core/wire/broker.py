@@ -17,29 +17,29 @@ from bulletin.core.wire.fields import (
     TIMESTAMP,
     Field,
     Integer,
+    MessageCodec,
     Octets,
-    Protocol,
 )
 
-BEAT: Final = 0.4
+HEARTBEAT_INTERVAL_SECONDS: Final = 0.4
 """The interval between heartbeats."""
 
-SILENCE: Final = 1.0
+HEARTBEAT_TIMEOUT_SECONDS: Final = 1.0
 """Silence after which a broker considers a server dead. A server that stalls this long starts a new session."""
 
 ID_BYTES: Final = 16
-BROKER_BYTES: Final = 8
+BROKER_ID_BYTES: Final = 8
 """Length of the random prefix of request ids, which a broker chooses at startup."""
 
 SESSION_MAX: Final = 2**53
 ATTEMPT_MAX: Final = 2**31 - 1
 MILLISECONDS_MAX: Final = 2**31 - 1
 
-SUCCESS, REFUSAL, LATER = range(3)
-"""The results of a request. ``LATER`` asks the broker to try another server, and to send the body if none is left."""
+SUCCESS, REFUSAL, RETRY_ELSEWHERE = range(3)
+"""The results of a request. ``RETRY_ELSEWHERE`` asks the broker to try another server, and to send the body if none is left."""
 
 
-class Request(NamedTuple):
+class ForwardedRequest(NamedTuple):
     """A client's request, as a broker forwards it to a server.
 
     :param attempt: how many times the broker has forwarded it, starting at 1.
@@ -52,7 +52,7 @@ class Request(NamedTuple):
     body: bytes
 
 
-class Reply(NamedTuple):
+class ForwardedReply(NamedTuple):
     """A server's reply to one attempt. It may come from another server than the one that got the request.
 
     :param body: the reply for the client, in the client's envelope and encoding.
@@ -130,7 +130,9 @@ class ServerHeartbeat:
 class Replies:
     """A batch of replies from a server."""
 
-    replies: Annotated[tuple[Reply, ...], Field("respostas", TupleList(Reply, LATER))]
+    replies: Annotated[
+        tuple[ForwardedReply, ...], Field("respostas", TupleList(ForwardedReply, RETRY_ELSEWHERE))
+    ]
     clock: Annotated[int, CLOCK]
     timestamp: Annotated[float, TIMESTAMP]
 
@@ -142,7 +144,7 @@ class BrokerHeartbeat:
     :param broker: the prefix of the broker's request ids.
     """
 
-    broker: Annotated[bytes, Field("broker", Octets(BROKER_BYTES, BROKER_BYTES))]
+    broker: Annotated[bytes, Field("broker", Octets(BROKER_ID_BYTES, BROKER_ID_BYTES))]
     clock: Annotated[int, CLOCK]
     timestamp: Annotated[float, TIMESTAMP]
 
@@ -152,7 +154,9 @@ class Requests:
     """A batch of requests for one session of a server."""
 
     session: Annotated[int, _SESSION]
-    requests: Annotated[tuple[Request, ...], Field("pedidos", TupleList(Request, MILLISECONDS_MAX))]
+    requests: Annotated[
+        tuple[ForwardedRequest, ...], Field("pedidos", TupleList(ForwardedRequest, MILLISECONDS_MAX))
+    ]
     clock: Annotated[int, CLOCK]
     timestamp: Annotated[float, TIMESTAMP]
 
@@ -160,5 +164,5 @@ class Requests:
 ToBroker = ServerHeartbeat | Replies
 ToServer = BrokerHeartbeat | Requests
 
-TO_BROKER: Final = Protocol[ToBroker]({"heartbeat": ServerHeartbeat, "reply": Replies})
-TO_SERVER: Final = Protocol[ToServer]({"heartbeat": BrokerHeartbeat, "request": Requests})
+TO_BROKER: Final = MessageCodec[ToBroker]({"heartbeat": ServerHeartbeat, "reply": Replies})
+TO_SERVER: Final = MessageCodec[ToServer]({"heartbeat": BrokerHeartbeat, "request": Requests})

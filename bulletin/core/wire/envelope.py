@@ -14,7 +14,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX, ITEMS_MAX, NAME_BYTES_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.value import value
 
-UNREADABLE: Final = "error"
+UNREADABLE_OPERATION: Final = "error"
 """The operation name in a reply if the request's name is unreadable or unsafe to echo."""
 
 _JSON_START: Final = b"{"
@@ -47,7 +47,7 @@ _DIALECT_BY_KEY: Final = tuple((dialect.value[place], dialect) for place in (0, 
 
 
 @value
-class Heading:
+class Header:
     """The properties of a request that its reply echoes.
 
     :param name: the operation's name as the client sent it, or ``error`` if it was unreadable.
@@ -91,10 +91,10 @@ def detect_encoding(body: bytes) -> Encoding:
     return _MSGPACK
 
 
-def fallback_header(body: bytes) -> Heading:
+def fallback_header(body: bytes) -> Header:
     """Return the header for the reply to a body that is undecodable or too large."""
     encoding = Encoding.JSON if body[:1] == _JSON_START else Encoding.MSGPACK
-    return Heading(Dialect.SERVICE, encoding, UNREADABLE)
+    return Header(Dialect.SERVICE, encoding, UNREADABLE_OPERATION)
 
 
 def _detect_dialect(outer: dict[str, Any]) -> Dialect:
@@ -113,7 +113,7 @@ def _detect_dialect(outer: dict[str, Any]) -> Dialect:
     return Dialect.SERVICE
 
 
-def open_envelope(
+def decode_envelope(
     body: bytes,
     *,
     bytes_max: int = REQUEST_BYTES_MAX,
@@ -146,7 +146,7 @@ def open_envelope(
 
 
 def encode_envelope(
-    header: Heading,
+    header: Header,
     inner: dict[str, Any],
     clock: int | None,
     timestamp: float | None,
@@ -191,4 +191,4 @@ def echoable_name(name: object) -> str:
         and "sucesso" not in name
     ):
         return name
-    return UNREADABLE
+    return UNREADABLE_OPERATION

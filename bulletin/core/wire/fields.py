@@ -72,9 +72,9 @@ class Field:
             raw = fields.get(name)
             if raw or (raw is not None and raw != ""):
                 return self.check(raw, name)
-        return self.missing(fields) if self.required else self.default
+        return self.refuse_missing(fields) if self.required else self.default
 
-    def missing(self, fields: Fields) -> Any:
+    def refuse_missing(self, fields: Fields) -> Any:
         """Raise the refusal for a request in which this field is missing or empty."""
         for name in self.names:
             if fields.get(name) == "":
@@ -86,7 +86,7 @@ class InlineObject(Field):
     """An optional object whose fields are inlined into the enclosing message."""
 
     def __init__(self, cls: type) -> None:
-        super().__init__("", lambda _raw, _field: None, None, pack=sent)
+        super().__init__("", lambda _raw, _field: None, None, pack=to_fields)
         self.cls = cls
 
     def read(self, fields: Fields) -> Any:
@@ -143,7 +143,7 @@ def from_fields(cls: type[T], fields: Fields) -> T:
     return cls(*values)
 
 
-def sent(value: object, schema: Schema | None = None, *, aliases: bool = False) -> dict[str, Any]:
+def to_fields(value: object, schema: Schema | None = None, *, aliases: bool = False) -> dict[str, Any]:
     """Return the map of wire fields for an object.
 
     :param schema: the fields to encode, if not those of the object's class.
@@ -168,7 +168,7 @@ def sent(value: object, schema: Schema | None = None, *, aliases: bool = False) 
 Message = TypeVar("Message")
 
 ITEMS_MAX: Final = 16 * KIB
-"""Maximum number of values in one frame of a :class:`Protocol`."""
+"""Maximum number of values in one frame of a :class:`MessageCodec`."""
 
 
 # Validators: each checks a raw value, and returns the validated one.
@@ -263,7 +263,7 @@ def object_of(cls: type[T]) -> Callable[[object, str], T]:
 
 @attrs.frozen
 class ObjectList:
-    """A validator for a list of up to ``items_max`` objects. Use it through :func:`rows`, which also encodes."""
+    """A validator for a list of up to ``items_max`` objects. Use it through :func:`object_list_field`, which also encodes."""
 
     cls: type
     items_max: int
@@ -272,9 +272,11 @@ class ObjectList:
         return list_of(object_of(self.cls), self.items_max)(raw, field)
 
 
-def rows(name: str, cls: type, items_max: int, **options: Any) -> Field:
+def object_list_field(name: str, cls: type, items_max: int, **options: Any) -> Field:
     """Return a field that holds a list of up to ``items_max`` instances of ``cls``."""
-    return Field(name, ObjectList(cls, items_max), pack=lambda values: list(map(sent, values)), **options)
+    return Field(
+        name, ObjectList(cls, items_max), pack=lambda values: list(map(to_fields, values)), **options
+    )
 
 
 CLOCK: Final = Field("clock", Integer(0, CLOCK_MAX))
@@ -284,7 +286,7 @@ TIMESTAMP: Final = Field("timestamp", Real(-1e12, 1e12))
 """The sender's time, in seconds since the epoch."""
 
 
-class Protocol(Generic[Message]):
+class MessageCodec(Generic[Message]):
     """A codec for the messages in one direction between two roles.
 
     Each message is sent as an array: its name, then its fields in order.

@@ -58,7 +58,7 @@ _REQUEST: Final = [bytes, int, int, bytes]
 class Frame:
     """All messages of one turn from one server to another.
 
-    :param unfit: whether the sender should not be the leader.
+    :param should_step_down: whether the sender should not be the leader.
     :param entry: the index at which all servers compare their digests, or 0.
     :param digest: the sender's digest at that index.
     """
@@ -67,7 +67,7 @@ class Frame:
     sender: bytes
     receiver: bytes
     clock: int
-    unfit: bool
+    should_step_down: bool
     entry: int
     digest: bytes
     messages: list[Message]
@@ -80,7 +80,7 @@ def encode(frame: Frame) -> bytes:
             frame.sender,
             frame.receiver,
             frame.clock,
-            frame.unfit,
+            frame.should_step_down,
             frame.entry,
             frame.digest,
             frame.messages,

@@ -37,10 +37,10 @@ from bulletin.core.wire.fields import (
     from_fields,
     list_of,
     of_type,
-    sent,
     string,
+    to_fields,
 )
-from bulletin.core.wire.timestamps import seconds_of
+from bulletin.core.wire.timestamps import parse_timestamp
 
 _CHANNEL: Final = StreamKind.CHANNEL
 
@@ -67,7 +67,7 @@ def _clock(raw: object, field: str) -> int:
 
 
 def _original_timestamp(raw: object, _field: str) -> object:
-    return None if seconds_of(raw) is None else raw
+    return None if parse_timestamp(raw) is None else raw
 
 
 def _file(raw: object, field: str) -> File:
@@ -178,7 +178,7 @@ class Election:
 
 
 @value
-class Changes:
+class ChangeNotice:
     """A notification that posts or channel settings have changed, so that readers fetch them again.
 
     :param heads: the edited or deleted posts, by stream and ``seq``.
@@ -200,11 +200,11 @@ class Presence:
     timestamp: Annotated[float, _TIMESTAMP]
 
 
-Publication = Published | Heads | Changes | Presence | Election
+Publication = Published | Heads | ChangeNotice | Presence | Election
 
 _EVENTS: Final[dict[bytes, tuple[str, type[Publication]]]] = {
     HEADS_TOPIC: ("heads", Heads),
-    CHANGES_TOPIC: ("changes", Changes),
+    CHANGES_TOPIC: ("changes", ChangeNotice),
     PRESENCE_TOPIC: ("present", Presence),
     ELECTION_TOPIC: ("election", Election),
 }
@@ -227,7 +227,7 @@ def topic_of(stream: str) -> bytes:
     return stream.encode("utf-8")
 
 
-def flat(post: Post | Published) -> dict[str, Any]:
+def to_flat_fields(post: Post | Published) -> dict[str, Any]:
     """Return the flat form of a post, which is a history item and the first half of a publication."""
     stream, user = post.stream, post.user
     fields: dict[str, Any]
@@ -275,7 +275,7 @@ def write_post(post: Post | Published, *, flat_only: bool = False, bell: bool = 
     :param flat_only: whether to omit ``service`` and ``data`` (``--publications flat``).
     :param bell: whether to omit the text.
     """
-    fields = flat(post)
+    fields = to_flat_fields(post)
     if bell:
         fields.pop("message", None)
     if not flat_only:
@@ -286,11 +286,11 @@ def write_post(post: Post | Published, *, flat_only: bool = False, bell: bool = 
     return topic_of(post.stream), pack(fields)
 
 
-def write(event: Heads | Changes | Presence | Election) -> Frames:
+def write(event: Heads | ChangeNotice | Presence | Election) -> Frames:
     """Encode a publication other than a post."""
     topic, service = _TOPICS[type(event)]
     outer_fields = {"timestamp": event.timestamp, "clock": event.clock}
-    return topic, pack({"service": service, "data": sent(event), **outer_fields})
+    return topic, pack({"service": service, "data": to_fields(event), **outer_fields})
 
 
 def write_heads(heads: Sequence[Head], clock: int, timestamp: float) -> Iterator[Frames]:

@@ -7,20 +7,20 @@ encoding, and its reply uses the same. In JSON, bytes are sent as hexadecimal st
 from typing import Annotated, Any, Final
 
 from bulletin.core.board.validation import Text
-from bulletin.core.clocks import SECONDS_MAX, Standing, State
+from bulletin.core.clocks import SECONDS_MAX, RoundResult, SyncState
 from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.limits import ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX, RANK_MAX
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.value import value
 from bulletin.core.wire.envelope import (
-    UNREADABLE,
+    UNREADABLE_OPERATION,
     Dialect,
     Encoding,
     Envelope,
-    Heading,
+    Header,
+    decode_envelope,
     encode_envelope,
     fallback_header,
-    open_envelope,
     parse_clock,
 )
 from bulletin.core.wire.fields import (
@@ -32,16 +32,16 @@ from bulletin.core.wire.fields import (
     OneOf,
     Real,
     from_fields,
-    rows,
-    sent,
+    object_list_field,
+    to_fields,
 )
 from bulletin.core.wire.replies import fields_of_refusal, read_refusal
-from bulletin.core.wire.timestamps import seconds_of
+from bulletin.core.wire.timestamps import parse_timestamp
 
-INTERVAL: Final = 1.0
+HEARTBEAT_INTERVAL_SECONDS: Final = 1.0
 """The interval between a server's heartbeats."""
 
-SILENCE: Final = 3 * INTERVAL
+HEARTBEAT_TIMEOUT_SECONDS: Final = 3 * HEARTBEAT_INTERVAL_SECONDS
 """Silence after which a server or the reference considers the other dead."""
 
 REQUEST_BYTES_MAX: Final = 128 * KIB
@@ -74,7 +74,7 @@ _ROUND: Final = Field("rodada", Integer(0, ROUND_MAX))
 _PROBE: Final = Field("sonda", Integer(1, PROBES_MAX))
 _LEFT: Final = Field("resta", _SECONDS, 0.0, always=True)
 _RATE: Final = Field("taxa", Real(-1e6, 1e6), 0.0, always=True)
-_STATE: Final = Field("estado", OneOf(State))
+_STATE: Final = Field("estado", OneOf(SyncState))
 _NONCE: Final = Field("pedido", _COUNT, None)
 
 
@@ -119,7 +119,7 @@ def _truncate(message: str) -> str:
 
 
 @value
-class Condition:
+class ServerHealth:
     """A server's version, health and disk usage, as the server reports them.
 
     :param problem: a one-sentence description of what impairs the server, or None if it is healthy.
@@ -178,7 +178,7 @@ class ListedServer:
 class ListReply(ReferenceReply):
     """The live servers, sorted by rank."""
 
-    servers: Annotated[tuple[ListedServer, ...], rows("list", ListedServer, SERVERS_MAX)]
+    servers: Annotated[tuple[ListedServer, ...], object_list_field("list", ListedServer, SERVERS_MAX)]
 
 
 @value
@@ -186,15 +186,15 @@ class HeartbeatRequest(ReferenceRequest):
     """A server's heartbeat to the reference.
 
     :param cluster: the cluster's id, or None if the server has no data yet.
-    :param roster: the encoded :class:`~bulletin.core.log.membership.Roster`. Only the leader sends it.
+    :param membership: the encoded :class:`~bulletin.core.log.membership.Membership`. Only the leader sends it.
     """
 
     user: Annotated[str, _USER]
     member: Annotated[bytes | None, _MEMBER]
     cluster: Annotated[bytes | None, Field("cluster", _ID, None)]
     log: Annotated[LogState | None, InlineObject(LogState)] = None
-    condition: Annotated[Condition | None, InlineObject(Condition)] = None
-    roster: Annotated[bytes | None, Field("servidores", Octets(1, DOCUMENT_BYTES_MAX), None)] = None
+    condition: Annotated[ServerHealth | None, InlineObject(ServerHealth)] = None
+    membership: Annotated[bytes | None, Field("servidores", Octets(1, DOCUMENT_BYTES_MAX), None)] = None
 
 
 @value
@@ -208,7 +208,9 @@ class HeartbeatReply(ReferenceReply):
 
     known: Annotated[bool, _KNOWN]
     document: Annotated[bytes | None, _DOCUMENT]
-    members: Annotated[tuple[ListedServer, ...], rows("list", ListedServer, SERVERS_MAX, default=())] = ()
+    members: Annotated[
+        tuple[ListedServer, ...], object_list_field("list", ListedServer, SERVERS_MAX, default=())
+    ] = ()
 
 
 @value
@@ -230,14 +232,14 @@ class MemberRow:
     age: Annotated[float | None, Field("idade", _DURATION, None)] = None
     beats: Annotated[int, Field("batidas", _COUNT, 0, always=True)] = 0
     log: Annotated[LogState | None, InlineObject(LogState)] = None
-    condition: Annotated[Condition | None, InlineObject(Condition)] = None
+    condition: Annotated[ServerHealth | None, InlineObject(ServerHealth)] = None
 
 
 @value
 class MembersReply(ReferenceReply):
     """The cluster's members, alive or not, sorted by rank. Before bootstrap, it lists the live servers instead."""
 
-    members: Annotated[tuple[MemberRow, ...], rows("members", MemberRow, MEMBERS_MAX)]
+    members: Annotated[tuple[MemberRow, ...], object_list_field("members", MemberRow, MEMBERS_MAX)]
 
 
 # Clocks
@@ -284,7 +286,7 @@ class ProbeAnswer(ReferenceRequest):
     bound: Annotated[float | None, Field("incerteza", _DURATION, None)]
     left: Annotated[float, _LEFT]
     ppm: Annotated[float, _RATE]
-    state: Annotated[State, _STATE]
+    state: Annotated[SyncState, _STATE]
     machine: Annotated[float | None, Field("maquina", _SECONDS, None)] = None
 
 
@@ -292,13 +294,13 @@ class ProbeAnswer(ReferenceRequest):
 class Adjustment(ReferenceReply):
     """A correction for a server's clock. It names the reading that it refers to, so it stays valid if delayed.
 
-    :param shown: the clock reading from one of the server's answers.
+    :param reading: the clock reading from one of the server's answers.
     :param difference: the board's time at that moment, minus ``shown``.
     :param error: the error bound of ``difference``.
     :param source: changes whenever the reference's clock has jumped or restarted.
     """
 
-    shown: Annotated[float, Field("hora", _SECONDS)]
+    reading: Annotated[float, Field("hora", _SECONDS)]
     difference: Annotated[float, Field("ajuste", _SECONDS)]
     error: Annotated[float, Field("incerteza", _DURATION)]
     source: Annotated[int, Field("fonte", Integer(0, ROUND_MAX))]
@@ -344,8 +346,8 @@ class ClockRow:
     ppm: Annotated[float, _RATE] = 0.0
     trip: Annotated[float | None, Field("ida_e_volta", _DURATION, None, always=True)] = None
     age: Annotated[float | None, Field("idade", _DURATION, None, always=True)] = None
-    state: Annotated[State, _STATE] = State.NEVER
-    standing: Annotated[Standing | None, Field("rodada", OneOf(Standing), None, always=True)] = None
+    state: Annotated[SyncState, _STATE] = SyncState.NEVER
+    standing: Annotated[RoundResult | None, Field("rodada", OneOf(RoundResult), None, always=True)] = None
 
 
 @value
@@ -354,7 +356,7 @@ class ClocksReply(ReferenceReply):
 
     time: Annotated[float, Field("time", _SECONDS)]
     rounds: Annotated[int, Field("rodadas", Integer(0, ROUND_MAX))]
-    clocks: Annotated[tuple[ClockRow, ...], rows("clocks", ClockRow, 2 * MEMBERS_MAX + 1)]
+    clocks: Annotated[tuple[ClockRow, ...], object_list_field("clocks", ClockRow, 2 * MEMBERS_MAX + 1)]
 
 
 REQUESTS: Final[dict[object, type[ReferenceRequest]]] = {
@@ -384,7 +386,7 @@ _NAMES: Final[dict[type, str]] = {
 
 
 @value
-class Addressed:
+class ReferenceMessage:
     """A request or reply together with the metadata of its envelope.
 
     :param body: the message, or a refusal: the one to send for an invalid request, or the one that the
@@ -402,15 +404,17 @@ class Addressed:
     name: str = ""
 
 
-def encode(message: Addressed) -> bytes:
+def encode(message: ReferenceMessage) -> bytes:
     body = message.body
-    header = Heading(message.dialect, message.encoding, _NAMES.get(type(body), message.name or UNREADABLE))
+    header = Header(
+        message.dialect, message.encoding, _NAMES.get(type(body), message.name or UNREADABLE_OPERATION)
+    )
     if isinstance(body, Refusal):
         fields = fields_of_refusal(header, body, body.sentence(ENGLISH))
         fields["msg"] = fields["message"]
     else:
         is_reply = isinstance(body, ReferenceReply) and not isinstance(body, Probe | Adjustment)
-        fields = ({"status": "sucesso"} if is_reply else {}) | sent(body)
+        fields = ({"status": "sucesso"} if is_reply else {}) | to_fields(body)
     if message.nonce is not None:
         fields["pedido"] = message.nonce
     if message.encoding is Encoding.JSON:
@@ -429,13 +433,13 @@ def _with_hex(value: Any) -> Any:
     return value
 
 
-def read_request(frame: bytes) -> Addressed:
+def read_request(frame: bytes) -> ReferenceMessage:
     """Decode a request. If it is invalid, the result's body is the refusal to reply with."""
     header = fallback_header(frame)
     try:
         envelope = _open(frame, REQUEST_BYTES_MAX)
     except Refusal as refusal:
-        return Addressed(refusal, header.dialect, None, None, None, header.encoding, header.name)
+        return ReferenceMessage(refusal, header.dialect, None, None, None, header.encoding, header.name)
     cls = REQUESTS.get(envelope.name) if isinstance(envelope.name, str) else None
     name = header.name if cls is None else str(envelope.name)
     clock = nonce = None
@@ -449,11 +453,11 @@ def read_request(frame: bytes) -> Addressed:
         body = from_fields(cls, fields)
     except Refusal as refusal:
         body = refusal
-    timestamp = seconds_of(_inner_or_outer(envelope, "timestamp"))
-    return Addressed(body, envelope.dialect, clock, timestamp, nonce, envelope.encoding, name)
+    timestamp = parse_timestamp(_inner_or_outer(envelope, "timestamp"))
+    return ReferenceMessage(body, envelope.dialect, clock, timestamp, nonce, envelope.encoding, name)
 
 
-def decode_reply(frame: bytes) -> Addressed:
+def decode_reply(frame: bytes) -> ReferenceMessage:
     """Decode a reply.
 
     :raises Refusal: the frame is not a valid reply.
@@ -470,13 +474,15 @@ def decode_reply(frame: bytes) -> Addressed:
         raise Refusal(Code.UNKNOWN_OPERATION)
     clock, timestamp = (
         parse_clock(_inner_or_outer(envelope, "clock")),
-        seconds_of(_inner_or_outer(envelope, "timestamp")),
+        parse_timestamp(_inner_or_outer(envelope, "timestamp")),
     )
-    return Addressed(body, envelope.dialect, clock, timestamp, _NONCE.read(fields), envelope.encoding, name)
+    return ReferenceMessage(
+        body, envelope.dialect, clock, timestamp, _NONCE.read(fields), envelope.encoding, name
+    )
 
 
 def _open(frame: bytes, bytes_max: int) -> Envelope:
-    return open_envelope(frame, bytes_max=bytes_max, nesting_max=4, items_max=16 * KIB)
+    return decode_envelope(frame, bytes_max=bytes_max, nesting_max=4, items_max=16 * KIB)
 
 
 def _inner_map(envelope: Envelope) -> dict[str, Any]:

@@ -15,24 +15,24 @@ from typing import Annotated, Any, Final
 import attrs
 
 from bulletin.core.board import validation
-from bulletin.core.board.history import Page
+from bulletin.core.board.history import HistoryPage
 from bulletin.core.codec import pack
 from bulletin.core.errors import CODE_BY_WIRE_NAME, REASON_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
-    BESIDE_ITEMS_MAX,
     CLOCK_MAX,
     FRAME_BYTES_MAX,
     ITEMS_INTERNAL_MAX,
     NESTING_INTERNAL_MAX,
+    TOP_LEVEL_ITEMS_MAX,
 )
 from bulletin.core.value import value
 from bulletin.core.wire.envelope import (
     Dialect,
     Encoding,
-    Heading,
+    Header,
+    decode_envelope,
     echoable_name,
     encode_envelope,
-    open_envelope,
     parse_clock,
 )
 from bulletin.core.wire.fields import (
@@ -46,11 +46,11 @@ from bulletin.core.wire.fields import (
     list_of,
     object_of,
     of_type,
-    sent,
     string,
+    to_fields,
 )
-from bulletin.core.wire.publications import Published, flat, read_flat
-from bulletin.core.wire.timestamps import seconds_of
+from bulletin.core.wire.publications import Published, read_flat, to_flat_fields
+from bulletin.core.wire.timestamps import parse_timestamp
 
 _NATIVE: Final = Dialect.NATIVE
 
@@ -64,7 +64,7 @@ SUCCESS: Final = "sucesso"
 SUCCESS_SHORT: Final = "OK"
 ERROR: Final = "erro"
 
-TOKEN_MARK: Final = "bib_"  # noqa: S105 - a prefix, not a token
+TOKEN_PREFIX: Final = "bib_"  # noqa: S105 - a prefix, not a token
 """The prefix of our tokens. It distinguishes them from what clients of other boards send in the same fields."""
 
 
@@ -90,7 +90,7 @@ def _settings(raw: object, field: str) -> dict[str, Any]:
 
 
 def _token(raw: object, field: str) -> str:
-    if not (isinstance(raw, str) and raw.startswith(TOKEN_MARK) and raw.isascii()):
+    if not (isinstance(raw, str) and raw.startswith(TOKEN_PREFIX) and raw.isascii()):
         raise Refusal(Code.INVALID_FIELD, field, Reason.WRONG_TYPE)
     return raw
 
@@ -190,7 +190,7 @@ class Posted(Reply):
 
     id: Annotated[str, Field("id", validation.operation_id)]
     seq: Annotated[int, _SEQ]
-    receipt: Annotated[Receipt, Field("recibo", object_of(Receipt), pack=sent)]
+    receipt: Annotated[Receipt, Field("recibo", object_of(Receipt), pack=to_fields)]
 
 
 @value
@@ -200,7 +200,9 @@ class PublishedPage(Reply):
     posts: Annotated[
         tuple[Published, ...],
         Field(
-            "messages", list_of(lambda post, _: read_flat(post)), pack=lambda posts: list(map(flat, posts))
+            "messages",
+            list_of(lambda post, _: read_flat(post)),
+            pack=lambda posts: list(map(to_flat_fields, posts)),
         ),
     ]
     more: Annotated[bool, _MORE]
@@ -282,13 +284,13 @@ class WebhookList(Reply):
         Field(
             "ganchos webhooks",
             list_of(object_of(Webhook)),
-            pack=lambda webhooks: [sent(webhook, aliases=True) for webhook in webhooks],
+            pack=lambda webhooks: [to_fields(webhook, aliases=True) for webhook in webhooks],
         ),
     ]
     more: Annotated[bool, _MORE] = False
 
 
-Result = Reply | Page
+Result = Reply | HistoryPage
 """The result of a successful request, as a server produces it."""
 
 _CONFIRMATIONS: Final[dict[type, str]] = {
@@ -297,7 +299,7 @@ _CONFIRMATIONS: Final[dict[type, str]] = {
     UserNames: "Estes são os usuários.",
     ChannelNames: "Estes são os canais.",
     Posted: "A mensagem foi gravada.",
-    Page: "Este é o histórico.",
+    HistoryPage: "Este é o histórico.",
     PublishedPage: "Este é o histórico.",
     Amended: "A mensagem foi alterada.",
     SettingsShown: "Estes são os ajustes.",
@@ -307,13 +309,15 @@ _CONFIRMATIONS: Final[dict[type, str]] = {
 """The ``msg`` of a success reply in the native dialect, by result class. The default is "Anotado."."""
 
 
-def fields_of_result(header: Heading, result: Result) -> dict[str, Any]:
+def fields_of_result(header: Header, result: Result) -> dict[str, Any]:
     """Return the inner map of a success reply, without clock and timestamp."""
     short = header.name in _SHORT_SUCCESS and header.dialect is Dialect.SERVICE
     inner: dict[str, Any] = {"status": SUCCESS_SHORT if short else SUCCESS}
     if header.id is not None:
         inner["id"] = header.id
-    inner |= sent(result, fields_of(PublishedPage) if type(result) is Page else None, aliases=True)
+    inner |= to_fields(
+        result, fields_of(PublishedPage) if type(result) is HistoryPage else None, aliases=True
+    )
     if header.name.startswith("history_"):
         inner["publications"] = inner["messages"]
     elif isinstance(result, ChannelNames):
@@ -323,7 +327,7 @@ def fields_of_result(header: Heading, result: Result) -> dict[str, Any]:
     return inner
 
 
-def write(header: Heading, result: Result, clock: int, timestamp: float) -> bytes:
+def write(header: Header, result: Result, clock: int, timestamp: float) -> bytes:
     """Encode a success reply.
 
     :param clock: the sender's Lamport clock, already ticked for this send.
@@ -338,12 +342,12 @@ def write(header: Heading, result: Result, clock: int, timestamp: float) -> byte
     # Don't repeat posts in JSON: clients that search the raw text would find each twice. Other lists are
     # repeated for compatibility.
     skip_repeat = header.encoding is Encoding.JSON and lists == ["messages"]
-    if lists and not skip_repeat and len(inner[lists[0]]) <= BESIDE_ITEMS_MAX:
+    if lists and not skip_repeat and len(inner[lists[0]]) <= TOP_LEVEL_ITEMS_MAX:
         outer_fields |= {key: inner[key] for key in (lists if header.name == _OLD_HISTORY else lists[:1])}
     return encode_envelope(header, inner, clock, timestamp, outer_fields)
 
 
-def fields_of_refusal(header: Heading, refusal: Refusal, message: str) -> dict[str, Any]:
+def fields_of_refusal(header: Header, refusal: Refusal, message: str) -> dict[str, Any]:
     """Return the inner map of an error reply, without clock and timestamp.
 
     :param message: the error message for users.
@@ -370,7 +374,7 @@ def fields_of_refusal(header: Heading, refusal: Refusal, message: str) -> dict[s
     return inner
 
 
-def refuse(header: Heading, refusal: Refusal, clock: int, timestamp: float) -> bytes:
+def refuse(header: Header, refusal: Refusal, clock: int, timestamp: float) -> bytes:
     """Encode an error reply. The arguments are those of :func:`write`."""
     similar = refusal.similar
     if similar is not None and header.encoding is Encoding.JSON and echoable_name(similar) != similar:
@@ -384,16 +388,16 @@ def refuse(header: Heading, refusal: Refusal, clock: int, timestamp: float) -> b
 class DecodedReply:
     """A decoded reply.
 
-    :param heading: the dialect, encoding, operation name and request id of the reply.
+    :param header: the dialect, encoding, operation name and request id of the reply.
     :param result: the result, or the refusal.
-    :param sentence: the server's error message for a refusal; otherwise empty.
+    :param message: the server's error message for a refusal; otherwise empty.
     """
 
-    heading: Heading
+    header: Header
     clock: int | None
     timestamp: float | None
     result: Result | Refusal
-    sentence: str = ""
+    message: str = ""
 
 
 def _printable_text(fields: dict[str, Any], name: str) -> str:
@@ -427,18 +431,18 @@ def read(body: bytes) -> DecodedReply:
 
     :raises Refusal: the body is not a valid reply. No other exception is raised.
     """
-    envelope = open_envelope(
+    envelope = decode_envelope(
         body, bytes_max=FRAME_BYTES_MAX, nesting_max=NESTING_INTERNAL_MAX, items_max=ITEMS_INTERNAL_MAX
     )
     fields = of_type(dict, envelope.inner, envelope.inner_key)
     id_ = fields.get("id")
-    header = Heading(
+    header = Header(
         envelope.dialect,
         envelope.encoding,
         echoable_name(envelope.name),
         None if id_ is None else validation.operation_id(id_, "id"),
     )
-    clock, timestamp = parse_clock(fields.get("clock")), seconds_of(fields.get("timestamp"))
+    clock, timestamp = parse_clock(fields.get("clock")), parse_timestamp(fields.get("timestamp"))
     status = fields.get("status")
     if status == ERROR:
         return DecodedReply(

@@ -22,7 +22,7 @@ from bulletin.core.board.commands import Value, is_file_id, token_id
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.outcome import Answer
-from bulletin.core.board.settings import READ, RULES, TOKEN, TOPIC, Level, Place
+from bulletin.core.board.settings import READ_MARKER, RULES, TOKEN, TOPIC, PermissionLevel, SettingScope
 from bulletin.core.errors import CODE_BY_WIRE_NAME, Code, Reason, Refusal
 from bulletin.core.limits import (
     CLOCK_MAX,
@@ -30,7 +30,7 @@ from bulletin.core.limits import (
     PAGE_POSTS_DEFAULT,
     PAGE_POSTS_MAX,
     PIECE_BYTES,
-    TOKEN_DAYS,
+    TOKEN_DAYS_DEFAULT,
     TOKEN_DAYS_MAX,
 )
 from bulletin.core.value import value
@@ -38,11 +38,11 @@ from bulletin.core.wire.envelope import (
     Dialect,
     Encoding,
     Envelope,
-    Heading,
+    Header,
+    decode_envelope,
     echoable_name,
     encode_envelope,
     fallback_header,
-    open_envelope,
     parse_clock,
 )
 from bulletin.core.wire.fields import (
@@ -55,12 +55,12 @@ from bulletin.core.wire.fields import (
     list_of,
     object_of,
     of_type,
-    sent,
     string,
+    to_fields,
 )
 from bulletin.core.wire.replies import (
     RESULTS,
-    TOKEN_MARK,
+    TOKEN_PREFIX,
     Amended,
     ChannelCreated,
     ChannelNames,
@@ -78,10 +78,10 @@ from bulletin.core.wire.replies import (
     WebhookCreated,
     WebhookList,
 )
-from bulletin.core.wire.texts import in_one_line, locate_invalid_character, with_line_feeds
+from bulletin.core.wire.texts import locate_invalid_character, normalize_line_breaks, to_single_line
 from bulletin.core.wire.timestamps import parse_first_timestamp
 
-PRESENT_SECONDS: Final = 20.0
+PRESENCE_INTERVAL_SECONDS: Final = 20.0
 """The interval at which a client announces presence. After three missed intervals, the user is shown as away."""
 
 
@@ -110,7 +110,7 @@ class ReadLevel(StrEnum):
 def _multiline(rule: Callable[[object, str], str]) -> Callable[[object, str], str]:
     """Return a validator for multi-line text, which normalises line breaks before it applies ``rule``."""
     return lambda raw, field: rule(
-        with_line_feeds(raw) if isinstance(raw, str) and not raw.isprintable() else raw, field
+        normalize_line_breaks(raw) if isinstance(raw, str) and not raw.isprintable() else raw, field
     )
 
 
@@ -156,13 +156,13 @@ def _emoji(raw: object, field: str) -> str:
     return text
 
 
-def _files(raw: object, field: str) -> tuple["Attached", ...]:
+def _files(raw: object, field: str) -> tuple["Attachment", ...]:
     if not isinstance(raw, list) or len(raw) > FILES_PER_POST:
         raise Refusal(Code.INVALID_FIELD, field, Reason.OUT_OF_RANGE)
-    return list_of(object_of(Attached))(raw, field)
+    return list_of(object_of(Attachment))(raw, field)
 
 
-_WEBHOOK_KEY: Final = re.compile(f"{TOKEN_MARK}[A-Za-z0-9_-]{{32,128}}")
+_WEBHOOK_KEY: Final = re.compile(f"{TOKEN_PREFIX}[A-Za-z0-9_-]{{32,128}}")
 
 
 def _webhook_key(raw: object, field: str) -> str:
@@ -175,20 +175,20 @@ def _webhook_key(raw: object, field: str) -> str:
 
 def _setting(raw: object, field: str) -> str:
     rule = RULES.get(raw) if isinstance(raw, str) else None
-    if rule is None or rule.level is Level.SERVER:
+    if rule is None or rule.level is PermissionLevel.SERVER:
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     return str(raw)
 
 
 _LEVEL: Final = Field("leitura", OneOf(ReadLevel), ReadLevel.LINEARIZABLE)
 _CAREFUL: Final = Field("conferir", _is_true, default=False)
-_USER: Final = Field("user", validation.own_name)
+_USER: Final = Field("user", validation.writable_name)
 _OPTIONAL_USER: Final = Field("user", validation.name, "")
-_SENDER: Final = Field("user src from", validation.own_name)
+_SENDER: Final = Field("user src from", validation.writable_name)
 _EDITING_USER: Final = Field("user src from", validation.name)
-_CHANNEL: Final = Field("canal channel name", validation.own_name)
+_CHANNEL: Final = Field("canal channel name", validation.writable_name)
 _OPTIONAL_CHANNEL: Final = Field("canal channel name", validation.name, "")
-_RECEIVER: Final = Field("receptor dst to", validation.own_name)
+_RECEIVER: Final = Field("receptor dst to", validation.writable_name)
 _OPTIONAL_RECEIVER: Final = Field("receptor dst to", validation.name, "")
 _PARTNER: Final = Field("com with", validation.name, None)
 _MESSAGE: Final = Field("message content", _multiline(validation.new_message))
@@ -208,7 +208,7 @@ _VALUE: Final = Field("valor value", lambda raw, field: (raw, field), None)
 
 
 @value
-class Attached:
+class Attachment:
     """An uploaded file that a request attaches to its post."""
 
     id: Annotated[str, Field("id", _file)]
@@ -227,7 +227,7 @@ _REPLY: Final = Field(
     number=True,
 )
 _FILE: Final = Field("arquivo file", _file)
-_FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [sent(file) for file in files])
+_FILES: Final = Field("arquivos files", _files, (), pack=lambda files: [to_fields(file) for file in files])
 _SECRET: Final = Field("segredo secret", validation.secret, "")
 
 
@@ -273,7 +273,7 @@ class Operation:
         return self.names[dialect is Dialect.SERVICE]
 
 
-BY_NAME: Final[dict[str, Operation]] = {}
+OPERATIONS_BY_NAME: Final[dict[str, Operation]] = {}
 
 _QUERIES: Final[set[bytes]] = set()
 """The names of all queries."""
@@ -306,7 +306,7 @@ def operation(
             issubclass(cls, Query) if safe is None else safe,
             frozenset(name for field in fields if field.number for name in field.names),
         )
-        BY_NAME.update(dict.fromkeys(names, cls.operation))
+        OPERATIONS_BY_NAME.update(dict.fromkeys(names, cls.operation))
         RESULTS.update(dict.fromkeys(names, result))
         if issubclass(cls, Query):
             _QUERIES.update(name.encode() for name in names)
@@ -316,7 +316,7 @@ def operation(
 
 
 @value
-class Enter(Write):
+class PasswordLogin(Write):
     """A request to log in with a password. If the user has no password yet, this sets it.
 
     :param password: the current password; None for an administrator on a server's machine, who doesn't need
@@ -330,17 +330,22 @@ class Enter(Write):
     new: Annotated[str | None, Field("nova new_password", validation.secret, None)] = None
     invite: Annotated[str | None, Field("convite invite", validation.secret, None)] = None
     device: Annotated[str, Field("aparelho device", validation.name, "")] = ""
-    days: Annotated[int, _number("dias days", 1, TOKEN_DAYS_MAX, TOKEN_DAYS)] = TOKEN_DAYS
+    days: Annotated[int, _number("dias days", 1, TOKEN_DAYS_MAX, TOKEN_DAYS_DEFAULT)] = TOKEN_DAYS_DEFAULT
     careful: Annotated[bool, _CAREFUL] = False
 
 
 def _read_login(fields: Fields) -> Write:
-    _, password, new, _ = (field.read(fields) for _, field in fields_of(Enter)[:4])
-    return from_fields(Login if password is None and new is None else Enter, fields)
+    _, password, new, _ = (field.read(fields) for _, field in fields_of(PasswordLogin)[:4])
+    return from_fields(Login if password is None and new is None else PasswordLogin, fields)
 
 
 @operation(
-    "login", "login", "register_user", result=LoggedIn, read=_read_login, extra_fields=fields_of(Enter)
+    "login",
+    "login",
+    "register_user",
+    result=LoggedIn,
+    read=_read_login,
+    extra_fields=fields_of(PasswordLogin),
 )
 @value
 class Login(Write):
@@ -354,7 +359,7 @@ class Login(Write):
     careful: Annotated[bool, _CAREFUL] = False
 
 
-Enter.operation = Login.operation
+PasswordLogin.operation = Login.operation
 
 
 @operation("listar usuarios", "users", "listar", result=UserNames)
@@ -393,7 +398,7 @@ class Publish(Write):
     message: Annotated[str, _MESSAGE]
     careful: Annotated[bool, _CAREFUL] = False
     reply: Annotated[int, _REPLY] = 0
-    files: Annotated[tuple[Attached, ...], _FILES] = ()
+    files: Annotated[tuple[Attachment, ...], _FILES] = ()
     secret: Annotated[str, _SECRET] = ""
 
 
@@ -407,7 +412,7 @@ class Send(Write):
     message: Annotated[str, _MESSAGE]
     careful: Annotated[bool, _CAREFUL] = False
     reply: Annotated[int, _REPLY] = 0
-    files: Annotated[tuple[Attached, ...], _FILES] = ()
+    files: Annotated[tuple[Attachment, ...], _FILES] = ()
     secret: Annotated[str, _SECRET] = ""
 
 
@@ -469,7 +474,7 @@ def _read_history(fields: Fields) -> "History":
     kind, partner = StreamKind.CHANNEL, None
     stream = _OPTIONAL_CHANNEL.read(fields)
     if not stream:
-        kind, stream = StreamKind.INBOX, _OPTIONAL_USER.read(fields) or _CHANNEL.missing(fields)
+        kind, stream = StreamKind.INBOX, _OPTIONAL_USER.read(fields) or _CHANNEL.refuse_missing(fields)
         partner = _PARTNER.read(fields)
     since, before, limit = (field.read(fields) for _, field in _PAGE[1:])
     return History(_LEVEL.read(fields), PageQuery(kind, stream, partner, since, before, limit))
@@ -508,19 +513,19 @@ class Search(Query):
     limit: Annotated[int, _LIMIT]
 
 
-def _read_edit(message: Field | None, fields: Fields) -> "Amend":
+def _read_edit(message: Field | None, fields: Fields) -> "EditPost":
     text = "" if message is None else message.read(fields)
     user = _EDITING_USER.read(fields)
     stream, receiver = _OPTIONAL_CHANNEL.read(fields), ""
     if not stream:
-        receiver = _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.missing(fields)
-    return Amend(user, not stream, stream or receiver, _SEQ.read(fields), text, _SECRET.read(fields))
+        receiver = _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.refuse_missing(fields)
+    return EditPost(user, not stream, stream or receiver, _SEQ.read(fields), text, _SECRET.read(fields))
 
 
 @operation("apagar", "delete", result=Amended, read=partial(_read_edit, None))
 @operation("editar", "edit", result=Amended, read=partial(_read_edit, _MESSAGE))
 @value
-class Amend(Write):
+class EditPost(Write):
     """A request to edit or delete a post.
 
     :param inbox: whether ``stream`` is a recipient's inbox rather than a channel.
@@ -538,7 +543,7 @@ class Amend(Write):
 
 def _read_reaction(fields: Fields) -> "React":
     stream = _OPTIONAL_CHANNEL.read(fields)
-    receiver = stream or _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.missing(fields)
+    receiver = stream or _OPTIONAL_RECEIVER.read(fields) or _CHANNEL.refuse_missing(fields)
     user, seq, emoji, removes = (field.read(fields) for _, field in fields_of(React))
     return React(user, not stream, receiver, seq, emoji, removes)
 
@@ -546,7 +551,7 @@ def _read_reaction(fields: Fields) -> "React":
 @operation("reagir", "react", result=Amended, read=_read_reaction)
 @value
 class React(Write):
-    """A request to add or remove an emoji reaction. ``inbox`` and ``stream`` are as in :class:`Amend`."""
+    """A request to add or remove an emoji reaction. ``inbox`` and ``stream`` are as in :class:`EditPost`."""
 
     user: Annotated[str, _EDITING_USER]
     inbox: bool
@@ -556,7 +561,7 @@ class React(Write):
     removes: Annotated[bool, Field("remover remove", _is_true, default=False)] = False
 
 
-def _read_set(fields: Fields) -> "Set":
+def _read_set(fields: Fields) -> "SetSetting":
     """Read a change of a setting, and validate its value. Fields that the setting doesn't use are ignored.
 
     Permissions are checked later, by the state machine.
@@ -567,22 +572,22 @@ def _read_set(fields: Fields) -> "Set":
     if raw is False:
         raw = None
     if what == TOPIC and isinstance(raw, str):
-        raw = in_one_line(raw)
-    if raw is not None and not rule.takes(raw):
+        raw = to_single_line(raw)
+    if raw is not None and not rule.accepts(raw):
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
     channel = which = ""
-    if rule.place in (Place.CHANNEL, Place.ANYWHERE):
+    if rule.scope in (SettingScope.CHANNEL, SettingScope.CHANNEL_OR_BOARD):
         channel = _OPTIONAL_CHANNEL.read(fields)
-        if not channel and rule.place is Place.CHANNEL:
-            _CHANNEL.missing(fields)
-    if rule.names or rule.place is Place.USER or what in (READ, TOKEN):
-        which = _WHICH.read(fields) or _WHICH.missing(fields)
-    return Set(_OPTIONAL_USER.read(fields), what, channel, which, raw)
+        if not channel and rule.scope is SettingScope.CHANNEL:
+            _CHANNEL.refuse_missing(fields)
+    if rule.is_per_user or rule.scope is SettingScope.USER or what in (READ_MARKER, TOKEN):
+        which = _WHICH.read(fields) or _WHICH.refuse_missing(fields)
+    return SetSetting(_OPTIONAL_USER.read(fields), what, channel, which, raw)
 
 
 @operation("ajustar", "set", result=Noted, read=_read_set)
 @value
-class Set(Write):
+class SetSetting(Write):
     """A request to change a setting (see :mod:`bulletin.core.board.settings`).
 
     :param channel: the channel that the setting belongs to, or empty.
@@ -601,18 +606,18 @@ class Set(Write):
 class ShowSettings(Query):
     """A request for a channel's settings, or for those of the board and the user if ``channel`` is empty.
 
-    :param acts: whether to return only the audit log, which is for administrators.
+    :param audit_log: whether to return only the audit log, which is for administrators.
     """
 
     user: Annotated[str, _OPTIONAL_USER]
     channel: Annotated[str, _OPTIONAL_CHANNEL]
-    acts: Annotated[bool, Field("registro log", _is_true, default=False)] = False
+    audit_log: Annotated[bool, Field("registro log", _is_true, default=False)] = False
 
 
 @operation("presente", "present", result=Noted, safe=False)
 @value
 class Present(Query):
-    """A request to show a user as online. It is not stored, so clients repeat it every :data:`PRESENT_SECONDS`."""
+    """A request to show a user as online. It is not stored, so clients repeat it every :data:`PRESENCE_INTERVAL_SECONDS`."""
 
     user: Annotated[str, _USER]
     level: ReadLevel = ReadLevel.LOCAL
@@ -629,7 +634,7 @@ class CreateWebhook(Write):
 
     user: Annotated[str, _OPTIONAL_USER]
     channel: Annotated[str, Field("canal channel", validation.name)]
-    name: Annotated[str, Field("nome name", lambda raw, _: validation.own_name(raw, "nome"))]
+    name: Annotated[str, Field("nome name", lambda raw, _: validation.writable_name(raw, "nome"))]
     key: Annotated[str, Field("chave key", _webhook_key)]
 
 
@@ -675,11 +680,11 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
     match request:
         case Publish() | Send() | PublishByWebhook():
             return Posted(answer.id, answer.seq, Receipt(answer.index, answer.term, answer.chain))
-        case Amend() | React():
+        case EditPost() | React():
             return Amended(answer.seq)
         case Upload():
             return PieceStored(answer.seq)
-        case Set() | CancelUpload() | RevokeWebhook():
+        case SetSetting() | CancelUpload() | RevokeWebhook():
             return Noted()
         case CreateWebhook():
             return WebhookCreated(token_id(request.key))
@@ -689,10 +694,10 @@ def result_of(request: Write, answer: Answer) -> Result | Refusal:
 
 
 @value
-class Incoming:
+class DecodedRequest:
     """A decoded request with its metadata.
 
-    :param heading: the properties that the reply echoes.
+    :param header: the properties that the reply echoes.
     :param clock: the sender's Lamport clock, or None if it is missing or invalid.
     :param timestamp: the sender's time in seconds since the epoch, or None if it is missing or invalid.
     :param sent: the sender's time in its original form, if that was not a float of seconds; otherwise None.
@@ -700,7 +705,7 @@ class Incoming:
     :param token: the sender's authentication token, or None.
     """
 
-    heading: Heading
+    header: Header
     clock: int | None
     timestamp: float | None
     sent: int | float | str | None
@@ -714,7 +719,7 @@ def _read_request(envelope: Envelope, inner: Fields) -> Write | Query:
         if claim is not None and claim is not False:
             raise Refusal(Code.REPLICATED_FORBIDDEN)
     name = envelope.name
-    operation = BY_NAME.get(name) if isinstance(name, str) else None
+    operation = OPERATIONS_BY_NAME.get(name) if isinstance(name, str) else None
     if operation is not None:
         return operation.read(inner)
     if name is None or name == "":
@@ -723,16 +728,16 @@ def _read_request(envelope: Envelope, inner: Fields) -> Write | Query:
     raise Refusal(Code.UNKNOWN_OPERATION)
 
 
-def read(body: bytes) -> Incoming:
+def read(body: bytes) -> DecodedRequest:
     """Decode a client's request within the size limits. This never raises, whatever the bytes are."""
     try:
-        envelope = open_envelope(body)
+        envelope = decode_envelope(body)
     except Refusal as refusal:
-        return Incoming(fallback_header(body), None, None, None, refusal.as_value())
+        return DecodedRequest(fallback_header(body), None, None, None, refusal.as_value())
     return read_envelope(envelope)
 
 
-def read_envelope(envelope: Envelope) -> Incoming:
+def read_envelope(envelope: Envelope) -> DecodedRequest:
     """Read the request from a decoded envelope."""
     outer, inner = envelope.outer, envelope.inner or {}
     id_ = clock = None
@@ -753,13 +758,13 @@ def read_envelope(envelope: Envelope) -> Incoming:
         inner.get("timestamp"), inner.get("time"), outer.get("timestamp"), outer.get("time")
     )
     name = envelope.name
-    if type(name) is not str or name not in BY_NAME:
+    if type(name) is not str or name not in OPERATIONS_BY_NAME:
         name = echoable_name(name)
     token = inner.get("ficha") or inner.get("token")
-    if token is not None and not (type(token) is str and token.startswith(TOKEN_MARK) and token.isascii()):
+    if token is not None and not (type(token) is str and token.startswith(TOKEN_PREFIX) and token.isascii()):
         token = None
-    header = Heading(envelope.dialect, envelope.encoding, name, id_)
-    return Incoming(header, clock, timestamp, sent, request, token)
+    header = Header(envelope.dialect, envelope.encoding, name, id_)
+    return DecodedRequest(header, clock, timestamp, sent, request, token)
 
 
 def may_be_query(body: bytes) -> bool:
@@ -770,22 +775,26 @@ def may_be_query(body: bytes) -> bool:
 
 def operation_of(request: Write | Query) -> Operation:
     """Return the operation that a request is sent as."""
-    return BY_NAME["editar"] if isinstance(request, Amend) and request.message else request.operation
+    return (
+        OPERATIONS_BY_NAME["editar"]
+        if isinstance(request, EditPost) and request.message
+        else request.operation
+    )
 
 
 def _wire_fields(request: Write | Query) -> dict[str, Any]:
     """Return a request's wire fields under their canonical names."""
-    fields = sent(request)
-    if isinstance(request, Amend | React):
+    fields = to_fields(request)
+    if isinstance(request, EditPost | React):
         fields["receptor" if request.inbox else "canal"] = request.stream
     elif isinstance(request, History):
         query = request.query
         fields["canal" if query.kind is StreamKind.CHANNEL else "user"] = query.stream
-        fields |= sent(query, _PAGE)
+        fields |= to_fields(query, _PAGE)
     return fields
 
 
-def explained(refusal: Refusal, request: Write | Query) -> Refusal:
+def with_invalid_character(refusal: Refusal, request: Write | Query) -> Refusal:
     """Add the invalid character to the refusal of our own request, since replies don't include it."""
     return locate_invalid_character(refusal, _wire_fields(request))
 
@@ -812,5 +821,9 @@ def write(
         inner["id"] = id
     if token is not None:
         inner["ficha"] = token
-    header = Heading(dialect, encoding, operation_of(request).name_in(dialect))
+    header = Header(dialect, encoding, operation_of(request).name_in(dialect))
     return encode_envelope(header, inner, clock, timestamp)
+
+
+# Programs may pass requests to `bulletin.client.Board.ask` under these earlier names.
+Amend, Attached, Enter, Set = EditPost, Attachment, PasswordLogin, SetSetting

@@ -20,12 +20,12 @@ _BREAKS: Final = re.compile("[\r\n\v\f\x85]+")
 _ANY_BREAK: Final = re.compile("\r\n|[\r\n\v\f\x85\u2028\u2029]")
 
 
-def with_line_feeds(text: str) -> str:
+def normalize_line_breaks(text: str) -> str:
     """Replace the line breaks that the board does not store with line feeds."""
     return _UNSTORED_BREAK.sub("\n", text)
 
 
-def in_one_line(text: str) -> str:
+def to_single_line(text: str) -> str:
     """Replace line breaks with spaces, for a single-line value such as a topic."""
     return _BREAKS.sub(" ", text).strip() if _BREAKS.search(text) else text
 
@@ -36,7 +36,7 @@ def locate_invalid_character(refusal: Refusal, fields: Mapping[str, Any]) -> Ref
     if refusal.reason not in (Reason.CONTROL_CHARACTER, Reason.NOT_UNICODE) or not isinstance(text, str):
         return refusal
     match = (
-        CONTROL_IN_TEXT.search(with_line_feeds(text))
+        CONTROL_IN_TEXT.search(normalize_line_breaks(text))
         if refusal.field in MULTILINE_FIELDS
         else CONTROL.search(text)
     )

@@ -17,7 +17,7 @@ _SECONDS_MAX: Final = 1e11
 _ISO_CHARACTERS_MAX: Final = 64
 
 
-def seconds_of(value: object) -> float | None:
+def parse_timestamp(value: object) -> float | None:
     """Convert seconds, milliseconds or an ISO 8601 string (UTC by default) to seconds since the epoch.
 
     :returns: None for any other value, and for a time outside the years 1 to 9999.
@@ -61,7 +61,7 @@ def parse_first_timestamp(*values: object) -> tuple[float | None, int | float | 
             continue
         if type(value) is float and 0.0 <= value <= _SECONDS_MAX:
             return value, None
-        seconds = seconds_of(value)
+        seconds = parse_timestamp(value)
         if seconds is not None and isinstance(value, int | float | str):
             return seconds, None if isinstance(value, float) and value == seconds else value
     return None, None

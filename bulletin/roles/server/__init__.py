@@ -1,4 +1,4 @@
-"""``bulletin-server``: connects :class:`bulletin.core.server.server.Server` to sockets, a disk and timers.
+"""``bulletin-server``: connects :class:`bulletin.core.server.server.ServerCore` to sockets, a disk and timers.
 
 If the disk fails, an invariant is violated or its state diverges from the majority's, the server stops
 sending, prints an error message and exits with status 1.

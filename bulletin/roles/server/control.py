@@ -23,8 +23,8 @@ from twisted.logger import Logger
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
-from bulletin.core.server.membership import Answer, ListServers, ServerRow, Servers, SetVote
-from bulletin.monitoring.control_socket import SOCKET, ControlSocketPath
+from bulletin.core.server.membership import Answer, ListServers, ServerList, ServerRow, SetVote
+from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME, ControlSocketPath
 from bulletin.monitoring.site import make_bounded_site
 from bulletin.roles.server.service import ServerRole
 from bulletin.runtime.version import version
@@ -44,10 +44,10 @@ def describe_server(server: ServerRole, answer: Answer) -> ServerState:
     """Return the state of a server, given the leader's answer to `ListServers`."""
     health = server.health()
     servers: list[dict[str, Any]] = []
-    for row in answer.rows if isinstance(answer, Servers) else _local_members(server):
+    for row in answer.rows if isinstance(answer, ServerList) else _local_members(server):
         fields = attrs.asdict(row) | {"member": row.member.hex()}
         fields["address"] = fields.pop("endpoint")
-        if not isinstance(answer, Servers):
+        if not isinstance(answer, ServerList):
             fields |= {"behind": None, "silent": None}
         servers.append(fields)
     return {
@@ -68,10 +68,10 @@ def _local_members(server: ServerRole) -> list[ServerRow]:
         return []
     return [
         ServerRow(
-            peer.member,
+            peer.id,
             peer.name,
-            core.addresses.endpoint(peer.member),
-            core.replica.roster.votes(peer.member),
+            core.addresses.endpoint(peer.id),
+            core.replica.roster.is_voter(peer.id),
             leads=False,
             behind=0,
             silent=0.0,
@@ -148,7 +148,7 @@ class ControlService(Service):
             _log.warn(
                 "Commands for administrators cannot reach this server: there is no socket {path} ({why}). Check the disk and the"
                 " permissions, then restart the server.",
-                path=self._directory / SOCKET,
+                path=self._directory / CONTROL_SOCKET_NAME,
                 why=str(error),
             )
 

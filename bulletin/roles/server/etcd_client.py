@@ -14,8 +14,8 @@ from twisted.web.http_headers import Headers
 from twisted.web.iweb import IPolicyForHTTPS
 from zope.interface import implementer
 
-from bulletin.core.etcd.keys import WATCH, Json
-from bulletin.core.etcd.requests import Ask
+from bulletin.core.etcd.keys import WATCH_PATH, Json
+from bulletin.core.etcd.requests import EtcdRequest
 from bulletin.roles.server.options import EtcdAddress
 
 LOGIN_PATH: Final = "/v3/auth/authenticate"
@@ -97,7 +97,7 @@ def _failure_reason(error: Exception) -> str:
 class EtcdClient:
     """Sends requests to etcd, using one member at a time."""
 
-    answered: Callable[[Ask, Json | str], None]
+    answered: Callable[[EtcdRequest, Json | str], None]
     """Called with each response, or with the reason why there is none. Set it before the first request."""
 
     def __init__(self, reactor: Any, address: EtcdAddress, tls: Callable[[str], Any] | None = None) -> None:
@@ -108,11 +108,11 @@ class EtcdClient:
         self._pool = HTTPConnectionPool(reactor)
         self._pending: set[Deferred[None]] = set()
 
-    def send(self, request: Ask) -> None:
+    def send(self, request: EtcdRequest) -> None:
         """Send a request. If it is for another etcd member than the last one, cancel all pending requests."""
-        if request.place != self._member_index:
+        if request.member_number != self._member_index:
             self.close()
-            self._member_index = request.place
+            self._member_index = request.member_number
             self._connect()
         task = Deferred.fromCoroutine(self._send(request))
         self._pending.add(task)
@@ -137,7 +137,7 @@ class EtcdClient:
         self._headers = Headers({"content-type": ["application/json"]})
         self._login_lock = DeferredLock()
 
-    async def _send(self, request: Ask) -> None:
+    async def _send(self, request: EtcdRequest) -> None:
         responses = 0
 
         def on_response(response: Json) -> None:
@@ -155,7 +155,7 @@ class EtcdClient:
             reason = await self._post(request.path, request.body, on_response)
         except Exception as error:  # noqa: BLE001 - reported to the core
             reason = _failure_reason(error)
-        if request.place == self._member_index and (request.path == WATCH or not responses):
+        if request.member_number == self._member_index and (request.path == WATCH_PATH or not responses):
             self.answered(request, reason)
 
     async def _post(self, path: str, body: Json, on_response: Callable[[Json], None]) -> str:

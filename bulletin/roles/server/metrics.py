@@ -6,10 +6,10 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.core.clocks import State
+from bulletin.core.clocks import SyncState
 from bulletin.core.errors import Code
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.server import Server
+from bulletin.core.server.server import ServerCore
 from bulletin.core.store.interface import Store
 from bulletin.monitoring.metrics import Sample
 
@@ -39,7 +39,7 @@ def disk_full_sample(*, full: bool) -> Sample:
     return _sample("server_disk_full", full, "1 while the disk has too little room for writes.")
 
 
-def server_samples(server: Server, store: Store) -> Iterator[Sample]:
+def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
     """Yield all metrics of a running server."""
     now, clock, counts, counters = server.now, server.time, server.requests.counts, server.counters
     replica, brokers = server.replica, server.brokers
@@ -62,11 +62,11 @@ def server_samples(server: Server, store: Store) -> Iterator[Sample]:
         ("server_clock", server.lamport.value, "The server's Lamport clock."),
         (
             "server_reference_heard",
-            server.formation.reference_heard(now),
+            server.bootstrap.is_reference_up(now),
             "1 if the reference answered in the last 3 seconds.",
         ),
         ("server_session", brokers.session, "The number of the server's session at the brokers."),
-        ("server_brokers_connected", brokers.connected(now), "Brokers that answer the server."),
+        ("server_brokers_connected", brokers.connected_count(now), "Brokers that answer the server."),
         ("server_disk_rows_total", counters.rows, "Rows written to the tables."),
         (
             "server_snapshot_bytes_sent_total",
@@ -75,14 +75,18 @@ def server_samples(server: Server, store: Store) -> Iterator[Sample]:
         ),
         ("server_disk_backlog_bytes", store.backlog, "Bytes that wait to be written."),
         ("clock_correction_seconds", clock.correction(now), "Difference to the machine's clock."),
-        ("clock_bound_seconds", clock.bound(now), "Largest possible error of the server's clock."),
-        ("clock_left_seconds", clock.left(now), "Correction of the server's clock that is still to come."),
+        ("clock_bound_seconds", clock.error_bound(now), "Largest possible error of the server's clock."),
+        (
+            "clock_left_seconds",
+            clock.remaining_correction(now),
+            "Correction of the server's clock that is still to come.",
+        ),
         ("clock_rate_ppm", 0.0, "Always 0. Earlier versions measured the drift of the machine's clock."),
         ("clock_steps_total", clock.steps, "Jumps of the server's clock."),
         ("clock_stepped_seconds", clock.stepped, "Sum of these jumps; those back count as negative."),
     ):
         yield _sample(*row)
-    rounds = attrs.asdict(server.timekeeping.counters)
+    rounds = attrs.asdict(server.clock_sync.counters)
     for family in (
         (
             "server_refused_total",
@@ -102,7 +106,7 @@ def server_samples(server: Server, store: Store) -> Iterator[Sample]:
         (
             "clock_state",
             "state",
-            _one_hot(State, clock.state(now)),
+            _one_hot(SyncState, clock.state(now)),
             "1 for the current state of the server's clock.",
         ),
         ("clock_rounds_total", "what", rounds, "Clock checks by the reference, by result."),
@@ -113,23 +117,31 @@ def server_samples(server: Server, store: Store) -> Iterator[Sample]:
         yield from _log_samples(server, replica)
 
 
-def _log_samples(server: Server, replica: Replica) -> Iterator[Sample]:
-    log, status, marks = replica.log, replica.log.status(), replica.board.marks()
+def _log_samples(server: ServerCore, replica: Replica) -> Iterator[Sample]:
+    log, status, marks = replica.log, replica.log.status(), replica.board.applied_state()
     for row in (
         ("log_term", log.term, "The current election term."),
         ("log_leader_known", log.leader is not None, "1 if the server knows a leader."),
         ("log_last_index", status.last, "Index of the last log entry."),
         ("log_first_index", status.first, "Index of the first log entry that is still kept."),
         ("log_bytes", status.size, "Approximate size of the log."),
-        ("log_behind", log.source is not None, "1 while the server copies all data from another one."),
+        (
+            "log_behind",
+            log.snapshot_source is not None,
+            "1 while the server copies all data from another one.",
+        ),
         ("log_synced", status.synced, "Index of the last log entry on the disk."),
         ("log_commit", status.commit, "Index of the last committed log entry."),
         ("log_applied", replica.applied, "Index of the last log entry applied in memory."),
         ("log_written", replica.written, "Index of the last log entry in the tables on the disk."),
         ("log_lag", status.commit - replica.applied, "Committed log entries that are not applied yet."),
-        ("log_trusted", not log.has_lost, "0 if the disk lacks what the server had acknowledged."),
+        ("log_trusted", not log.has_lost_entries, "0 if the disk lacks what the server had acknowledged."),
         ("log_greeted", 1, "Always 1. In earlier versions, the others had to accept a server at its start."),
-        ("log_quarantined", log.has_lost, "1 if the data is an old copy and the server takes no part."),
+        (
+            "log_quarantined",
+            log.has_lost_entries,
+            "1 if the data is an old copy and the server takes no part.",
+        ),
         ("server_disk_writes_total", status.syncs, "Writes synced to the disk."),
         ("server_disk_entries_total", replica.applied, "Committed log entries that have reached the disk."),
         ("server_disk_seconds_total", status.sync_seconds, "Total time of these writes."),
@@ -142,10 +154,12 @@ def _log_samples(server: Server, replica: Replica) -> Iterator[Sample]:
         ),
     ):
         yield _sample(*row)
-    roles = dict.fromkeys(_ROLES, 0.0) | {"leader" if log.leads else "follower": 1.0}
+    roles = dict.fromkeys(_ROLES, 0.0) | {"leader" if log.is_leader else "follower": 1.0}
     followers = {replica.peers.name_of(follower.member) or "": follower for follower in log.followers()}
     behind = {name: follower.behind for name, follower in followers.items()}
-    silent = {name: max(0.0, server.now.monotonic - follower.heard) for name, follower in followers.items()}
+    silent = {
+        name: max(0.0, server.now.monotonic - follower.heard_at) for name, follower in followers.items()
+    }
     for family in (
         ("log_role", "role", roles, "1 for the server's current role."),
         ("log_leader", "leader", {server.leader or "": 1.0}, "1 for the current leader."),

@@ -10,25 +10,25 @@ from urllib.parse import parse_qsl, unquote
 import attrs
 from twisted.internet.error import VerifyError
 
-from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, MEMBERS_MAX, MIB, RETAIN_SECONDS
+from bulletin.core.limits import BALLAST_BYTES, ENTRIES_RETAINED, LOG_RETENTION_SECONDS, MEMBERS_MAX, MIB
 from bulletin.core.store.errors import StoreError
-from bulletin.runtime.errors import Mistake, write_execute_error_message
+from bulletin.runtime.errors import UsageError, write_execute_error_message
 from bulletin.runtime.key_options import KEYS
 from bulletin.runtime.option_types import (
     CLOCK_DRIFT,
     CLOCK_OFFSET,
     DIRECTORY,
     NAME,
-    Kind,
     Option,
+    OptionType,
     choice,
     endpoint,
     endpoints,
     integer,
     with_scheme_and_port,
 )
-from bulletin.runtime.options import HTTP, RoleOptions, listening
-from bulletin.storage.data_pool import Place, take_place
+from bulletin.runtime.options import HTTP, ProgramOptions, listening
+from bulletin.storage.data_pool import PoolSlot, claim_slot
 from bulletin.transport.endpoints import TCP, is_wildcard, parse_endpoint, parse_host_port
 
 DEFAULT_DATA_DIRECTORY: Final = "bulletin-server-data"
@@ -66,12 +66,12 @@ def _parse_etcd_address(text: str) -> EtcdAddress:
     match = _ETCD_URL.fullmatch(text)
     files = {key: Path(path).expanduser() for key, path in parse_qsl((match and match["files"]) or "")}
     if not match or set(files) - ({"ca", "cert", "key"} if match["tls"] else set()):
-        raise Mistake(  # do not echo the text: it may contain a password
+        raise UsageError(  # do not echo the text: it may contain a password
             f"it must have the form etcd://HOST:{ETCD_PORT},HOST:{ETCD_PORT}/NAME or"
             f" etcds://USER:PASSWORD@HOST:{ETCD_PORT}/NAME?ca=FILE&cert=FILE&key=FILE, with %40 for @, %2F for / and %3A for :"
         )
     if ("cert" in files) != ("key" in files):
-        raise Mistake("use cert and key together")
+        raise UsageError("use cert and key together")
     members = []
     for host in match["hosts"].split(","):
         host_port = f"{host}:{ETCD_PORT}" if host.endswith("]") or ":" not in host else host
@@ -81,20 +81,20 @@ def _parse_etcd_address(text: str) -> EtcdAddress:
     return EtcdAddress(text, tuple(members), name, bool(match["tls"]), user, password, files)
 
 
-LOG: Final = Kind(_parse_etcd_address)
+LOG: Final = OptionType(_parse_etcd_address)
 
 
 def tls_options(address: EtcdAddress) -> Any:
     """Return a function that creates Twisted's TLS client options for an etcd host name.
 
-    pyOpenSSL must be imported here, because :class:`bulletin.runtime.options.RoleOptions` blocks its import
+    pyOpenSSL must be imported here, because :class:`bulletin.runtime.options.ProgramOptions` blocks its import
     after parsing.
     """
     try:
         from OpenSSL import SSL, crypto  # noqa: PLC0415 - optional dependency
         from twisted.internet import ssl  # noqa: PLC0415 - optional dependency
     except ImportError:
-        raise Mistake("etcds:// needs more packages. Install them: pip install 'twisted[tls]'") from None
+        raise UsageError("etcds:// needs more packages. Install them: pip install 'twisted[tls]'") from None
     files, pem_header = address.files, b"-----BEGIN CERTIFICATE-----"
     trust = identity = None
     try:
@@ -112,11 +112,13 @@ def tls_options(address: EtcdAddress) -> Any:
             pem = files["cert"].read_bytes() + b"\n" + files["key"].read_bytes()
             identity = ssl.PrivateCertificate.loadPEM(pem)
     except MemoryError:
-        raise Mistake(write_execute_error_message("etcds://", "bulletin-server@")) from None
+        raise UsageError(write_execute_error_message("etcds://", "bulletin-server@")) from None
     except OSError as error:
-        raise Mistake(f"cannot read {error.filename}: {error.strerror}") from None
+        raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
     except (VerifyError, crypto.Error, SSL.Error, ValueError) as error:
-        raise Mistake(f"the files after the question mark must be in PEM format, and fit ({error})") from None
+        raise UsageError(
+            f"the files after the question mark must be in PEM format, and fit ({error})"
+        ) from None
     return lambda host: ssl.optionsForClientTLS(host, trustRoot=trust, clientCertificate=identity)
 
 
@@ -134,7 +136,7 @@ def detect_advertised_endpoint(listen: str) -> str:
         if not address.startswith("127."):  # Debian maps the host name to a loopback address by default
             return f"{TCP}{address}:{listen.rpartition(':')[2]}"
     advice = "Give one, such as --advertise tcp://10.0.0.2:5561"
-    raise Mistake(
+    raise UsageError(
         f"--advertise auto: the host name {name!r} has no IPv4 address for other machines. {advice}"
     )
 
@@ -147,11 +149,11 @@ def _parse_advertised(text: str) -> str:
     return parse_endpoint(with_scheme_and_port(text, 0), listen=True)
 
 
-class Options(RoleOptions):
+class Options(ProgramOptions):
     """The options of ``bulletin-server``."""
 
     etcd_tls: Any = None
-    place: Place | None = None
+    place: PoolSlot | None = None
     """The slot taken in ``--data-pool``. It stays locked until the process exits."""
 
     table: ClassVar = (
@@ -159,7 +161,7 @@ class Options(RoleOptions):
         listening("listen", "the other servers", 5561),
         Option(
             "advertise",
-            Kind(_parse_advertised),
+            OptionType(_parse_advertised),
             "its address for the other servers, if not --listen, or auto",
         ),
         Option("publications", choice("full", "flat"), "flat: publish no copy of posts in 'data'", "full"),
@@ -176,7 +178,7 @@ class Options(RoleOptions):
             "retain-seconds",
             integer(1, 10**6),
             "how long the log keeps all that an absent server lacks, deleted texts included",
-            str(RETAIN_SECONDS),
+            str(LOG_RETENTION_SECONDS),
         ),
         Option(
             "ballast",
@@ -195,7 +197,7 @@ class Options(RoleOptions):
         """Determine the advertised endpoint, the server's name and its data directory."""
         listen = self["listen"][0]
         if self["advertise"] is None and is_wildcard(listen):
-            raise Mistake(
+            raise UsageError(
                 f"other servers cannot connect to --listen {listen}. Tell them where, such as --advertise tcp://10.0.0.2:5561"
             )
         if self["advertise"] in {None, "auto"}:
@@ -204,13 +206,13 @@ class Options(RoleOptions):
             self.etcd_tls = tls_options(self["log"])
         if self["data-pool"] is None:
             if self["name"] is None:
-                raise Mistake("--name is required (or set BULLETIN_NAME)")
+                raise UsageError("--name is required (or set BULLETIN_NAME)")
             self["data"] = self["data"] or DIRECTORY.parse(DEFAULT_DATA_DIRECTORY)
             return
         if self["name"] is not None or self["data"] is not None:
-            raise Mistake("use either --data-pool, or --name and --data")
+            raise UsageError("use either --data-pool, or --name and --data")
         try:
-            self.place = place = take_place(self["data-pool"])
+            self.place = place = claim_slot(self["data-pool"])
         except StoreError as error:
-            raise Mistake(str(error).rstrip(".")) from None
+            raise UsageError(str(error).rstrip(".")) from None
         self["name"], self["data"] = place.name, place.directory

@@ -14,16 +14,16 @@ from twisted.python.failure import Failure
 
 from bulletin.core import invocation
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.etcd.backend import Etcd
+from bulletin.core.etcd.backend import EtcdBackend
 from bulletin.core.limits import MIB
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.server import server as core
-from bulletin.core.server.identity import identity_refusal
-from bulletin.core.server.membership import Answer, Outcome, Question, VoteSet
-from bulletin.core.server.server import BROKEN
+from bulletin.core.server.identity import check_identity
+from bulletin.core.server.membership import Answer, Question, VoteOutcome, VoteReply
+from bulletin.core.server.server import INTERNAL_ERROR
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.store.errors import StoreError, StoreFull
-from bulletin.core.store.interface import Opened, Store
+from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire.replies import refuse
 from bulletin.core.wire.requests import read
 from bulletin.monitoring.health import Health
@@ -32,11 +32,11 @@ from bulletin.roles.server.metrics import disk_full_sample, server_samples
 from bulletin.roles.server.options import Options
 from bulletin.roles.server.sockets import ServerSockets
 from bulletin.runtime import shutdown
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.version import version
-from bulletin.storage.store import Store as Disk, Tuning
-from bulletin.transport.endpoints import EndpointError, with_port
+from bulletin.storage.store import SqliteStore as Disk, StoreTuning
+from bulletin.transport.endpoints import EndpointError, with_bound_port
 
 if TYPE_CHECKING:
     from random import Random
@@ -92,7 +92,7 @@ class ServerRole(Role):
         self._last_tick = 0.0
         self._tick_gap = RecentMaximum()
         self._store: Store | None = None
-        self.core: core.Server | None = None
+        self.core: core.ServerCore | None = None
         self.links: ServerSockets | None = None
         self._etcd_client: EtcdClient | None = None
         self._disk_full_reason: str | None = None
@@ -104,16 +104,16 @@ class ServerRole(Role):
 
     def administer(self, request: Question, done: Callable[[Answer], object]) -> None:
         if self.core is None:
-            done(VoteSet(Outcome.NO_LEADER))
+            done(VoteReply(VoteOutcome.NO_LEADER))
         else:
             self.core.administer(request, done)
 
     def handle_request(self, body: bytes, done: Callable[[bytes], object]) -> None:
         if self.core is None or self.core.is_stopped:
             refusal = Refusal(Code.NO_SERVERS if self._disk_full_reason is None else Code.DISK_FULL)
-            done(refuse(read(body).heading, refusal, 0, self.now().wall))
+            done(refuse(read(body).header, refusal, 0, self.now().wall))
         else:
-            self.core.ask(body, done)
+            self.core.admin_request(body, done)
 
     # Startup and shutdown
 
@@ -152,14 +152,14 @@ class ServerRole(Role):
         try:
             self.open()
         except (StartError, EndpointError) as error:
-            self.stop(f"{str(error).rstrip('.')}.")
+            self.stop_with_error(f"{str(error).rstrip('.')}.")
         except Exception:  # noqa: BLE001 - logged; stop, since no further retry is scheduled
-            self.broken()
-            self.stop(BROKEN)
+            self.log_exception()
+            self.stop_with_error(INTERNAL_ERROR)
 
-    def _start_core(self, store: Store, opened: Opened) -> None:
+    def _start_core(self, store: Store, opened: OpenedStore) -> None:
         options, address = self.options, self.options["log"]
-        mismatch = identity_refusal(opened, options["name"], etcd=address is not None)
+        mismatch = check_identity(opened, options["name"], etcd=address is not None)
         if mismatch is not None:
             raise StartError(mismatch)
         admin_command = invocation.command(invocation.ADMIN, data=options["data"])
@@ -168,7 +168,9 @@ class ServerRole(Role):
             from bulletin.roles.server.etcd_client import EtcdClient  # noqa: PLC0415 - Twisted's HTTP client is large
 
             self._etcd_client = EtcdClient(self.reactor, address, options.etcd_tls)
-            etcd = Etcd(address.name, address.members, self._rng, self._etcd_client.send, admin_command)
+            etcd = EtcdBackend(
+                address.name, address.members, self._rng, self._etcd_client.send, admin_command
+            )
         settings = ServerSettings(
             name=options["name"],
             endpoint=options["advertise"],
@@ -179,25 +181,25 @@ class ServerRole(Role):
             clock_drift_ppm=options["clock-drift"],
             retained=options["retain"],
             retain_seconds=options["retain-seconds"],
-            low_room=FREE_SPACE_BALLAST_FACTOR * options["ballast"] * MIB,
+            free_bytes_min=FREE_SPACE_BALLAST_FACTOR * options["ballast"] * MIB,
             version=version(),
             admin_command=admin_command,
         )
-        self.core = server = core.Server(
+        self.core = server = core.ServerCore(
             settings,
             store,
             opened,
             rng=self._rng,
             soon=self._soon,
             now=self.now,
-            voice=self,
+            operator_log=self,
             derive=self._derive_in_thread,
             etcd=etcd,
         )
         if self._etcd_client is not None:
             self._etcd_client.answered = server.from_etcd
-        server.links = self.links = links = ServerSockets(self, options, server)
-        server.formation.endpoint = with_port(options["advertise"], links.router.endpoint)
+        server.transport = self.links = links = ServerSockets(self, options, server)
+        server.bootstrap.endpoint = with_bound_port(options["advertise"], links.router.endpoint)
         _log.info("The name of this server is {name}.", name=options["name"])
         self._last_tick = self.now().monotonic
         self.every(DISK_CHECK_INTERVAL_SECONDS, self._measure_disk)
@@ -233,11 +235,11 @@ class ServerRole(Role):
             return Health(ready=False, reason=self._disk_full_reason)
         if self.core is None or self.core.is_stopped:
             return Health(ready=False, reason="The server is not running.")
-        reason = self.core.unready()
+        reason = self.core.not_ready_reason()
         if reason is not None:
             return Health(ready=False, reason=reason)
         assert self.core.replica is not None
-        return Health(True, f"Ready; {self.core.leader} leads.", leads=self.core.replica.log.leads)
+        return Health(True, f"Ready; {self.core.leader} leads.", is_leader=self.core.replica.log.is_leader)
 
     def samples(self) -> Iterable[Sample]:
         now = self.now()
@@ -246,23 +248,23 @@ class ServerRole(Role):
             return
         yield from server_samples(self.core, self._store)
         blocked = "Longest time in the last 1 to 2 minutes for which the process was blocked."
-        yield gauge("server_tick_gap_seconds", blocked, self._tick_gap.at(now.monotonic))
+        yield gauge("server_tick_gap_seconds", blocked, self._tick_gap.value_at(now.monotonic))
 
     # Messages from the core to the operator
 
-    def say(self, text: str, *, urgent: bool) -> None:
-        (_log.warn if urgent else _log.info)("{text}", text=harmless(text))
+    def log_notice(self, text: str, *, urgent: bool) -> None:
+        (_log.warn if urgent else _log.info)("{text}", text=escape_controls(text))
 
-    def malformed(self, whose: str) -> None:
+    def log_malformed(self, whose: str) -> None:
         message = (
             "Dropped a message from {whose} that this version cannot read. Run the same version everywhere."
         )
-        self.quiet.warn(f"malformed {whose}", message, whose=whose)
+        self.rate_limited_log.warn(f"malformed {whose}", message, whose=whose)
 
-    def broken(self) -> None:
+    def log_exception(self) -> None:
         _log.failure("Internal error")
 
-    def stop(self, sentence: str) -> None:
+    def stop_with_error(self, sentence: str) -> None:
         shutdown.fail(self.reactor, f"server: {sentence}")
 
     # Timers, threads and the disk
@@ -283,7 +285,7 @@ class ServerRole(Role):
         data = self.options["data"]
         try:
             used = sum(path.stat().st_size for path in data.iterdir())
-            self.core.measured(shutil.disk_usage(data).free, used)
+            self.core.update_disk_space(shutil.disk_usage(data).free, used)
         except OSError:  # a file was removed while the directory was being listed
             return
 
@@ -307,8 +309,8 @@ class ServerRole(Role):
             options["name"],
             call_from_thread=call_from_thread,
             failed=failed,
-            tell=_warn,
-            tuning=Tuning(reserve=2 * options["ballast"] * MIB),
+            notify=_warn,
+            tuning=StoreTuning(reserve=2 * options["ballast"] * MIB),
             has_journal=options["log"] is None,
         )
 

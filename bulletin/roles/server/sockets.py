@@ -13,13 +13,13 @@ from twisted.logger import Logger
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import Replies, ToBroker
 from bulletin.core.wire.peers import Frame
-from bulletin.core.wire.reference import Addressed
-from bulletin.transport.bounds import BETWEEN_ROLES, SERVER_TO_BROKERS, Full
+from bulletin.core.wire.reference import ReferenceMessage
+from bulletin.transport.bounds import INTERNAL_BOUNDS, SERVER_TO_BROKERS_BOUNDS, QueueFull
 from bulletin.transport.endpoints import EndpointError, parse_endpoint
 
 if TYPE_CHECKING:
-    from bulletin.core.server.interfaces import Reach
-    from bulletin.core.server.server import Server
+    from bulletin.core.server.interfaces import PeerAddress
+    from bulletin.core.server.server import ServerCore
     from bulletin.runtime.service import Role
     from bulletin.transport.sockets import Dealer, Publisher, Router
 
@@ -29,7 +29,7 @@ _log = Logger()
 class ServerSockets:
     """Owns a server's sockets and implements :class:`bulletin.core.server.outlets.Outlets` with them."""
 
-    def __init__(self, role: "Role", options: Mapping[str, Any], server: "Server") -> None:
+    def __init__(self, role: "Role", options: Mapping[str, Any], server: "ServerCore") -> None:
         self._role = role
         self._options = options
         self._server = server
@@ -39,7 +39,7 @@ class ServerSockets:
             transport,
             listen=options["listen"],
             received=lambda _envelope, body: server.from_peer(body),
-            bounds=BETWEEN_ROLES,
+            bounds=INTERNAL_BOUNDS,
         )
         self.router: Router = watch("peers", router)
         self._brokers: list[Dealer] = []
@@ -48,7 +48,7 @@ class ServerSockets:
                 transport,
                 connect=[endpoint],
                 received=partial(server.from_broker, number),
-                bounds=SERVER_TO_BROKERS,
+                bounds=SERVER_TO_BROKERS_BOUNDS,
                 max_backlog=256,
             )
             self._brokers.append(watch(f"broker{number}", dealer))
@@ -69,11 +69,16 @@ class ServerSockets:
             ("reference", options["reference"], self._reference),
         ]
         return [
-            {"role": role, "address": address, "connected": socket.complete, "wrong_key": socket.locked_out}
+            {
+                "role": role,
+                "address": address,
+                "connected": socket.is_fully_connected,
+                "wrong_key": socket.locked_out,
+            }
             for role, address, socket in rows
         ]
 
-    def reach(self, peers: "Iterable[Reach]") -> None:
+    def connect_peers(self, peers: "Iterable[PeerAddress]") -> None:
         """Connect to peers, replacing any previous connection. A peer without an endpoint is disconnected.
 
         If a new endpoint is invalid, the old connection is kept. Messages still queued for a replaced
@@ -87,7 +92,7 @@ class ServerSockets:
                     dealer = self._role.sockets.Dealer(
                         self._role.transport,
                         connect=[endpoint],
-                        received=self._server.unexpected,
+                        received=self._server.report_unexpected_message,
                         linked=partial(self._server.link_changed, peer.member),
                         max_backlog=0,
                     )
@@ -114,7 +119,7 @@ class ServerSockets:
             if isinstance(message, Replies) or not dealer.counters.backlog:
                 _send(dealer, broker_wire.TO_BROKER.encode(message))
 
-    def to_reference(self, requests: Iterable[Addressed]) -> None:
+    def to_reference(self, requests: Iterable[ReferenceMessage]) -> None:
         for request in requests:
             _send(self._reference, reference_wire.encode(request))
 
@@ -124,11 +129,11 @@ class ServerSockets:
 
     def _subscribed(self, wanted: bool) -> None:
         """Publish posts only while some client is subscribed."""
-        self._server.publisher.wanted = wanted
+        self._server.publisher.has_subscribers = wanted
 
 
 def _send(dealer: "Dealer", frame: bytes) -> None:
     try:
         dealer.send(frame)
-    except Full:
+    except QueueFull:
         return  # the socket counts the dropped message

@@ -48,7 +48,7 @@ def next_steps(options: Mapping[str, Any], link: str, addresses: Sequence[str]) 
     """
     port = "" if options["base-port"] == DEFAULT_BASE_PORT else f":{options['base-port']}"
     key = "" if options["keys"] is None else f" --board-key {options['keys'].public.decode()}"
-    bulletin = shlex.quote(invocation.here(invocation.SHORT))
+    bulletin = shlex.quote(invocation.installed_program(invocation.BULLETIN))
     return "\n".join(
         [
             f"Open in a browser:  {link}",

@@ -18,7 +18,7 @@ from twisted.logger import globalLogPublisher
 
 from bulletin.roles.supervisor import logs
 
-MODULES: Final = (
+PRELOADED_MODULES: Final = (
     "bulletin.roles.broker",
     "bulletin.roles.proxy",
     "bulletin.roles.reference",
@@ -32,7 +32,7 @@ MODULES: Final = (
 
 def import_all() -> None:
     """Import the modules of all roles before forking."""
-    for module in MODULES:
+    for module in PRELOADED_MODULES:
         import_module(module)
     gc.freeze()  # a collection writes to every object, which would defeat copy-on-write
 

@@ -10,21 +10,21 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 from bulletin.storage.filesystem import replace_durably
-from bulletin.transport.curve import ENCRYPTED_PORTS_ON, encrypted
+from bulletin.transport.curve import ENCRYPTED_PORT_OFFSET, encrypted_endpoint
 
 HOST: Final = "127.0.0.1"
 DEFAULT_BASE_PORT: Final = 5555
 DEFAULT_SERVERS: Final = 3
 SERVERS_MAX: Final = 15
 
-WEB_PORT_ON: Final = 4
+WEB_PORT_OFFSET: Final = 4
 """The offset of the web page's default port from the broker's port."""
 
-REMEMBERED: Final = "board.json"
-KEYS: Final = "keys"
-PAGES: Final = "pages.json"
+LAYOUT_FILE: Final = "board.json"
+KEYS_FILE: Final = "keys"
+HEALTH_PORTS_FILE: Final = "pages.json"
 """The file in the data directory that lists each role's health port, for ``bulletin-admin``."""
 
 _INTERNAL_ENDPOINT_OPTIONS: Final = frozenset({"servers", "publishers"})
@@ -58,13 +58,13 @@ class RoleSpec:
             ):
                 yield name, endpoint
             if name in _CLIENT_ENDPOINT_OPTIONS and "keys" in self.options:
-                yield f"{name}, encrypted", encrypted(endpoint)
+                yield f"{name}, encrypted", encrypted_endpoint(endpoint)
 
 
 def required_ports(servers: int, base_port: int, *, with_keys: bool = False) -> tuple[int, ...]:
     """Return the ports that a board needs, except for the web page's port and the health ports."""
     plain = (*range(base_port, base_port + 4), *range(base_port + 5, base_port + 6 + servers))
-    encrypted = (base_port + ENCRYPTED_PORTS_ON, base_port + 3 + ENCRYPTED_PORTS_ON)
+    encrypted = (base_port + ENCRYPTED_PORT_OFFSET, base_port + 3 + ENCRYPTED_PORT_OFFSET)
     return (*plain, *encrypted) if with_keys else plain
 
 
@@ -104,14 +104,14 @@ def plan_roles(options: Mapping[str, Any]) -> list[RoleSpec]:
     ]
 
 
-def recall(directory: Path) -> tuple[int, int] | None:
+def load_layout(directory: Path) -> tuple[int, int] | None:
     """Return the stored number of servers and base port, or None if the directory has no board yet.
 
     Neither can change later, because the servers store each other's ports.
 
-    :raises Mistake: the file cannot be read.
+    :raises UsageError: the file cannot be read.
     """
-    path = directory / REMEMBERED
+    path = directory / LAYOUT_FILE
     try:
         values = json.loads(path.read_bytes())
         servers, base_port = int(values["servers"]), int(values["base_port"])
@@ -120,24 +120,24 @@ def recall(directory: Path) -> tuple[int, int] | None:
     except FileNotFoundError:
         return None
     except (OSError, ValueError, KeyError, TypeError, OverflowError, RecursionError) as error:
-        raise Mistake(
+        raise UsageError(
             f"{path} cannot be read; write into it how many servers the board has, and the broker's port, like this: "
             f'{{"servers": {DEFAULT_SERVERS}, "base_port": {DEFAULT_BASE_PORT}}}'
         ) from error
     return servers, base_port
 
 
-def remember(directory: Path, layout: tuple[int, int]) -> None:
+def save_layout(directory: Path, layout: tuple[int, int]) -> None:
     """Store the number of servers and the base port in the data directory.
 
-    :raises Mistake: the file cannot be written.
+    :raises UsageError: the file cannot be written.
     """
-    path = directory / REMEMBERED
+    path = directory / LAYOUT_FILE
     try:
         text = json.dumps(dict(zip(("servers", "base_port"), layout, strict=True)))
         replace_durably(path, text.encode() + b"\n")
     except OSError as error:
-        raise Mistake(f"{path} cannot be written: {error.strerror}") from error
+        raise UsageError(f"{path} cannot be written: {error.strerror}") from error
 
 
 def reserve_port(port: int) -> socket.socket | None:

@@ -21,24 +21,32 @@ from bulletin.roles.supervisor.layout import (
 )
 from bulletin.roles.web.options import Options as WebOptions
 from bulletin.runtime import shutdown
-from bulletin.runtime.errors import Mistake
-from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read
-from bulletin.runtime.option_types import CLOCK_DRIFT, CLOCK_OFFSET, DIRECTORY, FLAG, Kind, Option, integer
-from bulletin.runtime.options import RoleOptions
+from bulletin.runtime.errors import UsageError
+from bulletin.runtime.key_options import ENCRYPTED_ONLY, KEYS, read_key_file
+from bulletin.runtime.option_types import (
+    CLOCK_DRIFT,
+    CLOCK_OFFSET,
+    DIRECTORY,
+    FLAG,
+    Option,
+    OptionType,
+    integer,
+)
+from bulletin.runtime.options import ProgramOptions
 from bulletin.storage.directory import DirectoryLock, lock_file
 
 
-def _per_server(kind: Kind) -> Kind:
+def _per_server(kind: OptionType) -> OptionType:
     """Return an option type that parses per-server values such as ``2=5,3=-3`` into a dict by server number."""
 
     def parse(text: str) -> dict[int, object]:
         pairs = [part.partition("=") for part in text.split(",")]
         return {integer(1, SERVERS_MAX).parse(server): kind.parse(value) for server, _, value in pairs}
 
-    return Kind(parse)
+    return OptionType(parse)
 
 
-class Options(RoleOptions):
+class Options(ProgramOptions):
     """The options of ``bulletin-board``."""
 
     table: ClassVar = (
@@ -61,12 +69,13 @@ class Options(RoleOptions):
         Option(
             "web-port",
             integer(1, 65_535),
-            f"the port of the page in the browser; the broker's port + {layout.WEB_PORT_ON} if not given",
+            f"the port of the page in the browser; the broker's port + {layout.WEB_PORT_OFFSET} if not given",
         ),
         *(option for option in WebOptions.table if option.name in {"hostnames", "origins"}),
         Option("open", FLAG, "accept browsers and clients from other machines; there is no password"),
         attrs.evolve(
-            KEYS, doc=f"the board's key file; if not given, the file {layout.KEYS} in --data, if it exists"
+            KEYS,
+            doc=f"the board's key file; if not given, the file {layout.KEYS_FILE} in --data, if it exists",
         ),
         ENCRYPTED_ONLY,
         Option("log", LOG, "have the board's log in an etcd that runs already: etcd://HOST:2379,HOST:2379"),
@@ -89,24 +98,24 @@ class Options(RoleOptions):
     def check(self) -> None:
         """Lock the data directory, check the options against the stored layout and reserve the ports."""
         if self["log"] is not None and self["log"].encrypted:
-            # Import pyOpenSSL now: after parsing, `RoleOptions` blocks it here and in all forked roles.
+            # Import pyOpenSSL now: after parsing, `ProgramOptions` blocks it here and in all forked roles.
             tls_options(self["log"])
 
         directory = self["data"]
         is_new = self._lock_directory()
-        if self["keys"] is None and (directory / layout.KEYS).exists():
-            self["keys"] = read(directory / layout.KEYS)
+        if self["keys"] is None and (directory / layout.KEYS_FILE).exists():
+            self["keys"] = read_key_file(directory / layout.KEYS_FILE)
         if self["encrypted-only"] and self["keys"] is None:
             create = invocation.command(invocation.ADMIN, "keys", data=directory)
-            raise Mistake(f"--encrypted-only needs keys; create them with: {create}")
+            raise UsageError(f"--encrypted-only needs keys; create them with: {create}")
         for number in {**(self["clock-offset"] or {}), **(self["clock-drift"] or {})}:
             if number > self["servers"]:
-                raise Mistake(f"there is no server {number}; this board has {self['servers']}")
+                raise UsageError(f"there is no server {number}; this board has {self['servers']}")
         if not is_new:
             self._wait_for_old_roles()
         self._reserve_ports(is_new=is_new)
         if is_new:  # write nothing for an existing board, which must also start on a full disk
-            layout.remember(directory, (self["servers"], self["base-port"]))
+            layout.save_layout(directory, (self["servers"], self["base-port"]))
         twistd = self.parent
         if twistd is not None and not (twistd["logger"] or twistd["logfile"] or twistd["syslog"]):
             # Log to a file, to keep the terminal for messages to the user.
@@ -126,17 +135,17 @@ class Options(RoleOptions):
         self.lock = DirectoryLock(directory)
         try:
             self.lock.acquire()
-            stored = layout.recall(directory)
+            stored = layout.load_layout(directory)
         except StoreBusy:
-            raise Mistake(
+            raise UsageError(
                 f"a board already runs with the data in {directory}; use that one, or stop it first"
             ) from None
         except StoreError as error:
-            raise Mistake(str(error).rstrip(".")) from None
+            raise UsageError(str(error).rstrip(".")) from None
         servers, base_port = stored or (DEFAULT_SERVERS, DEFAULT_BASE_PORT)
         self["servers"], self["base-port"] = self["servers"] or servers, self["base-port"] or base_port
         if stored not in {None, (self["servers"], self["base-port"])}:
-            raise Mistake(
+            raise UsageError(
                 f"the board in {directory} was created with --servers {servers} --base-port {base_port}, and neither can be "
                 "changed; leave them out, or choose another --data for a new board"
             )
@@ -144,12 +153,14 @@ class Options(RoleOptions):
 
     def _wait_for_old_roles(self) -> None:
         """Wait until the roles left behind by a killed supervisor have exited, since they still hold the ports."""
-        path = self["data"] / layout.REMEMBERED  # every role holds an inherited lock on this file
+        path = self["data"] / layout.LAYOUT_FILE  # every role holds an inherited lock on this file
         try:
             os.close(lock_file(path))
         except StoreBusy:
             kill = f"fuser -k {shlex.quote(str(path))}"
-            shutdown.say(f"The roles of the last start are still stopping. To end them at once: {kill}")
+            shutdown.print_error(
+                f"The roles of the last start are still stopping. To end them at once: {kill}"
+            )
             os.close(lock_file(path, wait=True))
 
     def _reserve_ports(self, *, is_new: bool) -> None:
@@ -178,7 +189,7 @@ class Options(RoleOptions):
                 advice = f"choose another port: --base-port {next(free)}"
             elif option == "base":
                 advice = "stop that program, since a board cannot change its ports"
-            raise Mistake(f"{reason}; {advice}")
+            raise UsageError(f"{reason}; {advice}")
         if web is None:
-            default = base + layout.WEB_PORT_ON
+            default = base + layout.WEB_PORT_OFFSET
             self["web-port"] = default if is_port_free(default) else layout.free_port()

@@ -19,32 +19,32 @@ from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
 
 from bulletin.core import invocation
-from bulletin.core.board.settings import PAGE
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, read
-from bulletin.core.wire.requests import Query, ReadLevel, Set, ShowSettings, Write, write
+from bulletin.core.wire.requests import Query, ReadLevel, SetSetting, ShowSettings, Write, write
 from bulletin.monitoring import http_client
 from bulletin.monitoring.health import LEADER_HEADER, Health
 from bulletin.roles.supervisor import banner, logs
 from bulletin.roles.supervisor.fork import import_all, run_role
 from bulletin.roles.supervisor.layout import (
+    HEALTH_PORTS_FILE,
     HOST,
-    PAGES,
-    REMEMBERED,
+    LAYOUT_FILE,
     RoleSpec,
     free_port,
     is_port_free,
     plan_roles,
 )
 from bulletin.roles.supervisor.options import Options
-from bulletin.runtime.clock import take_reactor
-from bulletin.runtime.escape import harmless
+from bulletin.runtime.clock import monotonic_reactor
+from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.version import version
 from bulletin.storage.directory import lock_file
-from bulletin.storage.server_directory import DAMAGED
+from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
 
 __all__ = ["Options", "Supervisor", "makeService"]
 
@@ -110,11 +110,13 @@ class Child:
         """Update `health` from the role's ``/readyz``, unless the process is replaced in the meantime."""
         process = self.process
         try:
-            response = await http_client.ask(
+            response = await http_client.send_request(
                 reactor, (HOST, self.http_port), "GET /readyz", REQUEST_TIMEOUT_SECONDS
             )
             health = Health(
-                response.status == 200, harmless(response.body.strip()), LEADER_HEADER in response.headers
+                response.status == 200,
+                escape_controls(response.body.strip()),
+                LEADER_HEADER in response.headers,
             )
         except (ConnectError, ConnectionClosed, DeferredTimeoutError):
             health = Health(ready=False, reason="It does not answer.")
@@ -127,7 +129,7 @@ def format_role_table(children: Iterable[Child]) -> list[str]:
     rows = [("role", "pid", "http", "endpoint", "")]
     for child in children:
         first = (child.role.name, str(child.process.pid if child.process else "-"), str(child.http_port))
-        state = "leader" if child.health.leads else "" if child.health.ready else "not ready yet"
+        state = "leader" if child.health.is_leader else "" if child.health.ready else "not ready yet"
         for purpose, endpoint in child.role.endpoints():
             rows.append((*first, endpoint, ", ".join(filter(None, (purpose, state)))))
             first, state = ("", "", ""), ""
@@ -163,11 +165,11 @@ class Supervisor(Service):
     def startService(self) -> None:
         """Start all roles."""
         super().startService()
-        self._reactor = self._reactor or take_reactor()
+        self._reactor = self._reactor or monotonic_reactor()
         self._started_at = self._reactor.seconds()
         # Every role inherits this lock. If this process is killed, the next start waits until all roles have
         # released it.
-        lock_file(self._data / REMEMBERED)
+        lock_file(self._data / LAYOUT_FILE)
         self.report(f"Starting BulletInBoard {version()}. Its data is in {self._data}.")
         roles, first = plan_roles(self._options), self._options["http-base-port"]
         self._children = [
@@ -211,7 +213,7 @@ class Supervisor(Service):
     def health(self) -> Health:
         """Report ready if all roles are ready and there is a leader."""
         ready, roles = sum(child.health.ready for child in self._children), len(self._children)
-        leader = next((child.role.name for child in self._children if child.health.leads), None)
+        leader = next((child.role.name for child in self._children if child.health.is_leader), None)
         leads = "There is no leader yet." if leader is None else f"{leader} is the leader."
         if leader is not None and ready == roles:
             return Health(True, f"{leads} All roles are ready now.")
@@ -241,7 +243,7 @@ class Supervisor(Service):
         _log.info("{name} runs as pid {pid}", name=child.role.name, pid=child.process.pid)
         health_ports = {child.role.name: child.http_port for child in self._children}
         with suppress(OSError):  # the board works without this file
-            (self._data / PAGES).write_text(json.dumps(health_ports))
+            (self._data / HEALTH_PORTS_FILE).write_text(json.dumps(health_ports))
 
     def _child_exited(self, child: Child) -> None:
         child.process.join()
@@ -252,7 +254,7 @@ class Supervisor(Service):
         elif status > 0:
             with suppress(OSError, IndexError):  # the log may have been moved
                 text = logs.log_path(self._data, child.role.name).read_text(errors="replace")
-                reason += f": {harmless(text.splitlines()[-1].strip())}"
+                reason += f": {escape_controls(text.splitlines()[-1].strip())}"
         self._restart(child, reason)
 
     def _restart(self, child: Child, reason: str) -> None:
@@ -289,7 +291,7 @@ class Supervisor(Service):
                 self.report(f"{child} is not ready: {child.health.reason}")
                 child.reported_down, child.last_ready = True, math.inf
         # Right after an election, two servers may briefly claim to be the leader.
-        leading = [child.role.name for child in self._children if child.health.leads]
+        leading = [child.role.name for child in self._children if child.health.is_leader]
         if len(leading) == 1 and leading[0] != self._leader:
             self._leader = leading[0]
             if self._ready_at_banner is not None:
@@ -310,7 +312,7 @@ class Supervisor(Service):
             )
         )
         for child in self._children:
-            damaged = self._data / child.role.name / DAMAGED
+            damaged = self._data / child.role.name / QUARANTINE_DIRECTORY
             if damaged.exists():
                 doctor = invocation.command(invocation.ADMIN, "doctor", data=self._data)
                 self.report(
@@ -330,10 +332,10 @@ class Supervisor(Service):
         """
         current = await self._request(ShowSettings(ReadLevel.LINEARIZABLE, "", ""))
         assert isinstance(current, SettingsShown)
-        host = urlsplit(current.settings[PAGE]).hostname or "localhost"
+        host = urlsplit(current.settings[PAGE_URL]).hostname or "localhost"
         is_address = ":" in host or host.replace(".", "").isdecimal()
-        if current.settings[PAGE] != link and (is_address or host == "localhost"):
-            await self._request(Set("", PAGE, "", "", link))
+        if current.settings[PAGE_URL] != link and (is_address or host == "localhost"):
+            await self._request(SetSetting("", PAGE_URL, "", "", link))
 
     async def _request(self, request: Query | Write) -> Result:
         """Send a request to the leader's control socket, which runs it with all permissions.
@@ -342,7 +344,7 @@ class Supervisor(Service):
         """
         body = write(request, clock=0, timestamp=time.time(), id=token_hex(16), encoding=Encoding.JSON)
         directory = self._data / str(self._leader)
-        response = await http_client.ask(
+        response = await http_client.send_request(
             self._reactor,
             directory,
             "POST /request",

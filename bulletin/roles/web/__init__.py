@@ -27,7 +27,7 @@ __all__ = ["Options", "makeService"]
 
 def makeService(options: Options) -> "Process":
     """Create the twistd service for ``bulletin-web``."""
-    from bulletin.client.connection import reach_of  # noqa: PLC0415 - not needed to parse options
+    from bulletin.client.connection import connection_settings  # noqa: PLC0415 - not needed to parse options
     from bulletin.roles.web.origins import OriginCheck, local_hostnames  # noqa: PLC0415 - not needed to parse options
     from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, Web  # noqa: PLC0415 - not needed to parse options
     from bulletin.runtime.process import make_process_service  # noqa: PLC0415 - not needed to parse options
@@ -36,7 +36,7 @@ def makeService(options: Options) -> "Process":
         (*options["hostnames"], *local_hostnames(socket.gethostname())), options["origins"]
     )
     web = Web(
-        reach_of(options, REQUEST_TIMEOUT_SECONDS),
+        connection_settings(options, REQUEST_TIMEOUT_SECONDS),
         options["listen"],
         origin_check,
         tls=options.tls,

@@ -5,13 +5,13 @@ from codecs import BOM_UTF16_LE
 from typing import Any, Final
 from urllib.parse import unquote_to_bytes
 
-from bulletin.client.connection import Link, NoAnswer, Refused
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.codec import pack_json, unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import ITEMS_MAX, NESTING_MAX, REQUEST_BYTES_MAX
 from bulletin.core.wire import replies, requests
 from bulletin.core.wire.envelope import Dialect, Encoding, Envelope
-from bulletin.core.wire.requests import BY_NAME, Write
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME, Write
 from bulletin.roles.web.cookies import bearer_token, cookie_token, set_token_cookie
 from bulletin.roles.web.errors import HttpResponse, refusal_response
 from bulletin.roles.web.http_channel import StreamingRequest
@@ -57,7 +57,7 @@ def query_fields(request: StreamingRequest) -> list[tuple[str, str]]:
 
 def _convert_numbers(name: str, fields: list[tuple[str, str]]) -> dict[str, Any]:
     """Convert the form fields that the operation declares as numeric from text to integers."""
-    numbers = BY_NAME[name].numbers
+    numbers = OPERATIONS_BY_NAME[name].numbers
     return {
         field: int(text) if field in numbers and text.isdecimal() and len(text) < 17 else text
         for field, text in fields
@@ -85,7 +85,7 @@ def _request_fields(request: StreamingRequest, name: str) -> dict[str, Any]:
 
 
 async def call_operation(
-    link: Link, name: str, request: StreamingRequest, fields: dict[str, Any] | None = None
+    link: BoardConnection, name: str, request: StreamingRequest, fields: dict[str, Any] | None = None
 ) -> HttpResponse:
     """Send an operation to the board on behalf of the user it names, and return the HTTP response.
 
@@ -95,7 +95,7 @@ async def call_operation(
     """
     fields = _request_fields(request, name) if fields is None else fields
     incoming = requests.read_envelope(Envelope(Dialect.SERVICE, Encoding.JSON, name, fields, {}))
-    board_request, heading = incoming.request, incoming.heading
+    board_request, heading = incoming.request, incoming.header
     if isinstance(board_request, Refusal):
         return refusal_response(request, board_request, heading.id)
     id_ = heading.id if isinstance(board_request, Write) else None

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from twisted.web.server import Request
 
-from bulletin.core.limits import TOKEN_DAYS
+from bulletin.core.limits import TOKEN_DAYS_DEFAULT
 from bulletin.roles.web.errors import header
 
 _READ_POSITIONS_COOKIE: Final = re.compile(rb"(bulletin-read\d*)=([\w.%&=+*-]{1,3800})")
@@ -67,5 +67,5 @@ def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:
 
 def _set_cookie(request: Request, name: str, value: str, **attributes: Any) -> None:
     secure = request.isSecure() or (header(request, "origin") or "").startswith("https:")
-    age = TOKEN_DAYS * _SECONDS_PER_DAY if value else 0
+    age = TOKEN_DAYS_DEFAULT * _SECONDS_PER_DAY if value else 0
     request.addCookie(name, value, max_age=str(age), secure=secure, sameSite="strict", **attributes)

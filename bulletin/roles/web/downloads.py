@@ -15,7 +15,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.interfaces import IPushProducer
 from zope.interface import implementer
 
-from bulletin.client.connection import Link, NoAnswer, Refused
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.core.wire.replies import FileRead
 from bulletin.core.wire.requests import UNKNOWN_TYPE, Download, ReadLevel
@@ -81,7 +81,7 @@ def user_and_token(request: StreamingRequest) -> tuple[str, str | None]:
     return user, cookie_token(request, user) or bearer_token(request)
 
 
-async def download(link: Link, request: StreamingRequest) -> HttpResponse | None:
+async def download(link: BoardConnection, request: StreamingRequest) -> HttpResponse | None:
     """Stream a file, or the requested range of it, one piece at a time to keep memory use constant."""
     user, token = user_and_token(request)
     id_ = request.path.decode("latin-1").split("/")[3]

@@ -6,11 +6,11 @@ from typing import Final
 import attrs
 from twisted.web.server import Request
 
-from bulletin.client.connection import NoAnswer, Refused, without_effect
+from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import ENGLISH, N_, PORTUGUESE, Code, Reason, Refusal
 from bulletin.core.wire import replies
-from bulletin.core.wire.envelope import UNREADABLE, Dialect, Encoding, Heading
+from bulletin.core.wire.envelope import UNREADABLE_OPERATION, Dialect, Encoding, Header
 from bulletin.language import Language
 
 _STATUS_BY_CODE: Final = {
@@ -157,7 +157,7 @@ def preferred_language(request: Request) -> str:
 
 
 def _error_json(refusal: Refusal, message: str, id_: str | None = None) -> bytes:
-    heading = Heading(Dialect.SERVICE, Encoding.JSON, UNREADABLE, id_)
+    heading = Header(Dialect.SERVICE, Encoding.JSON, UNREADABLE_OPERATION, id_)
     return pack_json(replies.fields_of_refusal(heading, refusal, message)) + b"\n"
 
 
@@ -167,7 +167,7 @@ def error_response(request: Request, error: HttpError, **values: str) -> HttpRes
     :param values: fill the placeholders in the error's message.
     """
     language = preferred_language(request)
-    message = Language(language).say(error.template, **values)
+    message = Language(language).translate(error.template, **values)
     headers = {"Allow": values["methods"]} if error is WRONG_METHOD else {}
     if "text/html" not in (header(request, "accept") or ""):
         return HttpResponse(error.status, _error_json(Refusal(error.code), message), headers=headers)
@@ -192,13 +192,13 @@ def refusal_response(
     if isinstance(error, NoAnswer):
         refusal = Refusal(Code.TIMED_OUT)
         if not error.write:
-            refusal = without_effect(refusal)
+            refusal = as_definite(refusal)
     elif isinstance(error, Refused):
         refusal, message = error.refusal, error.sentence
     else:
         refusal = error.as_value()
     if refusal.code is Code.MALFORMED and refusal.reason in _BODY_ERROR_MESSAGES:
-        message = Language(language).say(_BODY_ERROR_MESSAGES[refusal.reason])
+        message = Language(language).translate(_BODY_ERROR_MESSAGES[refusal.reason])
     elif refusal.code is not Code.UNSPECIFIED or not message:  # otherwise keep a newer server's message
         field = _DOCUMENTED_FIELD_NAMES.get(refusal.field or "", refusal.field)
         message = attrs.evolve(refusal, field=field).sentence(language)

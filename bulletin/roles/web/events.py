@@ -14,23 +14,23 @@ from twisted.internet.interfaces import IPushProducer
 from twisted.logger import Logger
 from zope.interface import implementer
 
-from bulletin.client.connection import Link
+from bulletin.client.connection import BoardConnection
 from bulletin.core.board.model import StreamKind
-from bulletin.core.client.caller import Finished
+from bulletin.core.client.caller import FinishedCall
 from bulletin.core.client.reader import Caught, Delivered, Event, Failed, Revised, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import publications
-from bulletin.core.wire.publications import Changes, Heads, Presence, Published, flat
+from bulletin.core.wire.publications import ChangeNotice, Heads, Presence, Published, to_flat_fields
 from bulletin.core.wire.replies import ChannelNames
-from bulletin.core.wire.requests import PRESENT_SECONDS, ListChannels, ReadLevel
+from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS, ListChannels, ReadLevel
 from bulletin.roles.web.http_channel import StreamingRequest
 
 ALL_TOPICS: Final = b""
 """The empty prefix, which subscribes to every topic."""
 
-PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENT_SECONDS
+PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user is shown as away after this long without a presence announcement."""
 
 UNREAD_BYTES_MAX: Final = 256 * 1024
@@ -80,7 +80,7 @@ class EventHub:
     subscriber: Any
     """The subscriber socket, which delivers publications to :meth:`publication_received`."""
 
-    def __init__(self, link: Link, seconds: Callable[[], float]) -> None:
+    def __init__(self, link: BoardConnection, seconds: Callable[[], float]) -> None:
         self.requires_login = True
         """Whether reading requires authentication. It is assumed to until the board has answered."""
         self.board_reachable = False
@@ -159,7 +159,7 @@ class EventHub:
 
     def _has_inbox_head(self, listener: Listener) -> bool:
         inbox = listener.inbox
-        return listener.user is None or inbox in self._private or self._reader.last(inbox) is not None
+        return listener.user is None or inbox in self._private or self._reader.last_seq(inbox) is not None
 
     def refresh_channels(self) -> None:
         """Fetch the channel list, to detect lost publications and new channels that have no posts yet."""
@@ -173,7 +173,7 @@ class EventHub:
             ]
             self._link.call(ListChannels(ReadLevel.LINEARIZABLE), partial(self._channels_received, waiting))
 
-    def _channels_received(self, waiting: list[Listener], finished: Finished) -> None:
+    def _channels_received(self, waiting: list[Listener], finished: FinishedCall) -> None:
         self._refreshing = False
         listed = finished.outcome
         requires_login = isinstance(listed, Refusal) and listed.code is Code.NOT_AUTHORIZED
@@ -202,7 +202,7 @@ class EventHub:
         if seq is None:
             self._mark_private(channel)
         elif channel in self._reader.streams:
-            self._reader.exists(channel, seq)
+            self._reader.note_head(channel, seq)
         else:
             self._forget(channel)
             self._reader.follow(channel, since=seq, newest=True)
@@ -211,11 +211,11 @@ class EventHub:
     def _send_heads(self, listener: Listener) -> None:
         """Send a listener the latest sequence numbers and the users who are online."""
         channels = {
-            stream.name: self._reader.last(stream)
+            stream.name: self._reader.last_seq(stream)
             for stream in self._reader.streams
             if stream.kind is StreamKind.CHANNEL and listener.is_following(stream)
         }
-        last = None if listener.user is None else self._reader.last(listener.inbox)
+        last = None if listener.user is None else self._reader.last_seq(listener.inbox)
         inbox = {} if last is None else {"user": last}
         listener.write(encode_event("heads", {"channels": channels, **inbox}))
         listener.has_heads = True
@@ -229,15 +229,15 @@ class EventHub:
         stream = event.stream
         match event:
             case Delivered(_, post):
-                self._send_event(stream, "post", flat(post))
+                self._send_event(stream, "post", to_flat_fields(post))
             case Revised(_, post):
-                self._send_event(stream, "changed", flat(post))
+                self._send_event(stream, "changed", to_flat_fields(post))
             case Caught():
                 self.refresh_channels()  # a listener is waiting for the head of its inbox
             case Failed(_, Refusal(code=Code.NOT_AUTHORIZED)):
                 self._mark_private(stream)
                 self.refresh_channels()
-            case Failed(_, Refusal(code=Code.NO_SUCH_USER)) if self._reader.last(stream) is None:
+            case Failed(_, Refusal(code=Code.NO_SUCH_USER)) if self._reader.last_seq(stream) is None:
                 self._reader.leave(stream)
                 self._reader.follow(stream, since=0)  # keep trying until the user exists
                 self.refresh_channels()
@@ -258,7 +258,7 @@ class EventHub:
             case Heads(heads):
                 for head in heads:
                     self._note_head(Stream(head.kind, head.stream), head.seq)
-            case Changes(heads, settings=channels):
+            case ChangeNotice(heads, settings=channels):
                 for head in heads:
                     self._send_fetch(Stream(head.kind, head.stream), head.seq)
                 for name in channels:
@@ -268,7 +268,7 @@ class EventHub:
                 if user not in self._present:
                     self._newly_present.add(user)
                 self._present[user] = self._seconds()
-        self._reader.take(publication)
+        self._reader.handle_publication(publication)
 
     def _note_head(self, stream: Stream, seq: int) -> None:
         """Record that a stream has a post with this sequence number."""

@@ -3,11 +3,11 @@
 import re
 from typing import Any, ClassVar, Final
 
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import KEYS
-from bulletin.runtime.option_types import FILE, HOST_PORT, Kind, Option, endpoint
-from bulletin.runtime.options import BROKER, HTTP, PROXY, RoleOptions
-from bulletin.transport.endpoints import proxies_beside, shown
+from bulletin.runtime.option_types import FILE, HOST_PORT, Option, OptionType, endpoint
+from bulletin.runtime.options import BROKER, HTTP, PROXY, ProgramOptions
+from bulletin.transport.endpoints import default_proxy_endpoints, quote_input
 
 _ORIGIN: Final = re.compile(r"https?://([\w.-]+|\[[\da-f:]+\])(:\d+)?")
 
@@ -16,7 +16,7 @@ def _parse_hostnames(text: str) -> tuple[str, ...]:
     names = tuple(name.strip() for name in text.split(","))
     for name in names:
         if not name or set(name) & set("/:@ *"):
-            raise Mistake(f"{text!r} must be host names without ports, separated by commas")
+            raise UsageError(f"{text!r} must be host names without ports, separated by commas")
     return names
 
 
@@ -26,8 +26,8 @@ def _parse_origins(text: str) -> tuple[str, ...]:
     for part in text.split(","):
         origin = part.strip().lower().removesuffix("/")
         if not _ORIGIN.fullmatch(origin):
-            raise Mistake(
-                f"{shown(part.strip())} is not the address of a web site, such as https://class.example.org"
+            raise UsageError(
+                f"{quote_input(part.strip())} is not the address of a web site, such as https://class.example.org"
             )
         origins.append(origin.removesuffix(":443" if origin.startswith("https") else ":80"))
     return tuple(origins)
@@ -35,19 +35,19 @@ def _parse_origins(text: str) -> tuple[str, ...]:
 
 HOSTNAMES: Final = Option(
     "hostnames",
-    Kind(_parse_hostnames),
+    OptionType(_parse_hostnames),
     "names under which browsers reach the page, such as board.example.org. Not needed for IP addresses, localhost, "
     "and this machine's own name",
 )
 ORIGINS: Final = Option(
     "origins",
-    Kind(_parse_origins),
+    OptionType(_parse_origins),
     "other web sites whose pages may use this board, such as https://class.example.org",
 )
 """``--hostnames`` and ``--origins`` are shared by all commands that serve the web page."""
 
 
-class Options(RoleOptions):
+class Options(ProgramOptions):
     """The options of ``bulletin-web``."""
 
     table: ClassVar = (
@@ -78,7 +78,7 @@ class Options(RoleOptions):
 
     def check(self) -> None:
         if self["proxy"] is None:
-            self["proxy"] = proxies_beside(self["broker"])
+            self["proxy"] = default_proxy_endpoints(self["broker"])
         self["board-key"] = self["keys"]
         self["hostnames"] = self["hostnames"] or ()
         # Also allow the page's own origins: behind a reverse proxy that rewrites ``Host``, they look like
@@ -86,7 +86,7 @@ class Options(RoleOptions):
         own = (f"{scheme}://{name}" for name in self["hostnames"] for scheme in ("http", "https"))
         self["origins"] = (*(self["origins"] or ()), *own)
         if (self["certificate"] is None) != (self["key"] is None):
-            raise Mistake("--certificate and --key need each other")
+            raise UsageError("--certificate and --key need each other")
         if self["certificate"] is not None:
             from bulletin.roles.web.tls import context_factory  # noqa: PLC0415 - only needed for HTTPS
 

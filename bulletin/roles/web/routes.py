@@ -14,13 +14,13 @@ from twisted.logger import Logger
 from twisted.web.resource import Resource
 from twisted.web.server import NOT_DONE_YET
 
-from bulletin.client.cluster_status import Cluster
-from bulletin.client.connection import Link
+from bulletin.client.cluster_status import ClusterStatus
+from bulletin.client.connection import BoardConnection
 from bulletin.core.board import validation
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import REQUEST_BYTES_MAX
-from bulletin.core.wire.requests import BY_NAME, PublishByWebhook
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME, PublishByWebhook
 from bulletin.roles.web.api import call_operation, query_fields
 from bulletin.roles.web.body import Disconnected
 from bulletin.roles.web.cookies import set_read_positions_cookie
@@ -119,9 +119,9 @@ class RootResource(Resource):
     def __init__(
         self,
         origin_check: OriginCheck,
-        link: Link,
+        link: BoardConnection,
         events: EventHub,
-        cluster: Cluster,
+        cluster: ClusterStatus,
         page: Path,
         *,
         now: Callable[[], float],
@@ -138,7 +138,7 @@ class RootResource(Resource):
             "/api/events": Route(("GET",), self._open_event_stream),
             "/api/cluster": Route(READ_METHODS + WRITE_METHODS, self._cluster_state),
         }
-        for name, row in BY_NAME.items():
+        for name, row in OPERATIONS_BY_NAME.items():
             if row is PublishByWebhook.operation:
                 continue  # a webhook's token works at /hooks/ only
             methods = READ_METHODS + WRITE_METHODS if row.safe else WRITE_METHODS

@@ -9,8 +9,8 @@ from typing import Any, ClassVar, Final
 from twisted.internet import tcp
 from twisted.internet.defer import Deferred, maybeDeferred
 
-from bulletin.client.cluster_status import Cluster
-from bulletin.client.connection import NO_BOARD, Link, Reach
+from bulletin.client.cluster_status import ClusterStatus
+from bulletin.client.connection import NO_ANSWER_MESSAGE, BoardConnection, ConnectionSettings
 from bulletin.monitoring.health import Health
 from bulletin.monitoring.metrics import Sample, gauge
 from bulletin.monitoring.site import make_bounded_site
@@ -58,7 +58,7 @@ class Web(Role):
 
     def __init__(
         self,
-        reach: Reach,
+        reach: ConnectionSettings,
         listen: HostPort,
         origin_check: OriginCheck,
         *,
@@ -69,20 +69,20 @@ class Web(Role):
         super().__init__(**arguments)
         self._listen, self._origin_check, self._tls, self._reference = listen, origin_check, tls, reference
         self._port: Any = None
-        self.link = Link(self, reach)
+        self.link = BoardConnection(self, reach)
         self.events = EventHub(self.link, lambda: self.now().monotonic)
 
     def open(self) -> None:
         """Connect to the board and start listening for HTTP requests."""
-        self.link.open(heard=self.events.stream_event_received)
+        self.link.open(on_event=self.events.stream_event_received)
         subscriber = self.sockets.Subscriber(
             self.transport,
-            connect=self.link.reach.proxies,
+            connect=self.link.settings.proxies,
             received=self.events.publication_received,
             linked=self.events.proxy_connection_changed,
         )
         self.events.subscriber = self.watch("publications", subscriber)
-        cluster = Cluster(self, self._reference, self.link.clock)
+        cluster = ClusterStatus(self, self._reference, self.link.clock)
         root = RootResource(
             self._origin_check, self.link, self.events, cluster, PAGE_DIRECTORY, now=lambda: self.now().wall
         )
@@ -122,7 +122,7 @@ class Web(Role):
         if not self.running:
             return Health(False, "The web role is stopping.")
         if not self.events.board_reachable:
-            return Health(False, NO_BOARD)
+            return Health(False, NO_ANSWER_MESSAGE)
         return Health(True, "Ready.")
 
     def samples(self) -> Iterable[Sample]:

@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from bulletin.runtime.errors import Mistake, write_execute_error_message
+from bulletin.runtime.errors import UsageError, write_execute_error_message
 
 
 def context_factory(certificate: Path, key: Path) -> Any:
@@ -20,7 +20,7 @@ def context_factory(certificate: Path, key: Path) -> Any:
         from OpenSSL import SSL, crypto  # noqa: PLC0415 - optional dependency
         from twisted.internet.ssl import CertificateOptions  # noqa: PLC0415 - optional dependency
     except ImportError:
-        raise Mistake(
+        raise UsageError(
             f"--certificate needs more packages. Install them: {sys.executable} -m pip install 'twisted[tls]'"
         ) from None
     try:
@@ -33,9 +33,9 @@ def context_factory(certificate: Path, key: Path) -> Any:
         options = CertificateOptions(private, leaf, extraCertChain=chain, acceptableProtocols=[b"http/1.1"])
         options.getContext()
     except MemoryError:
-        raise Mistake(write_execute_error_message("--certificate", "bulletin-web")) from None
+        raise UsageError(write_execute_error_message("--certificate", "bulletin-web")) from None
     except OSError as error:
-        raise Mistake(f"cannot read {error.filename}: {error.strerror}") from None
+        raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
     except (crypto.Error, SSL.Error, ValueError):
-        raise Mistake(f"{certificate} and {key} are not a certificate and its key in PEM format") from None
+        raise UsageError(f"{certificate} and {key} are not a certificate and its key in PEM format") from None
     return options

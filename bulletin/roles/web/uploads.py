@@ -12,13 +12,13 @@ from tempfile import SpooledTemporaryFile
 from typing import Any, Final
 from urllib.parse import unquote_to_bytes
 
-from bulletin.client.attachments import cancel_uploads, line_of, reader_of, upload
-from bulletin.client.connection import Link, NoAnswer, Refused
+from bulletin.client.attachments import async_reader, attachment_line, cancel_uploads, upload
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.board import validation
 from bulletin.core.board.settings import (
     ADMINISTRATOR,
     ARCHIVED,
-    FILE_MAX,
+    FILE_SIZE_LIMIT,
     MUTED,
     OPEN,
     PASSWORD,
@@ -28,8 +28,8 @@ from bulletin.core.board.settings import (
 from bulletin.core.codec import pack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import PIECE_BYTES, REQUEST_BYTES_MAX
-from bulletin.core.wire.replies import TOKEN_MARK, PieceStored, Posted, SettingsShown
-from bulletin.core.wire.requests import UNKNOWN_TYPE, Attached, Publish, ReadLevel, ShowSettings
+from bulletin.core.wire.replies import TOKEN_PREFIX, PieceStored, Posted, SettingsShown
+from bulletin.core.wire.requests import UNKNOWN_TYPE, Attachment, Publish, ReadLevel, ShowSettings
 from bulletin.roles.web.api import query_fields
 from bulletin.roles.web.body import Body, Disconnected
 from bulletin.roles.web.downloads import user_and_token
@@ -49,7 +49,7 @@ class Uploads:
     :param now: returns the time in seconds since the epoch.
     """
 
-    def __init__(self, link: Link, now: Callable[[], float]) -> None:
+    def __init__(self, link: BoardConnection, now: Callable[[], float]) -> None:
         self._link = link
         self._now = now
         self._spooled = 0
@@ -58,7 +58,7 @@ class Uploads:
         """Upload the body as a file, and post it if the query string names a channel."""
         fields = dict(query_fields(request))
         user, token = user_and_token(request)
-        validation.own_name(user or None, "user")
+        validation.writable_name(user or None, "user")
         channel, name, id_ = fields.get("channel", ""), _file_name(request), os.urandom(16).hex()
         post = _build_post(request, user, channel, id_, name) if channel else None
         try:
@@ -94,7 +94,7 @@ class Uploads:
 
         board = await settings("")
         # The board refuses an invalid token, and lists a user's logins only if the token is that user's.
-        logged_in = (token or "").startswith(TOKEN_MARK) and bool(board.get(TOKEN))
+        logged_in = (token or "").startswith(TOKEN_PREFIX) and bool(board.get(TOKEN))
         if not logged_in and (board[PASSWORD] or board[POLICY] != OPEN):
             raise Refusal(Code.NOT_AUTHORIZED, "user")
         scopes = [board]
@@ -112,7 +112,7 @@ class Uploads:
                 raise Refusal(Code.MUTED, "user")
             if scope.get(ARCHIVED):
                 raise Refusal(Code.FORBIDDEN, "user", Reason.ARCHIVED)
-        return int(board[FILE_MAX])
+        return int(board[FILE_SIZE_LIMIT])
 
     async def _store(self, body: Body, user: str, token: str | None, id_: str, limit: int) -> int:
         """Upload a request body to the board and return its size."""
@@ -132,7 +132,7 @@ class Uploads:
                         raise _too_large()
                     spool.write(data)
                 spool.seek(0)
-                await send(reader_of(spool), size)
+                await send(async_reader(spool), size)
                 return size
         finally:
             self._spooled -= 1
@@ -149,7 +149,7 @@ def _file_name(request: StreamingRequest) -> str:
 
 def _build_post(request: StreamingRequest, user: str, channel: str, id_: str, name: str) -> Publish:
     scheme = "https" if request.isSecure() else "http"
-    line = line_of(f"{scheme}://{header(request, 'host')}", id_, name)
+    line = attachment_line(f"{scheme}://{header(request, 'host')}", id_, name)
     text = "\n".join(filter(None, (dict(query_fields(request)).get("message"), line)))
     content_type = mimetypes.guess_type(name)[0] or UNKNOWN_TYPE
-    return Publish(user, channel, text, files=(Attached(id_, name, content_type),))
+    return Publish(user, channel, text, files=(Attachment(id_, name, content_type),))

@@ -13,11 +13,11 @@ from urllib.parse import unquote
 
 from twisted.internet.threads import deferToThread
 
-from bulletin.client.connection import Link, NoAnswer, Refused
+from bulletin.client.connection import BoardConnection, NoAnswer, Refused
 from bulletin.core.board.validation import is_blank
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import KIB, MESSAGE_BYTES_MAX
-from bulletin.core.wire.replies import TOKEN_MARK, Posted
+from bulletin.core.wire.replies import TOKEN_PREFIX, Posted
 from bulletin.core.wire.requests import PublishByWebhook
 from bulletin.roles.web.errors import HttpResponse, header
 from bulletin.roles.web.http_channel import StreamingRequest
@@ -42,13 +42,13 @@ _INLINE_BYTES_MAX: Final = 16 * KIB
 _FENCE: Final = "```"
 
 
-async def handle_webhook(link: Link, request: StreamingRequest) -> HttpResponse:
+async def handle_webhook(link: BoardConnection, request: StreamingRequest) -> HttpResponse:
     """Convert a webhook request to one or more posts and publish them."""
     parts = [unquote(part) for part in request.path.decode("latin-1").split("/")[2:]]
     if len(parts) != 3:  # the URL was not copied correctly
         return _text_response(404, "no_service")
     channel, name, token = parts
-    if not token.startswith(TOKEN_MARK):
+    if not token.startswith(TOKEN_PREFIX):
         return _text_response(*_SLACK_ERRORS[Code.NOT_AUTHORIZED])
     try:
         text = await _convert(request.content.read(), request.content_type)

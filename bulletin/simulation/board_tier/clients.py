@@ -9,32 +9,32 @@ from typing import Any, Final, Protocol
 
 import attrs
 
-from bulletin.core.board.attachments import pieces_in
-from bulletin.core.board.commands import Proof, token_id
+from bulletin.core.board.attachments import piece_count
+from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import (
     ACCOUNTS,
     ADMINISTRATOR,
     ARCHIVED,
-    INVITED,
+    INVITE_ONLY,
     KEEP_POSTS,
     LEGACY_WEBHOOK_DEVICE,
     MEMBER,
     MODERATOR,
     MUTED,
-    OPEN_SPACE,
     OWNER,
     POLICY,
     PRIVATE,
-    READ,
+    READ_MARKER,
     REMOVED,
     ROLE,
+    SHARED_QUOTA,
     TITLE,
     TOKEN,
     TOPIC,
 )
-from bulletin.core.client.caller import TICK_SECONDS, Caller, Finished, Outcome
+from bulletin.core.client.caller import TICK_SECONDS, Caller, CallOutcome, FinishedCall
 from bulletin.core.client.reader import Delivered, Event, Reader, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
@@ -44,18 +44,18 @@ from bulletin.core.wire import replies, requests
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import LoggedIn, PieceStored, Posted
 from bulletin.core.wire.requests import (
-    Amend,
-    Attached,
+    Attachment,
     CancelUpload,
     CreateChannel,
     CreateWebhook,
     Download,
-    Enter,
+    EditPost,
     History,
     ListChannels,
     ListUsers,
     ListWebhooks,
     Login,
+    PasswordLogin,
     Publish,
     PublishByWebhook,
     Query,
@@ -64,7 +64,7 @@ from bulletin.core.wire.requests import (
     RevokeWebhook,
     Search,
     Send,
-    Set,
+    SetSetting,
     ShowSettings,
     Upload,
     Write,
@@ -121,9 +121,9 @@ class Call:
     invoked: float
     token: str = ""
     reader: str = ""
-    proofs: frozenset[Proof] = frozenset({Proof.OPEN})
+    proofs: frozenset[AuthMethod] = frozenset({AuthMethod.UNAUTHENTICATED})
     returned: float = math.inf
-    outcome: Outcome | None = None
+    outcome: CallOutcome | None = None
     index: int | None = None
 
 
@@ -147,9 +147,9 @@ class UploadProgress:
         piece = b64encode(data[: self.size - begin]).decode()
         return Upload(self.user, self.id, self.size, self.stored + 1, piece)
 
-    def attached(self) -> Attached:
+    def attached(self) -> Attachment:
         """Return the attachment that refers to this file in a post."""
-        return Attached(self.id, "foto.jpg", "image/jpeg")
+        return Attachment(self.id, "foto.jpg", "image/jpeg")
 
 
 class ClientCluster(FaultTarget, Protocol):
@@ -236,11 +236,11 @@ class SimulatedClient(Machine):
 
     def received(self, sender: Machine, *parts: bytes) -> None:
         if len(parts) == 2:
-            self.reader.publication(*parts)
+            self.reader.receive(*parts)
             return
         (body,) = parts
         index = self._cluster.reply_indexes.get(body)
-        call = None if index is None else self.pending.get(replies.read(body).heading.id or "")
+        call = None if index is None else self.pending.get(replies.read(body).header.id or "")
         if call is not None and call.index is None:
             call.index = index  # only the first reply counts
         self.caller.receive(self._cluster.brokers.index(sender), [body])
@@ -261,7 +261,7 @@ class SimulatedClient(Machine):
         :param reader: the user whose token is sent.
         """
         id_ = self.caller.next_id() if id_ is None else id_
-        proofs = frozenset({Proof.TOKEN if token else Proof.OPEN})
+        proofs = frozenset({AuthMethod.TOKEN if token else AuthMethod.UNAUTHENTICATED})
         call = Call(id_, request, self._cluster.time.now, token, reader, proofs)
         self._cluster.calls.append(call)
         self.pending[id_] = call
@@ -271,27 +271,27 @@ class SimulatedClient(Machine):
     def administer(self, server: Any, request: Write) -> Call:
         """Send a request to a server as its local administrator. If the server crashes, no reply comes."""
         id_ = self.caller.next_id()
-        call = Call(id_, request, self._cluster.time.now, proofs=frozenset({Proof.ADMINISTRATOR}))
+        call = Call(id_, request, self._cluster.time.now, proofs=frozenset({AuthMethod.ADMINISTRATOR}))
         self._cluster.calls.append(call)
 
         def on_reply(body: bytes) -> None:
             call.returned, call.outcome = self._cluster.time.now, replies.read(body).result
 
         body = requests.write(request, clock=0, timestamp=self._cluster.now().wall, id=id_)
-        if server.runs:
-            server.later(0, lambda: server.core.ask(body, on_reply))
+        if server.is_running:
+            server.later(0, lambda: server.core.admin_request(body, on_reply))
         return call
 
-    def _on_finished(self, call: Call, on_done: Callable[[], object], finished: Finished) -> None:
+    def _on_finished(self, call: Call, on_done: Callable[[], object], finished: FinishedCall) -> None:
         call.returned, call.outcome = self._cluster.time.now, finished.outcome
         request, outcome = call.request, call.outcome
         assert not isinstance(outcome, Refusal) or outcome.code is not Code.MALFORMED, (
             f"S9: {request} was refused as malformed"
         )
         match outcome:
-            case LoggedIn(token=token) if token and isinstance(request, Enter):
+            case LoggedIn(token=token) if token and isinstance(request, PasswordLogin):
                 if request.user == PASSWORD_USERS[0] and not self._tokens:
-                    administrator = Set("", ADMINISTRATOR, "", request.user, value=True)
+                    administrator = SetSetting("", ADMINISTRATOR, "", request.user, value=True)
                     self.administer(self.rng.choice(self._cluster.servers), administrator)
                 self._tokens[request.user] = token
             case Refusal(code=Code.NOT_AUTHORIZED) if call.token:
@@ -342,7 +342,7 @@ class SimulatedClient(Machine):
         if isinstance(request, ShowSettings | Search | Download | ListWebhooks):
             reader = request.user
         token = self._tokens.get(reader, "") if self.rng.random() < 0.95 else ""
-        if isinstance(request, Enter) or not token:
+        if isinstance(request, PasswordLogin) or not token:
             reader = token = ""
         if isinstance(request, PublishByWebhook) and request.user == WEBHOOK_NAME:
             token = _webhook_key(request.channel if self.rng.random() < 0.9 else OWNED_CHANNEL)
@@ -390,11 +390,11 @@ class SimulatedClient(Machine):
             case 4:
                 return ListWebhooks(self._level(), user, channel)
             case 5 if user in self._tokens:
-                return Enter(user, f"senha de {user}", device=LEGACY_WEBHOOK_DEVICE)
+                return PasswordLogin(user, f"senha de {user}", device=LEGACY_WEBHOOK_DEVICE)
             case _:
                 return PublishByWebhook(rng.choice((WEBHOOK_NAME, WEBHOOK_NAME, user)), channel, self._text())
 
-    def _post(self, user: str, *files: Attached) -> Publish | Send:
+    def _post(self, user: str, *files: Attachment) -> Publish | Send:
         rng = self.rng
         extras = rng.choice((0, 0, 3)), files, rng.choice(SECRETS)
         if rng.random() < 0.35:
@@ -421,7 +421,7 @@ class SimulatedClient(Machine):
         if rng.random() < 0.05:
             self._file = None
             return CancelUpload(rng.choice((file.user, *ALL_USERS)), file.id)
-        if file.stored < pieces_in(file.size) and rng.random() < 0.9:
+        if file.stored < piece_count(file.size) and rng.random() < 0.9:
             return file.next()
         if file.posted is (rng.random() < 0.1):
             return self._post(file.user, file.attached())
@@ -449,7 +449,7 @@ class SimulatedClient(Machine):
         text = rng.choice(("", self._text()))
         own = "" if isinstance(request, PublishByWebhook) else request.secret
         secret = rng.choice((own, own, *SECRETS))
-        return Amend(request.user, inbox, stream, outcome.seq, text, secret)
+        return EditPost(request.user, inbox, stream, outcome.seq, text, secret)
 
     def _text(self) -> str:
         rng = self.rng
@@ -460,19 +460,19 @@ class SimulatedClient(Machine):
         rng = self.rng
         user, other = rng.choice(PASSWORD_USERS), rng.choice(ALL_USERS)
         if user not in self._tokens:
-            return Enter(user, f"senha de {user}")
+            return PasswordLogin(user, f"senha de {user}")
         channel = rng.choice((OWNED_CHANNEL, OWNED_CHANNEL, *CHANNELS))
         text = self._text()
         match rng.randrange(14):
             case 0:
-                return Enter(user, f"senha de {user}", rng.choice((None, f"senha de {user}")))
+                return PasswordLogin(user, f"senha de {user}", rng.choice((None, f"senha de {user}")))
             case 1:
                 return CreateChannel(user, OWNED_CHANNEL)
             case 2 | 3 | 4 | 5:
                 seq = rng.randrange(1, rng.choice((3, 30)))
-                return Amend(user, False, channel, seq, rng.choice(("", text)))
+                return EditPost(user, False, channel, seq, rng.choice(("", text)))
             case 6:
-                return Amend(user, True, other, rng.randrange(1, 10), rng.choice(("", text)))
+                return EditPost(user, True, other, rng.randrange(1, 10), rng.choice(("", text)))
             case 7:
                 # Search one channel only: a global search may see permissions that are newer than its posts,
                 # whereas the model has a single state for both.
@@ -489,22 +489,22 @@ class SimulatedClient(Machine):
             case _:
                 return self._setting(user, other, channel)
 
-    def _setting(self, user: str, other: str, channel: str) -> Set:
+    def _setting(self, user: str, other: str, channel: str) -> SetSetting:
         rng = self.rng
         none = None, None
         return rng.choice(
             (
-                Set(user, TOPIC, channel, "", rng.choice((self._text(), None))),
-                Set(user, ROLE, channel, other, rng.choice((OWNER, MODERATOR, MEMBER, None))),
-                Set(user, PRIVATE, channel, "", rng.choice((True, *none))),
-                Set(user, MUTED, rng.choice((channel, "")), other, rng.choice((0.5, None))),
-                Set(user, READ, "", channel, rng.randrange(100)),
-                Set(user, TOKEN, "", token_id(self._tokens[user]), None),
+                SetSetting(user, TOPIC, channel, "", rng.choice((self._text(), None))),
+                SetSetting(user, ROLE, channel, other, rng.choice((OWNER, MODERATOR, MEMBER, None))),
+                SetSetting(user, PRIVATE, channel, "", rng.choice((True, *none))),
+                SetSetting(user, MUTED, rng.choice((channel, "")), other, rng.choice((0.5, None))),
+                SetSetting(user, READ_MARKER, "", channel, rng.randrange(100)),
+                SetSetting(user, TOKEN, "", token_id(self._tokens[user]), None),
                 self._admin_setting(user),
             )
         )
 
-    def _admin_setting(self, user: str = "") -> Set:
+    def _admin_setting(self, user: str = "") -> SetSetting:
         """Return a setting change that needs an administrator unless the channel has an owner."""
         rng = self.rng
         if rng.random() < 0.6:
@@ -516,7 +516,7 @@ class SimulatedClient(Machine):
                     (TITLE, rng.choice(("Título", CONTESTED_NAME, None))),
                 )
             )
-            return Set(
+            return SetSetting(
                 user,
                 what,
                 rng.choice((EPHEMERAL_CHANNEL, OWNED_CHANNEL)) if what == TITLE else EPHEMERAL_CHANNEL,
@@ -524,8 +524,8 @@ class SimulatedClient(Machine):
                 value,
             )
         if rng.random() < 0.3:
-            return Set(user, OPEN_SPACE, "", "", rng.choice((3 * PIECE_BYTES, None)))
-        return Set(user, POLICY, "", "", rng.choice((None, None, ACCOUNTS, INVITED)))
+            return SetSetting(user, SHARED_QUOTA, "", "", rng.choice((3 * PIECE_BYTES, None)))
+        return SetSetting(user, POLICY, "", "", rng.choice((None, None, ACCOUNTS, INVITE_ONLY)))
 
     def _shared_write(self) -> tuple[Write, str]:
         """Return a write whose id other clients use too. Occasionally the id is reused for a different request."""

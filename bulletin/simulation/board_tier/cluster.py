@@ -88,7 +88,7 @@ class BoardCluster(Run):
     def leader(self) -> SimulatedServer | None:
         """Return the leader with the highest term, if any."""
         return max(
-            (one for one in self.servers if one.leads), key=lambda one: one.replica.log.term, default=None
+            (one for one in self.servers if one.is_leader), key=lambda one: one.replica.log.term, default=None
         )
 
     def send(self, sender: Machine, recipient: Machine, *parts: bytes) -> None:
@@ -98,14 +98,14 @@ class BoardCluster(Run):
         if self._digest is not None:
             self._digest.update(repr((self.time.now, sent)).encode())
         sender, recipient = self.machines[sent.sender], self.machines[sent.recipient]
-        if recipient.runs and recipient.incarnation == sent.life:
+        if recipient.is_running and recipient.incarnation == sent.life:
             recipient.later(0, recipient.received, sender, *sent.parts)  # type: ignore[attr-defined]
 
     def repair(self, machines: Iterable[Machine]) -> None:
         for machine in machines:
             machine.repair()
             if isinstance(machine, SimulatedServer):
-                machine.core.measured(2**40, 0)
+                machine.core.update_disk_space(2**40, 0)
 
     def wait_until(self, condition: Callable[[], object], seconds: float, what: str) -> None:
         until = self.time.now + seconds
@@ -114,4 +114,4 @@ class BoardCluster(Run):
             self.time.run_until(self.time.now + 0.1)
 
     def is_ready(self) -> bool:
-        return all(server.core.unready() is None for server in self.servers)
+        return all(server.core.not_ready_reason() is None for server in self.servers)

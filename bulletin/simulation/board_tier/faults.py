@@ -39,13 +39,13 @@ class BoardFaults(MachineFaults):
 
     def _outage(self) -> None:
         """Keep one server down long enough that it may need a snapshot."""
-        if all(server.runs for server in self._cluster.servers):
+        if all(server.is_running for server in self._cluster.servers):
             victim = self._victim()
             victim.crash(power=False)
             self._cluster.time.after(2.0, partial(self._undo_later, victim.start))
 
     def _full_disk(self) -> None:
         victim = self._rng.choice(self._cluster.servers)
-        if victim.runs:
-            victim.core.measured(0, 0)
-            self._undo_later(lambda: victim.core.measured(2**40, 0))
+        if victim.is_running:
+            victim.core.update_disk_space(0, 0)
+            self._undo_later(lambda: victim.core.update_disk_space(2**40, 0))

@@ -8,9 +8,9 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.settings import POLICY, PRIVATE
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.core.wire.replies import LoggedIn
-from bulletin.core.wire.requests import ListChannels, Login, ReadLevel, Set
+from bulletin.core.wire.requests import ListChannels, Login, ReadLevel, SetSetting
 from bulletin.simulation.board_tier.clients import CHANNELS
 from bulletin.simulation.board_tier.cluster import BoardCluster
 from bulletin.simulation.board_tier.roles import SimulatedServer
@@ -21,20 +21,20 @@ _OUTAGE_CODES: Final = frozenset(
 )
 
 
-def check_quorum(cluster: BoardCluster, initial_members: Roster) -> bool:
+def check_quorum(cluster: BoardCluster, initial_members: Membership) -> bool:
     """Check that a minimal quorum of intact servers serves clients while the rest stay down.
 
     Return False if there is no such quorum.
     """
     intact = [server for server in cluster.servers if not server.log_files.is_corrupt]
-    running = [server.disk.member for server in intact if server.runs]
-    stopped = [server.disk.member for server in intact if not server.runs]
+    running = [server.disk.member for server in intact if server.is_running]
+    stopped = [server.disk.member for server in intact if not server.is_running]
     members = minimal_quorum(running, stopped, [initial_members], cluster.rng)
     if members is None:
         return False
     quorum = [server for server in cluster.servers if server.disk.member in members]
     for server in cluster.servers:
-        if server.runs and server not in quorum:
+        if server.is_running and server not in quorum:
             server.crash(power=cluster.rng.random() < 0.5)
     cluster.repair([*quorum, *cluster.machines[len(cluster.servers) :]])
     cluster.time.run_until(max(cluster.time.now, *(server.disk_idle_at for server in quorum)))
@@ -48,7 +48,9 @@ def check_quorum(cluster: BoardCluster, initial_members: Roster) -> bool:
 
 
 def _is_serving(servers: Collection[SimulatedServer]) -> bool:
-    return any(server.leads for server in servers) and not any(one.core.impediment() for one in servers)
+    return any(server.is_leader for server in servers) and not any(
+        one.core.unavailable_reason() for one in servers
+    )
 
 
 def _wait_for_answer(cluster: BoardCluster, request: Login | ListChannels, message: str) -> None:
@@ -78,7 +80,10 @@ def check_recovery(cluster: BoardCluster) -> None:
         "L5: a call never completed",
     )
     # Lift all access restrictions, so that the probe and the readers are not refused.
-    changes = [Set("", POLICY, "", "", None), *(Set("", PRIVATE, name, "", None) for name in CHANNELS)]
+    changes = [
+        SetSetting("", POLICY, "", "", None),
+        *(SetSetting("", PRIVATE, name, "", None) for name in CHANNELS),
+    ]
     opened = [cluster.auditor.administer(cluster.servers[0], change) for change in changes]
     cluster.wait_until(lambda: all(call.outcome for call in opened), 6.0, "L5: an admin request got no reply")
     probe = cluster.auditor.ask(Login("sonda"))

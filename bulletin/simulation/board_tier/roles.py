@@ -5,23 +5,23 @@ from functools import partial
 from random import Random
 from typing import Any, Final, Protocol
 
-from bulletin.core.board.history import Page, PageQuery
+from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.broker import Dispatcher, Envelope
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
-from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry
 from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.reference.registration import Record
+from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.server import Server as Core
+from bulletin.core.server.server import ServerCore as Core
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.server.steps import Request
 from bulletin.core.store.errors import StoreError
-from bulletin.core.store.interface import Opened
+from bulletin.core.store.interface import OpenedStore
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
 from bulletin.core.wire.replies import Result
@@ -66,13 +66,13 @@ class RecordingStore(SimulatedStore):
 
     read_at = 0
 
-    def page(self, query: PageQuery, done: Callable[[Page], object]) -> None:
+    def page(self, query: PageQuery, done: Callable[[HistoryPage], object]) -> None:
         super().page(query, partial(self._read, self.written, done))
 
-    def search(self, query: SearchQuery, done: Callable[[Page], object]) -> None:
+    def search(self, query: SearchQuery, done: Callable[[HistoryPage], object]) -> None:
         super().search(query, partial(self._read, self.written, done))
 
-    def _read(self, index: int, done: Callable[[Page], object], page: Page) -> None:
+    def _read(self, index: int, done: Callable[[HistoryPage], object], page: HistoryPage) -> None:
         self.read_at = index
         done(page)
 
@@ -109,7 +109,7 @@ class InstrumentedServer(Core):
         if any(one is request and isinstance(result, Refusal) for one, result in self._finished):
             self._refused_at[request.id] = self.applied
 
-    def _open_replica(self, opened: Opened) -> Replica:
+    def _open_replica(self, opened: OpenedStore) -> Replica:
         replica = super()._open_replica(opened)
         apply_commands = replica._apply_commands
 
@@ -120,12 +120,12 @@ class InstrumentedServer(Core):
         replica._apply_commands = check_and_apply  # type: ignore[method-assign]
         return replica
 
-    def _on_snapshot_installed(self, opened: Opened) -> None:
+    def _on_snapshot_installed(self, opened: OpenedStore) -> None:
         self._cluster.count_event("copied")
         super()._on_snapshot_installed(opened)
 
     def _answer(self, request: Request, result: Result | Refusal, now: Instant) -> None:
-        if isinstance(request.asked, Query):
+        if isinstance(request.operation, Query):
             page_at = self._read_at.pop(request.id, self.applied)
             refused_at = self._refused_at.pop(request.id, self.applied)
             self._cluster.read_at[request.id] = refused_at if isinstance(result, Refusal) else page_at
@@ -161,8 +161,8 @@ class SimulatedServer(ServerMachine):
             options.servers,
             options.brokers,
             retained=options.retained,
-            retain_seconds=0.5 if options.retained < 65_536 else RETAIN_SECONDS,
-            look_seconds=1.0,
+            retain_seconds=0.5 if options.retained < 65_536 else LOG_RETENTION_SECONDS,
+            retention_scan_seconds=1.0,
         )
         self.core = InstrumentedServer(
             cluster,
@@ -172,8 +172,8 @@ class SimulatedServer(ServerMachine):
             rng=self._rng,
             soon=self._soon,
             now=cluster.now,
-            voice=self,
-            links=self,
+            operator_log=self,
+            transport=self,
         )
         self._notify_peers(cluster.servers, is_up=True)
         self._tick()
@@ -201,7 +201,7 @@ class SimulatedServer(ServerMachine):
 
     def _turn(self, turn: Callable[[], None]) -> None:
         turn()
-        if self.runs:
+        if self.is_running:
             self._cluster.on_turn(self)
 
     def _ended(self) -> None:
@@ -216,9 +216,9 @@ class SimulatedServer(ServerMachine):
         return self.core.replica
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         """Whether this server considers itself the leader."""
-        return self.runs and self.core.replica is not None and self.replica.log.leads
+        return self.is_running and self.core.replica is not None and self.replica.log.is_leader
 
     def received(self, sender: Machine, *parts: bytes) -> None:
         match sender:
@@ -231,23 +231,23 @@ class SimulatedServer(ServerMachine):
 
     # Operator log
 
-    def say(self, text: str, *, urgent: bool) -> None:  # noqa: ARG002 - only real logs use it
+    def log_notice(self, text: str, *, urgent: bool) -> None:  # noqa: ARG002 - only real logs use it
         self._cluster.step(self.name, text)
 
-    def malformed(self, whose: str) -> None:
+    def log_malformed(self, whose: str) -> None:
         assert self.log_files.is_corrupt, f"received a malformed message from {whose}"
 
-    def broken(self) -> None:
+    def log_exception(self) -> None:
         raise  # noqa: PLE0704 - called while the exception is being handled
 
-    def stop(self, reason: str) -> None:
+    def stop_with_error(self, reason: str) -> None:
         assert self._store.distrusted is not None, f"fail-stop: {self.name} stopped: {reason}"
         self.crash(power=False)
         self._replace_disk(reason)
 
     # Transport
 
-    def reach(self, peers: Iterable[Any]) -> None:
+    def connect_peers(self, peers: Iterable[Any]) -> None:
         for peer in peers:
             self._peer_endpoints[peer.member] = peer.endpoint
 
@@ -263,7 +263,7 @@ class SimulatedServer(ServerMachine):
             if isinstance(message, broker_wire.Replies):
                 for reply in message.replies:
                     index = self._cluster.read_at.pop(reply.id, None)
-                    if index is not None and reply.result != broker_wire.LATER:
+                    if index is not None and reply.result != broker_wire.RETRY_ELSEWHERE:
                         self._cluster.reply_indexes[reply.body] = index
             self._cluster.send(self, self._cluster.brokers[number], broker_wire.TO_BROKER.encode(message))
 
@@ -301,16 +301,16 @@ class SimulatedBroker(Machine):
     def received(self, sender: Machine, *parts: bytes) -> None:
         identity = f"{sender.number} {sender.incarnation}".encode()
         if isinstance(sender, SimulatedServer):
-            self.core.server(identity, parts[0], self._cluster.now())
+            self.core.receive_from_server(identity, parts[0], self._cluster.now())
         else:
-            self.core.client((identity,), parts, self._cluster.now())
+            self.core.receive_from_client((identity,), parts, self._cluster.now())
         self.core.turn_ended()
 
     def _connected_machine(self, identity: bytes) -> Machine | None:
         """Return the machine at the other end of a connection, or None if its process has ended."""
         number, incarnation = map(int, identity.split())
         machine = self._cluster.machines[number]
-        return machine if machine.incarnation == incarnation and machine.runs else None
+        return machine if machine.incarnation == incarnation and machine.is_running else None
 
     def _to_server(self, identity: bytes, frame: bytes) -> bool:
         server = self._connected_machine(identity)
@@ -328,7 +328,7 @@ class SimulatedReference(Machine):
     """A simulated machine that runs the reference."""
 
     _cluster: RoleCluster
-    _record = Record((), None, None)
+    _record = ReferenceRecord((), None, None)
 
     def _begin(self) -> None:
         self.core = Coordinator(self._record, LamportClock(), self._rng, self._cluster.now())

@@ -5,7 +5,7 @@ from unittest.mock import patch
 
 from bulletin.core.client.streams import Stream
 from bulletin.core.log.interface import Entry
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.core.server import replica
 from bulletin.core.wire.publications import Published
 from bulletin.simulation.board_tier.cluster import BoardCluster
@@ -31,7 +31,7 @@ class BoardRun(BoardCluster):
         for machine in self.machines:
             machine.start()
         self.wait_until(self.is_ready, 30.0, "L1: the cluster did not bootstrap")
-        document = self.servers[0].core.formation.document
+        document = self.servers[0].core.bootstrap.document
         assert document is not None
         self.faults.begin()
         # Trim short logs often, so that a server that was down needs a snapshot.
@@ -40,7 +40,7 @@ class BoardRun(BoardCluster):
             self.time.run_until(self.time.now + self.options.seconds)
         self.faults.stop()
         self.network.heal()
-        has_quorum = check_quorum(self, Roster.of(document))
+        has_quorum = check_quorum(self, Membership.initial(document))
         for server in self.servers:
             if server.log_files.is_corrupt:  # a restart reads the whole log, and finds the corruption
                 server.crash(power=False)

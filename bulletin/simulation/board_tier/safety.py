@@ -8,12 +8,12 @@ from collections.abc import Iterable
 
 import attrs
 
-from bulletin.core.board.commands import OperationId, Scope, decode
+from bulletin.core.board.commands import IdScope, OperationId, decode
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Refusal
 from bulletin.core.log.interface import Entry, EntryKind, decode_batch, position_of
-from bulletin.core.log.membership import FoundingDocument
+from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import Query
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
@@ -40,7 +40,7 @@ class BoardSafety:
     def check_turn(self, server: SimulatedServer) -> None:
         core = server.core
         if core.replica is not None:
-            digest = core.replica.board.marks().digest
+            digest = core.replica.board.applied_state().digest
             assert self._digests.setdefault(core.applied, digest) == digest, (
                 f"S5: servers have different states at index {core.applied}"
             )
@@ -52,7 +52,7 @@ class BoardSafety:
         )
         self._cluster.count_event("delivered")
 
-    def check_history(self, document: FoundingDocument) -> None:
+    def check_history(self, document: BootstrapDocument) -> None:
         """Check every reply that clients got against a replay of the committed log."""
         log = [
             (position_of(index, place), decode(command))
@@ -100,7 +100,7 @@ def _merge_writes(calls: Iterable[Call]) -> list[WriteCall]:
         if isinstance(outcome, Refusal) and not outcome.definite:
             outcome = None
         new = WriteCall(
-            OperationId(Scope.USER, request.user, call.id),
+            OperationId(IdScope.USER, request.user, call.id),
             request,
             call.invoked,
             call.returned if outcome is not None else math.inf,

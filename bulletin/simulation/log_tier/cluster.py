@@ -7,7 +7,7 @@ from random import Random
 from typing import Any
 
 from bulletin.core.log.interface import Entry, EntryKind, encode_batch
-from bulletin.core.log.membership import FOUNDING_INDEX, Roster
+from bulletin.core.log.membership import BOOTSTRAP_INDEX, Membership
 from bulletin.simulation.log_tier.options import LogOptions
 from bulletin.simulation.log_tier.server import RaftServer, Sent
 from bulletin.simulation.network import Network
@@ -30,7 +30,7 @@ class LogCluster(Run):
         self.network: Network[int, Sent] = Network(self.time, Random(self._seeds.random()), self.deliver)
         self.servers: list[RaftServer] = []
         self.by_member: dict[bytes, RaftServer] = {}
-        self.initial_members = Roster(())
+        self.initial_members = Membership(())
         self.network.latency = lambda _link: self.options.round_trip / 2 / self.options.pace
         self.is_restoring = False
         """Whether a server runs from a stale backup and may not have heard from the leader yet."""
@@ -38,27 +38,27 @@ class LogCluster(Run):
         """Whether the operator is replacing lost servers."""
         self._replacements: dict[RaftServer, RaftServer] = {}
         """The replacement for each lost server."""
-        self.memberships: list[tuple[int, Roster]] = []
+        self.memberships: list[tuple[int, Membership]] = []
         """The last applied membership and all those proposed since, each with its log index."""
         self._proposed: dict[tuple[int, Any], bytes] = {}
         """The operations that clients are waiting for, by server and ticket."""
         self._proposal_count = 0
         self.acknowledged: dict[bytes, int] = {}
         initial_members = [RaftServer(self, number, Random(0)).seat for number in range(self.options.servers)]
-        self.initial_members = Roster(tuple(initial_members))
-        self.memberships.append((FOUNDING_INDEX, self.initial_members))
+        self.initial_members = Membership(tuple(initial_members))
+        self.memberships.append((BOOTSTRAP_INDEX, self.initial_members))
 
     def add(self) -> RaftServer:
         """Add and start a server that has only the bootstrap membership."""
         server = RaftServer(self, len(self.servers), Random(self._seeds.random()))
         self.servers.append(server)
-        self.by_member[server.seat.member] = server
+        self.by_member[server.seat.id] = server
         server.start()
         return server
 
     def leading(self) -> list[RaftServer]:
         """Return the servers that consider themselves leader."""
-        return [server for server in self.servers if server.runs and server.node.leads]
+        return [server for server in self.servers if server.is_running and server.node.is_leader]
 
     def leader(self) -> RaftServer | None:
         """Return the leader with the highest term, if any."""
@@ -71,16 +71,16 @@ class LogCluster(Run):
             if not server.is_retired:
                 server.repair()
 
-    def change(self, change: Callable[[Roster], Roster], leader: RaftServer | None = None) -> bool:
+    def change(self, change: Callable[[Membership], Membership], leader: RaftServer | None = None) -> bool:
         """Propose a membership change. Return False if there is no leader, or if it refuses."""
         leader = leader or self.leader()
         if leader is None or leader.paused_until > self.time.now:
             return False
         node, done = leader.node, []
-        leader.turn(lambda: done.append(node.seat(change(node.roster))))
+        leader.turn(lambda: done.append(node.change_membership(change(node.membership))))
         if not any(done):
             return False
-        self.memberships.append((node.journal.last, node.roster))
+        self.memberships.append((node.journal.last, node.membership))
         return True
 
     def replace_lost_servers(self) -> None:
@@ -90,20 +90,20 @@ class LogCluster(Run):
         lost = self.lost_members()
         if leader is None or not lost or not self.is_replacing:
             return
-        membership, victim = leader.node.roster, lost[0]
+        membership, victim = leader.node.membership, lost[0]
         if victim not in self._replacements or self._replacements[victim].is_lost:
             self._replacements[victim] = self.add()
         spare = self._replacements[victim].seat
-        if membership.find(spare.member) is None:
-            self.change(lambda membership: membership.with_server(spare))
-        elif membership.votes(victim.seat.member) and not membership.votes(spare.member):
-            self.change(lambda membership: membership.with_server(spare, votes=True))
-        elif self.change(lambda membership: membership.without(victim.seat.member)):
+        if membership.find(spare.id) is None:
+            self.change(lambda membership: membership.with_member(spare))
+        elif membership.is_voter(victim.seat.id) and not membership.is_voter(spare.id):
+            self.change(lambda membership: membership.with_member(spare, as_voter=True))
+        elif self.change(lambda membership: membership.without(victim.seat.id)):
             self.count_event("replaced")
 
     def lost_members(self) -> list[RaftServer]:
         leader = self.leader()
-        members = [self.by_member[seat.member] for seat in leader.node.roster.members] if leader else []
+        members = [self.by_member[seat.id] for seat in leader.node.membership.members] if leader else []
         return [server for server in members if server.is_lost]
 
     def wait_until(self, condition: Callable[[], object], seconds: float, what: str) -> None:
@@ -122,12 +122,12 @@ class LogCluster(Run):
     def _send_random_request(self) -> None:
         leading = self.leading()
         server = self.rng.choice(leading if leading and self.rng.random() < 0.8 else self.servers)
-        if not server.runs or self.time.now < server.paused_until:
+        if not server.is_running or self.time.now < server.paused_until:
             self.time.after(0.02, self.schedule_request)
         elif self.rng.random() < 0.4:
             self.read(server)
             self.time.after(0.02, self.schedule_request)
-        elif server.node.leads:
+        elif server.node.is_leader:
             server.turn(partial(self._propose, server))
         else:
             self.schedule_request()
@@ -173,7 +173,7 @@ class LogCluster(Run):
 
     def on_applied(self, server: RaftServer, entry: Entry) -> None:
         """Track the applied membership, and acknowledge the client that proposed the entry."""
-        if entry.kind is EntryKind.ROSTER and entry.index > self.memberships[0][0]:
+        if entry.kind is EntryKind.MEMBERSHIP and entry.index > self.memberships[0][0]:
             later = [each for each in self.memberships if each[0] > entry.index]
             self.memberships = [(entry.index, server.state.membership), *later]
         key = self._proposed.pop((server.number, entry.ticket), None)
@@ -190,6 +190,6 @@ class LogCluster(Run):
         self.step(f"{sent.sender} -> {sent.recipient}:", *sent.fields)
         if self._digest is not None:
             self._digest.update(repr((self.time.now, sent)).encode())
-        if server.runs:
+        if server.is_running:
             server.last_received[sent.sender, sent.fields[0]] = sent
-            server.later(0, server.turn, partial(server.node.received, sender.seat.member, *sent.fields))
+            server.later(0, server.turn, partial(server.node.received, sender.seat.id, *sent.fields))

@@ -5,7 +5,7 @@ from functools import partial
 from random import Random
 from typing import Final
 
-from bulletin.core.log.membership import Roster
+from bulletin.core.log.membership import Membership
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.simulation.log_tier.cluster import LogCluster
 from bulletin.simulation.log_tier.server import AppliedDigest, RaftServer
@@ -79,7 +79,7 @@ class LogFaults(MachineFaults):
         self._rivals_left -= 1
         # Allow time for an election and a commit.
         self._partition_until = cluster.time.now + 0.3 + 2.0 / cluster.options.pace
-        others = [cluster.by_member[voter] for voter in leader.node.voters if voter != leader.seat.member]
+        others = [cluster.by_member[voter] for voter in leader.node.voters if voter != leader.seat.id]
         rng.shuffle(others)
         allies = rng.randint(0, max(len(others) - 1, 0) // 2)
         side = [server.number for server in (leader, *others[:allies])]
@@ -88,7 +88,7 @@ class LogFaults(MachineFaults):
         if len(others) > 2:
             self._request_change(
                 "votes_changed",
-                lambda membership: membership.with_server(others[-1].seat, votes=False),
+                lambda membership: membership.with_member(others[-1].seat, as_voter=False),
                 leader,
             )
 
@@ -118,14 +118,14 @@ class LogFaults(MachineFaults):
 
     def _hand_over(self) -> None:
         for server in self.machines():
-            if server.runs:
-                server.turn(server.node.hand_over)
+            if server.is_running:
+                server.turn(server.node.transfer_leadership)
 
     def _sender_dies(self) -> None:
         """Keep a server down long enough to need a snapshot, and crash the next server that sends one."""
         cluster, victim = self._cluster, self._server()
         seconds = min(cluster.options.retain_seconds, 3.0) / cluster.options.pace + 0.5
-        if victim.runs and cluster.time.now >= self._senders_die_until:
+        if victim.is_running and cluster.time.now >= self._senders_die_until:
             victim.crash(power=False)
             cluster.time.after(seconds, partial(self._undo_later, victim.start, 0.0))
             self._senders_die_until = cluster.time.now + seconds + 1.0
@@ -146,7 +146,7 @@ class LogFaults(MachineFaults):
         cluster, victim = self._cluster, self._server()
         if not victim.files.is_corrupt and not victim.was_restored:
             copy = SimulatedFiles(victim.files.later)
-            copy.be_like(victim.files.after_power_cut())
+            copy.copy_from(victim.files.after_power_loss())
             cluster.repair_all()
             self.suspended_until = cluster.time.now + 4.0
             cluster.time.after(3.0, partial(self._restore, victim, copy, victim.synced))
@@ -155,9 +155,9 @@ class LogFaults(MachineFaults):
         cluster, leader = self._cluster, self.leader()
         if leader in {None, victim} or self._is_stopped or victim.is_retired or leader.files.is_corrupt:
             return
-        if any(each.member == victim.seat.member and each.has_data for each in leader.node.followers()):
+        if any(each.member == victim.seat.id and each.has_data for each in leader.node.followers()):
             victim.crash(power=False)
-            victim.files.be_like(files)
+            victim.files.copy_from(files)
             victim.state = victim.synced = state
             cluster.on_restored(victim)
             victim.start()
@@ -165,13 +165,13 @@ class LogFaults(MachineFaults):
 
     def _end_restoration(self, victim: RaftServer) -> None:
         self._cluster.is_restoring = False
-        victim.is_quarantined = victim.node.has_lost and not victim.node.journal.syncs
+        victim.is_quarantined = victim.node.has_lost_entries and not victim.node.journal.is_syncing
         self._cluster.count_event("kept_out", victim.is_quarantined)
 
     # Membership changes
 
     def _request_change(
-        self, what: str, change: Callable[[Roster], Roster], only: RaftServer | None = None
+        self, what: str, change: Callable[[Membership], Membership], only: RaftServer | None = None
     ) -> None:
         """Propose a membership change to servers that consider themselves leader, until one accepts it."""
         cluster = self._cluster
@@ -194,16 +194,16 @@ class LogFaults(MachineFaults):
     def _join(self) -> None:
         if len(self._cluster.servers) < self._cluster.options.servers + EXTRA_SERVERS_MAX:
             server = self._cluster.add()
-            self._request_change("joined", lambda membership: membership.with_server(server.seat))
+            self._request_change("joined", lambda membership: membership.with_member(server.seat))
 
     def _vote(self) -> None:
         """Promote a server to voter, or demote it to learner."""
         server, votes = self._server(), self._rng.random() < 0.6
         self._request_change(
-            "votes_changed", lambda membership: membership.with_server(server.seat, votes=votes)
+            "votes_changed", lambda membership: membership.with_member(server.seat, as_voter=votes)
         )
 
     def _leave(self) -> None:
         server = self._server()
         server.may_need_snapshot = True
-        self._request_change("left", lambda membership: membership.without(server.seat.member))
+        self._request_change("left", lambda membership: membership.without(server.seat.id))

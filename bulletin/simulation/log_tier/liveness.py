@@ -5,7 +5,7 @@ from functools import partial
 
 import attrs
 
-from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import decode_batch
 from bulletin.simulation.log_tier.cluster import LogCluster
 from bulletin.simulation.log_tier.safety import LogSafety
@@ -26,8 +26,8 @@ def check_quorum(cluster: LogCluster) -> bool:
     """
     cluster.is_replacing = False
     intact = [server for server in cluster.servers if not (server.is_lost or server.files.is_corrupt)]
-    running = [server.seat.member for server in intact if server.runs]
-    stopped = [server.seat.member for server in intact if not server.runs]
+    running = [server.seat.id for server in intact if server.is_running]
+    stopped = [server.seat.id for server in intact if not server.is_running]
     quorum = minimal_quorum(
         running, stopped, [membership for _, membership in cluster.memberships], cluster.rng
     )
@@ -35,9 +35,9 @@ def check_quorum(cluster: LogCluster) -> bool:
         return False
     cluster.network.heal()
     for server in cluster.servers:
-        if server.seat.member in quorum:
+        if server.seat.id in quorum:
             server.repair()
-        elif server.runs:
+        elif server.is_running:
             server.crash(power=cluster.rng.random() < 0.5)
     cluster.time.run_until(cluster.network.latest_arrival)
     cluster.wait_until(cluster.leader, 10.0, "L1: a quorum elected no leader")
@@ -52,7 +52,7 @@ def _check_reads(cluster: LogCluster, members: Collection[bytes]) -> None:
     cluster.wait_until(cluster.leader, 6.0, "L1: no leader was elected")
     leader = cluster.leader()
     assert leader is not None
-    servers = [cluster.by_member[member] for member in members if leader.node.roster.find(member)]
+    servers = [cluster.by_member[member] for member in members if leader.node.membership.find(member)]
     answers: list[int] = []
     for server in servers:
         server.turn(partial(server.node.barrier, answers.append))
@@ -72,7 +72,7 @@ def _check_reads(cluster: LogCluster, members: Collection[bytes]) -> None:
 
 def _is_repaired(cluster: LogCluster) -> bool:
     leader = cluster.leader()
-    return leader is not None and leader.node.settled and not cluster.lost_members()
+    return leader is not None and leader.node.is_membership_committed and not cluster.lost_members()
 
 
 def check_recovery(cluster: LogCluster, safety: LogSafety) -> None:
@@ -92,9 +92,9 @@ def check_recovery(cluster: LogCluster, safety: LogSafety) -> None:
     cluster.counts["acknowledged"] += len(cluster.acknowledged)
     leader = cluster.leader()
     assert leader is not None
-    members = [cluster.by_member[seat.member] for seat in leader.node.roster.members]
-    _check_reads(cluster, [server.seat.member for server in members])
-    if cluster.options.retain_seconds < RETAIN_SECONDS:
+    members = [cluster.by_member[seat.id] for seat in leader.node.membership.members]
+    _check_reads(cluster, [server.seat.id for server in members])
+    if cluster.options.retain_seconds < LOG_RETENTION_SECONDS:
         _check_trimming(cluster, members)
 
 
@@ -119,18 +119,18 @@ def _check_promotion(cluster: LogCluster) -> None:
     server.sync_seconds = SYNC_SECONDS
     server.crash(power=False)
     cluster.wait_until(
-        lambda: cluster.change(lambda membership: membership.with_server(server.seat)),
+        lambda: cluster.change(lambda membership: membership.with_member(server.seat)),
         6.0,
         "L4: a new server could not join",
     )
     leader = cluster.leader()
     assert leader is not None
-    others = [seat for seat in leader.node.roster.voters if seat != leader.seat]
-    dead = [cluster.by_member[seat.member] for seat in others[: len(others) // 2]]
+    others = [seat for seat in leader.node.membership.voters if seat != leader.seat]
+    dead = [cluster.by_member[seat.id] for seat in others[: len(others) // 2]]
     for each in dead:
         each.crash(power=True)
     cluster.time.run_until(cluster.time.now + 1.0 / cluster.options.pace)
-    promote = partial(cluster.change, lambda membership: membership.with_server(server.seat, votes=True))
+    promote = partial(cluster.change, lambda membership: membership.with_member(server.seat, as_voter=True))
     promote()
     _wait_for_progress(cluster, "L4: a server that is down was promoted to voter")
     for each in (*dead, server):
@@ -142,6 +142,6 @@ def _has_converged(cluster: LogCluster) -> bool:
     leader = cluster.leader()
     if leader is None or leader.state.index < leader.node.journal.last:
         return False
-    members = leader.node.roster.members
+    members = leader.node.membership.members
     is_known = not any(follower.behind for follower in leader.node.followers())
-    return is_known and all(cluster.by_member[seat.member].state == leader.state for seat in members)
+    return is_known and all(cluster.by_member[seat.id].state == leader.state for seat in members)

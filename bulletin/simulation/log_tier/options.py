@@ -5,7 +5,7 @@ from typing import Final
 
 import attrs
 
-from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.raft.leader import MESSAGE_BYTES
 from bulletin.simulation.machine import ROUND_TRIPS_SECONDS, SYNC_SECONDS
 from bulletin.simulation.machine_faults import MachineFaults
@@ -63,7 +63,7 @@ class LogOptions:
     pace: float = 1.0
     sync_seconds: float = SYNC_SECONDS
     round_trip: float = 0.0
-    retain_seconds: float = RETAIN_SECONDS
+    retain_seconds: float = LOG_RETENTION_SECONDS
     skip: frozenset[int] = attrs.field(default=frozenset(), repr=False)
 
     @classmethod
@@ -82,7 +82,7 @@ class LogOptions:
             pace=rng.choice((1.0, 10.0, 10.0, 10.0)),
             sync_seconds=rng.choice((SYNC_SECONDS, 0.03, 0.1, 0.1)),
             round_trip=rng.choice(ROUND_TRIPS_SECONDS),
-            retain_seconds=rng.choice((0.5, 3.0, RETAIN_SECONDS)),
+            retain_seconds=rng.choice((0.5, 3.0, LOG_RETENTION_SECONDS)),
         )
         if rng.random() < SNAPSHOTS_SHARE:
             faults = (("sender_dies", 0.3), *options.faults[:1])

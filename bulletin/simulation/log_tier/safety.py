@@ -6,7 +6,7 @@ They inspect the messages that servers send, and what each disk would hold after
 from typing import Any, Final
 
 from bulletin.core.log.interface import Entry, EntryKind
-from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, Roster
+from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, Membership
 from bulletin.core.raft import journal as journals
 from bulletin.core.raft.leader import Leader
 from bulletin.simulation.log_tier.cluster import LogCluster
@@ -35,7 +35,7 @@ class LogSafety:
         """The previous entry's term and the record, for each index and term."""
         self.committed_entries: dict[int, tuple[int, EntryKind, bytes, bytes]] = {}
         """The committed entries, each with the digest of the state after it."""
-        self.committed = (FOUNDING_INDEX, FOUNDING_TERM)
+        self.committed = (BOOTSTRAP_INDEX, BOOTSTRAP_TERM)
         """The index and term of the last entry that any server considers committed."""
 
     def forget_votes(self, server: RaftServer) -> None:
@@ -49,14 +49,18 @@ class LogSafety:
         term, index = server.acknowledged
         is_intact = journal.term > term or (journal.term == term and journal.last >= index)
         assert is_intact, f"S6: server {server.number} restarted without entries that it had acknowledged"
-        assert journal.has_lost or not server.is_quarantined, "S6: a stale server rejoined after a restart"
+        assert journal.has_lost_entries or not server.is_quarantined, (
+            "S6: a stale server rejoined after a restart"
+        )
         if server.last_received:
             self.faults.replay_old_messages(server)
 
     def check_turn(self, server: RaftServer) -> None:
         """Check election safety and commit safety after a server's turn."""
         node, journal = server.node, server.node.journal
-        assert server.was_restored or not node.has_lost, "S11: a server lacks entries that it acknowledged"
+        assert server.was_restored or not node.has_lost_entries, (
+            "S11: a server lacks entries that it acknowledged"
+        )
         if node.leading is not None:
             self._was_leader.add(server)
             leader, last = self._leaders.get(node.term, (node.leading, 0))
@@ -74,7 +78,7 @@ class LogSafety:
             self.committed = index, term = node.commit, journal.term_of(node.commit)
             if not self._skips_sample():
                 # The membership may have changed after the entry.
-                memberships = node.roster, server.membership_at(index)
+                memberships = node.membership, server.membership_at(index)
                 is_safe = any(
                     self._is_durable_on_quorum(membership, index, term) for membership in memberships
                 )
@@ -86,14 +90,14 @@ class LogSafety:
                     superseded.later(0, self._cluster.read, superseded)
                     self.faults.replay_old_messages(superseded)
         if not self._skips_sample() and not self._cluster.is_restoring:
-            assert node.roster == server.membership_at(journal.last), (
+            assert node.membership == server.membership_at(journal.last), (
                 "S12: a server uses a membership that is not the latest in its log"
             )
             self._check_electability()
 
-    def _is_durable_on_quorum(self, membership: Roster, index: int, term: int) -> bool:
+    def _is_durable_on_quorum(self, membership: Membership, index: int, term: int) -> bool:
         # A server that was restored may have acknowledged the entry before that.
-        voters = [self._cluster.by_member[seat.member] for seat in membership.voters]
+        voters = [self._cluster.by_member[seat.id] for seat in membership.voters]
         have = sum(server.was_restored or server.has_entry(index, term) for server in voters)
         return have > len(membership.voters) // 2
 
@@ -117,10 +121,10 @@ class LogSafety:
         """
         for server in self._cluster.servers:
             if not server.is_lost and self._lacks_committed_entry(server):
-                journal, voters = server.node.journal, server.node.roster.voters
+                journal, voters = server.node.journal, server.node.membership.voters
                 end = journal.last, journal.term_of(journal.last)
-                others = [self._cluster.by_member[seat.member] for seat in voters]
-                votes = sum(not other.is_lost and other.node._lacks_nothing(*end) for other in others)
+                others = [self._cluster.by_member[seat.id] for seat in voters]
+                votes = sum(not other.is_lost and other.node._is_up_to_date(*end) for other in others)
                 assert votes <= len(voters) // 2, "S4: a server that lacks a committed entry could be elected"
 
     def check_applied(self, server: RaftServer, entry: Entry) -> None:
@@ -140,7 +144,7 @@ class LogSafety:
             sender.acknowledged = max(sender.acknowledged, (term, fields[0]))
         match kind:
             case "vote" | "candidate":
-                vote = receiver if kind == "vote" else sender.seat.member
+                vote = receiver if kind == "vote" else sender.seat.id
                 known = self._votes.setdefault((sender.number, term), vote)
                 assert known == vote, f"S10: server {sender.number} voted twice in term {term}"
                 assert self._skips_sample() or sender.has_vote(term, vote), (
@@ -154,7 +158,7 @@ class LogSafety:
             case "append":
                 before, term_before, *_, records = fields
                 for record in records:
-                    entry = journals.check(record)
+                    entry = journals.verify_record(record)
                     known_entry = self._entries.setdefault(entry, (term_before, record))
                     assert known_entry == (term_before, record), f"S3: the logs differ at entry {before}"
                     before, term_before = entry

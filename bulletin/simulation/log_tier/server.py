@@ -8,9 +8,9 @@ from typing import Any, Protocol
 
 import attrs
 
-from bulletin.core.limits import RETAIN_SECONDS
+from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry, EntryKind
-from bulletin.core.log.membership import FOUNDING_INDEX, FOUNDING_TERM, Roster, Seat
+from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, Member, Membership
 from bulletin.core.raft.journal import Journal, JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.simulation.disk import SimulatedFiles
@@ -18,7 +18,7 @@ from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.log_tier.options import LogOptions
 from bulletin.simulation.machine import ServerMachine
 from bulletin.simulation.network import Packet
-from bulletin.storage.tables import goes_on
+from bulletin.storage.tables import log_continues_from
 
 
 @attrs.frozen
@@ -34,14 +34,14 @@ class AppliedDigest:
 
     index: int
     term: int
-    membership: Roster
+    membership: Membership
     digest: bytes = b""
 
 
 class ServerCluster(FaultTarget, Protocol):
     """The log-tier cluster, as a server sees it."""
 
-    initial_members: Roster
+    initial_members: Membership
     servers: "list[RaftServer]"
     by_member: "dict[bytes, RaftServer]"
 
@@ -69,9 +69,11 @@ class RaftServer(ServerMachine):
     def __init__(self, cluster: ServerCluster, number: int, rng: Random) -> None:
         super().__init__(cluster, number, rng)
         self.sync_seconds = cluster.options.sync_seconds
-        self.seat = Seat(bytes([number + 1]) * 16, f"s{number}", f"tcp://127.0.0.1:{number + 1}", number + 1)
+        self.seat = Member(
+            bytes([number + 1]) * 16, f"s{number}", f"tcp://127.0.0.1:{number + 1}", number + 1
+        )
         self.files = SimulatedFiles(self._sync)
-        self.state = self.synced = AppliedDigest(FOUNDING_INDEX, FOUNDING_TERM, cluster.initial_members)
+        self.state = self.synced = AppliedDigest(BOOTSTRAP_INDEX, BOOTSTRAP_TERM, cluster.initial_members)
         """The applied state in memory, and the last one that was synced to disk."""
         self.node: Node
         self.is_retired = False
@@ -82,7 +84,7 @@ class RaftServer(ServerMachine):
         """Whether this server was ever outside the membership, so that no log was retained for it."""
         self.last_received: dict[tuple[int, str], Sent] = {}
         """The last message received, by sender and kind."""
-        Journal(self.files).begin(FOUNDING_INDEX, FOUNDING_TERM)
+        Journal(self.files).reset(BOOTSTRAP_INDEX, BOOTSTRAP_TERM)
 
     def start(self) -> None:
         if not self.is_retired:
@@ -95,7 +97,7 @@ class RaftServer(ServerMachine):
     @property
     def is_lost(self) -> bool:
         """Whether the server is known to have lost data and must be replaced."""
-        return self.is_retired or self.node.has_lost
+        return self.is_retired or self.node.has_lost_entries
 
     def _begin(self) -> None:
         self._turn_due = self._awaits_snapshot = False
@@ -104,12 +106,12 @@ class RaftServer(ServerMachine):
     def _open(self) -> None:
         cluster, state = self._cluster, self.state
         journal = Journal(self.files)
-        if not goes_on(journal, state.index, state.term):
+        if not log_continues_from(journal, state.index, state.term):
             assert self.files.is_corrupt, "S8: the log lacks entries that were applied"
             raise JournalDamaged
         send_message, retain = partial(cluster.send, self), cluster.options.retain_seconds
         self.node = Node(
-            self.seat.member,
+            self.seat.id,
             journal,
             state.membership,
             state.index,
@@ -138,7 +140,7 @@ class RaftServer(ServerMachine):
         self.crash(power=False)
 
     def link_changed(self, peer: "RaftServer", is_up: bool) -> None:
-        self.turn(partial(self.node.link_changed, peer.seat.member, is_up))
+        self.turn(partial(self.node.link_changed, peer.seat.id, is_up))
 
     def _clock(self) -> float:
         return self._cluster.time.now * self._cluster.options.pace
@@ -161,7 +163,7 @@ class RaftServer(ServerMachine):
     def turn(self, event: Callable[[], object]) -> None:
         """Handle an event, and schedule one turn for all events that arrive together."""
         self._run_or_retire(event)
-        if self.runs and not self._turn_due:
+        if self.is_running and not self._turn_due:
             self._turn_due = True
             self.later(0.0005 * self._rng.random(), self._run_or_retire, self._turn)
 
@@ -169,21 +171,21 @@ class RaftServer(ServerMachine):
         self._turn_due = False
         node = self.node
         node.turn_ended()
-        for entry in node.take():
+        for entry in node.drain_committed():
             self._apply(entry)
         self._cluster.on_turn(self)
         if self._rng.random() < 0.05:
             self.trim()
-        if node.source is not None and not self._awaits_snapshot:
+        if node.snapshot_source is not None and not self._awaits_snapshot:
             self._awaits_snapshot = True
-            self.later(0.2 * self._rng.random(), self._install_snapshot, node.source)
-            self._cluster.on_snapshot_started(self._cluster.by_member[node.source])
+            self.later(0.2 * self._rng.random(), self._install_snapshot, node.snapshot_source)
+            self._cluster.on_snapshot_started(self._cluster.by_member[node.snapshot_source])
 
     def trim(self) -> None:
         """Sync the applied state and trim the log."""
         self.synced = self.state
         self.node.trim(min(self.synced.index, self.node.journal.last - self._cluster.options.retained))
-        if self._cluster.options.retain_seconds == RETAIN_SECONDS and not self.may_need_snapshot:
+        if self._cluster.options.retain_seconds == LOG_RETENTION_SECONDS and not self.may_need_snapshot:
             for peer in self._cluster.servers:
                 is_held = self.node.journal.first - 1 <= peer.node.journal.last
                 assert is_held or peer.may_need_snapshot or peer.is_lost, (
@@ -194,8 +196,8 @@ class RaftServer(ServerMachine):
         state = self.state
         assert entry.index == state.index + 1, "S4: an entry was skipped"
         digest = blake2b(state.digest + entry.body, digest_size=16).digest()
-        membership = Roster.decode(entry.body) if entry.kind is EntryKind.ROSTER else state.membership
-        before, after = ({seat.member for seat in one.voters} for one in (state.membership, membership))
+        membership = Membership.decode(entry.body) if entry.kind is EntryKind.MEMBERSHIP else state.membership
+        before, after = ({seat.id for seat in one.voters} for one in (state.membership, membership))
         assert len(before ^ after) <= 1, "S12: more than one voter changed at once"
         self.state = AppliedDigest(entry.index, entry.term, membership, digest)
         self._cluster.on_applied(self, entry)
@@ -204,28 +206,32 @@ class RaftServer(ServerMachine):
         """Install a snapshot of another server's applied state."""
         self._awaits_snapshot = False
         other = self._cluster.by_member[source]
-        if self.node.source == source and other.runs and other.state.index >= self.node.snapshot_index:
+        if (
+            self.node.snapshot_source == source
+            and other.is_running
+            and other.state.index >= self.node.snapshot_index
+        ):
             self._cluster.count_event("copied")
             state = other.state
             self.crash(power=False)
             self.state = self.synced = state
-            self._run_or_retire(lambda: Journal(self.files).begin(state.index, state.term))
+            self._run_or_retire(lambda: Journal(self.files).reset(state.index, state.term))
             self.start()
 
-    def membership_at(self, last: int) -> Roster:
+    def membership_at(self, last: int) -> Membership:
         """Return the latest membership in the log up to an index."""
         for index in range(last, self.state.index, -1):
             data = self.node.journal.data(index)
-            if data[0] == EntryKind.ROSTER:
-                return Roster.decode(data[1:])
+            if data[0] == EntryKind.MEMBERSHIP:
+                return Membership.decode(data[1:])
         return self.state.membership
 
     def has_vote(self, term: int, vote: bytes) -> bool:
         """Return whether a vote would survive a power loss."""
-        journal = Journal(self.files.after_power_cut(), read_only=True)
+        journal = Journal(self.files.after_power_loss(), read_only=True)
         return self.files.is_corrupt or journal.term > term or (journal.term, journal.vote) == (term, vote)
 
     def has_entry(self, index: int, term: int) -> bool:
         """Return whether a log entry would survive a power loss."""
-        journal = Journal(self.files.after_power_cut(), read_only=True)
-        return self.files.is_corrupt or index < journal.first or goes_on(journal, index, term)
+        journal = Journal(self.files.after_power_loss(), read_only=True)
+        return self.files.is_corrupt or index < journal.first or log_continues_from(journal, index, term)

@@ -9,10 +9,10 @@ from typing import ClassVar
 
 import attrs
 
-from bulletin.monitoring.control_socket import SOCKET
+from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.torture.abilities import Capabilities
-from bulletin.torture.cluster import Board, RoleProcess
-from bulletin.torture.network import Network
+from bulletin.torture.cluster import ProcessCluster, RoleProcess
+from bulletin.torture.network import NamespaceNetwork
 from bulletin.torture.recording import LateCall
 
 READY = 200
@@ -47,9 +47,9 @@ class FaultContext:
     :param late: calls made by faults whose replies were late.
     """
 
-    board: Board
+    board: ProcessCluster
     capabilities: Capabilities
-    network: Network | None
+    network: NamespaceNetwork | None
     log_event: Callable[[str], None]
     violations: list[str] = attrs.Factory(list)
     late: list[LateCall] = attrs.Factory(list)
@@ -67,7 +67,9 @@ class FaultContext:
 
 def copy_directory(source: Path, target: Path) -> None:
     """Copy a server's data directory, without the filler file and the control socket."""
-    shutil.copytree(source, target, ignore=shutil.ignore_patterns("filler", "lost+found", SOCKET))
+    shutil.copytree(
+        source, target, ignore=shutil.ignore_patterns("filler", "lost+found", CONTROL_SOCKET_NAME)
+    )
 
 
 class Fault:

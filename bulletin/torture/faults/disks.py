@@ -8,11 +8,11 @@ from threading import Event
 from typing import Final
 
 from bulletin.core.limits import MIB
-from bulletin.torture.cluster import RoleProcess, values_of
+from bulletin.torture.cluster import RoleProcess, parse_metrics
 from bulletin.torture.faults.base import READY, Conditions, Fault, FaultContext
 from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 from bulletin.torture.faults.processes import majority_of
-from bulletin.torture.waiting import InVainError, until
+from bulletin.torture.waiting import WaitTimeoutError, until
 
 SYNC_FAILED: Final = re.compile(r"^server: Cannot use")
 DISK_FULL_EXIT: Final = re.compile(r"^server: The disk of .* is full")
@@ -153,7 +153,7 @@ class Full(Fault):
         server.start()
         try:
             until(lambda: reports_full_disk(server), "", NOTICE_TIMEOUT_SECONDS)
-        except InVainError:
+        except WaitTimeoutError:
             status, body = server.get("/readyz")
             self.context.violations.append(
                 f"{server.name} started on a full disk but does not report it: {status} {body.strip()}"
@@ -205,7 +205,7 @@ class FullMajority(Full):
 def synced_writes(server: RoleProcess) -> float:
     """Return the number of synced writes in a server's metrics, or NaN if it does not reply."""
     status, page = server.get("/metrics")
-    return values_of(page).get("bulletin_server_disk_writes_total", nan) if status == READY else nan
+    return parse_metrics(page).get("bulletin_server_disk_writes_total", nan) if status == READY else nan
 
 
 def reports_full_disk(server: RoleProcess) -> bool:

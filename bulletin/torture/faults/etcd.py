@@ -36,7 +36,9 @@ class _MemberFault(Fault):
 
     def __init__(self, context: FaultContext, rng: Random, claims: tuple[RoleProcess, ...]) -> None:
         super().__init__(context, rng, claims)
-        leader = next((each for each in claims if isinstance(each, EtcdMember) and each.leads()), claims[0])
+        leader = next(
+            (each for each in claims if isinstance(each, EtcdMember) and each.is_leader()), claims[0]
+        )
         victim = leader if rng.random() < self.leader_share else rng.choice(claims)
         self.detail = f"{victim.name} (leader)" if victim is leader else victim.name
         self._inner = self.fault_class(context, rng, (victim,))

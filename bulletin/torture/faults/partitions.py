@@ -5,7 +5,7 @@ from random import Random
 from bulletin.simulation.network_faults import both_ways
 from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.faults.base import Conditions, Fault, FaultContext
-from bulletin.torture.network import Network, SlowRoute
+from bulletin.torture.network import NamespaceNetwork, SlowRoute
 from bulletin.torture.slow_link import Quality
 
 Link = tuple[str, str]
@@ -27,7 +27,7 @@ class _NetworkFault(Fault):
         return super().obstacle(conditions) or conditions.capabilities.network
 
     @property
-    def network(self) -> Network:
+    def network(self) -> NamespaceNetwork:
         """The cluster's network, which must exist."""
         assert self.context.network is not None
         return self.context.network
@@ -42,7 +42,7 @@ class Cut(_NetworkFault):
         self.network.cut(self.links)
 
     def end(self) -> None:
-        self.network.mend(self.links)
+        self.network.heal(self.links)
 
 
 class Isolate(Cut):

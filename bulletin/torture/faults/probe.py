@@ -6,7 +6,7 @@ from typing import Final, Self
 
 import zmq
 
-from bulletin.torture.calls import Caller, Reply
+from bulletin.torture.calls import RawClient, Reply
 from bulletin.torture.faults.base import FaultContext
 from bulletin.torture.load import CHANNELS
 from bulletin.torture.recording import REPLY_DEADLINE_SECONDS, UNANSWERED, LateCall
@@ -27,7 +27,7 @@ class Probe:
     def __init__(self, context: FaultContext) -> None:
         self._context = context
         self._zmq_context: zmq.Context[zmq.Socket[bytes]] = zmq.Context()
-        self._caller = Caller(self._zmq_context, context.board.broker_endpoint, None)
+        self._caller = RawClient(self._zmq_context, context.board.broker_endpoint, None)
 
     def write(self) -> str:
         """Send a write that would change nothing. Return its error code, or an empty string on success."""

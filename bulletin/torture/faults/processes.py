@@ -7,7 +7,7 @@ from threading import Event
 from typing import ClassVar, Final
 
 from bulletin.core.server.replica import TRIM_SECONDS
-from bulletin.torture.cluster import STOP_SECONDS, RoleProcess
+from bulletin.torture.cluster import STOP_TIMEOUT_SECONDS, RoleProcess
 from bulletin.torture.faults.base import Fault, FaultContext
 from bulletin.torture.faults.probe import NO_QUORUM_CODES, Probe
 
@@ -87,10 +87,10 @@ class Stop(Fault):
         """Check that the roles exited cleanly, and restart them."""
         for role in self.claims:
             try:
-                status = role.running.wait(STOP_SECONDS)
+                status = role.running.wait(STOP_TIMEOUT_SECONDS)
             except subprocess.TimeoutExpired:
                 self.context.violations.append(
-                    f"{role.name} did not stop within {STOP_SECONDS:g} s of SIGTERM"
+                    f"{role.name} did not stop within {STOP_TIMEOUT_SECONDS:g} s of SIGTERM"
                 )
                 role.kill()
             else:

@@ -9,7 +9,7 @@ from twisted.trial.unittest import TestCase
 
 from bulletin.cli.admin import Options
 from bulletin.cli.admin.program import Admin
-from bulletin.cli.output import Console, Show
+from bulletin.cli.output import Console, Printer
 from bulletin.language import Language
 from tests.storage.stores import SqliteHarness
 
@@ -22,7 +22,7 @@ class TtyBuffer(io.BytesIO):
 class BackupCommandTests(TestCase):
     def setUp(self):
         self.data = Path(self.mktemp())
-        disk = SqliteHarness.hasty(self, self.data / "server2")
+        disk = SqliteHarness.unsynced(self, self.data / "server2")
         scribe = disk.begin()
         disk.write(scribe.persist([scribe.channel("geral"), scribe.post("geral", "oi")]), scribe.apply())
         disk.stop()
@@ -33,7 +33,7 @@ class BackupCommandTests(TestCase):
         options = Options({})
         options.parseOptions(["--json", *map(str, words)])
         self.out, self.err = io.BytesIO(), TtyBuffer()
-        show = Show(Console(self.out, self.err), Language(), options["json"])
+        show = Printer(Console(self.out, self.err), Language(), options["json"])
         admin = Admin(options, show)
         admin.startService()
         return admin, admin.done
@@ -79,7 +79,7 @@ class BackupCommandTests(TestCase):
         server.rename(self.data / "damaged")
         server.mkdir()
         (self.data / "damaged").rename(server / "damaged")
-        disk = SqliteHarness.hasty(self, server)
+        disk = SqliteHarness.unsynced(self, server)
         disk.begin()
         disk.stop()
         status, (*_, result) = await self.run_command(
@@ -89,7 +89,7 @@ class BackupCommandTests(TestCase):
         self.assertTrue((server / "board.sqlite").exists())
 
     async def test_rescue_changes_nothing_if_there_are_no_posts(self):
-        disk = SqliteHarness.hasty(self, self.data / "new" / "server1")
+        disk = SqliteHarness.unsynced(self, self.data / "new" / "server1")
         disk.begin()
         disk.stop()
         status, (disk,) = await self.run_command("--data", self.data / "new", "rescue", "--yes")

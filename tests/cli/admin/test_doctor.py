@@ -10,13 +10,20 @@ from bulletin.cli.admin import cluster_view
 from bulletin.cli.admin.cluster_view import ClusterView, ServerRow
 from bulletin.cli.admin.doctor import LAG_ENTRIES_MAX, diagnose
 from bulletin.cli.admin.health_check import HealthReport
-from bulletin.client.connection import NO_BOARD
-from bulletin.core.clocks import Standing, State
+from bulletin.client.connection import NO_ANSWER_MESSAGE
+from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.limits import MIB
 from bulletin.core.server.bootstrap import NAME_TAKEN
-from bulletin.core.server.status import DISK_BEHIND
-from bulletin.core.wire.reference import NO_BROKER, ClockRow, ClocksReply, Condition, MemberRow, MembersReply
-from bulletin.language import Complaint, Language
+from bulletin.core.server.status import DISK_TOO_SLOW
+from bulletin.core.wire.reference import (
+    NO_BROKER,
+    ClockRow,
+    ClocksReply,
+    MemberRow,
+    MembersReply,
+    ServerHealth,
+)
+from bulletin.language import Language, UserError
 from bulletin.runtime.option_types import HostPort
 
 SERVERS = tuple(
@@ -25,7 +32,7 @@ SERVERS = tuple(
     )
     for name in "abc"
 )
-CLOCKS = ClocksReply(1.7e9, 9, tuple(ClockRow(name, 1, state=State.IN_STEP) for name in "abc"))
+CLOCKS = ClocksReply(1.7e9, 9, tuple(ClockRow(name, 1, state=SyncState.IN_STEP) for name in "abc"))
 
 
 def servers_with(name, **changes):
@@ -74,11 +81,11 @@ class FindingTests(SynchronousTestCase):
         async def states_here(_admin):
             return [state(broker=None) | {"servers": [], "reason": "no board yet"}]
 
-        self.patch(cluster_view, "states_here", states_here)
+        self.patch(cluster_view, "fetch_local_states", states_here)
         error = self.failureResultOf(
-            Deferred.fromCoroutine(cluster_view.inspect_cluster(None)), Complaint
+            Deferred.fromCoroutine(cluster_view.inspect_cluster(None)), UserError
         ).value
-        self.assertEqual(error.sentence, cluster_view.WRONG_KEYS)
+        self.assertEqual(error.template, cluster_view.WRONG_KEYS)
 
     def test_learners_are_reported_while_there_are_too_few_voters(self):
         """A restored board has one voter, and servers that join it are learners."""
@@ -106,16 +113,16 @@ class FindingTests(SynchronousTestCase):
         ]
         first = state(reference=True) | {"ready": True, "reason": "", "version": "1", "keys": None}
         states = [first | {"servers": listed}, *(first | {"servers": []} | overrides for overrides in local)]
-        self.patch(cluster_view, "states_here", lambda _admin: succeed(states))
+        self.patch(cluster_view, "fetch_local_states", lambda _admin: succeed(states))
         replies = succeed((CLOCKS, MembersReply(tuple(rows))))
-        self.patch(cluster_view, "Cluster", lambda *_, **__: SimpleNamespace(ask=lambda: replies))
+        self.patch(cluster_view, "ClusterStatus", lambda *_, **__: SimpleNamespace(fetch=lambda: replies))
         return self.successResultOf(
             Deferred.fromCoroutine(cluster_view.inspect_cluster(SimpleNamespace()))
         ).servers
 
     def test_unresponsive_server_is_reported_with_its_own_reason_if_it_has_one(self):
         """Typical reasons are a full disk and a stale data directory."""
-        unhealthy, healthy = Condition("1", "It is ill."), Condition("1", None)
+        unhealthy, healthy = ServerHealth("1", "It is ill."), ServerHealth("1", None)
         not_ready = {"name": "b", "ready": False, "reason": "It is ill."}
         for rows, local in (([MemberRow("b", 2, alive=True, condition=unhealthy)], ()), ((), (not_ready,))):
             servers = self.inspect_cluster({"a": 0.0, "b": 9.0}, rows, *local)
@@ -135,12 +142,19 @@ class FindingTests(SynchronousTestCase):
         )
 
     def test_clock_in_its_first_round_is_reported_only_if_it_is_slow(self):
-        for standing, expected in ((None, []), (Standing.COUNTED, []), (Standing.SLOW, [("clock", "b")])):
+        for standing, expected in (
+            (None, []),
+            (RoundResult.COUNTED, []),
+            (RoundResult.SLOW, [("clock", "b")]),
+        ):
             row = ClockRow("b", 1, standing=standing)
             self.assertEqual(self.findings(clocks=ClocksReply(1.7e9, 1, (row,))), expected)
 
     def test_unsynchronized_clock_is_reported_unless_the_server_is_down(self):
-        for row in (ClockRow("b", 1, state=State.FREE), ClockRow("b", 1, left=-3.0, state=State.IN_STEP)):
+        for row in (
+            ClockRow("b", 1, state=SyncState.FREE),
+            ClockRow("b", 1, left=-3.0, state=SyncState.IN_STEP),
+        ):
             self.assertEqual(self.findings(clocks=ClocksReply(1.7e9, 9, (row,))), [("clock", "b")])
             silent = servers_with("b", answers=False)  # the clock finding would be redundant
             self.assertEqual(self.findings(silent, ClocksReply(1.7e9, 9, (row,))), [("server_silent", "b")])
@@ -153,8 +167,8 @@ class FindingTests(SynchronousTestCase):
         self.assertEqual(self.findings(local=local, clocks=None, reports=reports), expected)
 
     def test_problems_that_roles_report_have_translations(self):
-        for message in (NO_BROKER, NO_BOARD, DISK_BEHIND, NAME_TAKEN):
-            self.assertNotEqual(Language("pt").say(message), message)
+        for message in (NO_BROKER, NO_ANSWER_MESSAGE, DISK_TOO_SLOW, NAME_TAKEN):
+            self.assertNotEqual(Language("pt").translate(message), message)
 
     def test_missing_broker_hides_the_server_problems_that_it_causes(self):
         servers = servers_with("b", problem=NO_BROKER)

@@ -8,24 +8,24 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.admin.program import Admin, NoAnswer
-from bulletin.cli.output import Console, Show
+from bulletin.cli.admin.program import Admin, UnavailableError
+from bulletin.cli.output import Console, Printer
 from bulletin.core.store.errors import StoreError
-from bulletin.language import Complaint, Language
+from bulletin.language import Language, UserError
 from tests.runtime.test_process import NO_SOCKETS
 
 
 class ExitStatusTests(SynchronousTestCase):
     def start(self, command, *, json=False):
         self.out, self.err, self.statuses = io.BytesIO(), io.BytesIO(), []
-        show = Show(Console(self.out, self.err), Language("pt"), json)
+        show = Printer(Console(self.out, self.err), Language("pt"), json)
         admin = Admin(SimpleNamespace(run=command), show, sockets=NO_SOCKETS, reactor=Clock())
         admin.done.addCallback(self.statuses.append)
         admin.startService()
         return admin
 
     def test_each_error_type_has_its_exit_status(self):
-        for error, status in ((Complaint("gone"), 1), (StoreError("gone"), 1), (NoAnswer("gone"), 3)):
+        for error, status in ((UserError("gone"), 1), (StoreError("gone"), 1), (UnavailableError("gone"), 3)):
 
             async def command(_admin, error=error):
                 raise error

@@ -9,18 +9,18 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.admin import Options, control_client
 from bulletin.cli.admin.audit_log import describe_entry
 from bulletin.cli.admin.program import Admin
-from bulletin.cli.moderation import FOR_EVER
-from bulletin.cli.output import Console, Show, moment
-from bulletin.core.board.settings import ACT_FIELDS as FIELDS, MUTED, OWNER, ROLE
-from bulletin.language import Complaint, Language
-from bulletin.runtime.errors import WrongUsage
+from bulletin.cli.moderation import BAN_SECONDS
+from bulletin.cli.output import Console, Printer, format_time
+from bulletin.core.board.settings import AUDIT_ENTRY_FIELDS as FIELDS, MUTED, OWNER, ROLE
+from bulletin.language import Language, UserError
+from bulletin.runtime.errors import CommandLineError
 from tests.runtime.test_process import NO_SOCKETS
-from tests.support.memory_cluster import WALL, Cluster
+from tests.support.memory_cluster import WALL, MemoryCluster
 
 
 class AdminCommandTests(SynchronousTestCase):
     def setUp(self):
-        self.cluster = Cluster(7)
+        self.cluster = MemoryCluster(7)
         self.cluster.form()
         self.assert_succeeds("login", user="ana")
         self.assert_succeeds("login", user="bia")
@@ -31,7 +31,7 @@ class AdminCommandTests(SynchronousTestCase):
         """Stand in for the leader's control socket."""
         replies = []
         server = self.cluster.leader
-        server.input(server.core.ask, body, replies.append)
+        server.input(server.core.admin_request, body, replies.append)
         self.cluster.until(lambda: replies)
         self.cluster.settle()
         yield replies[0].decode()
@@ -52,7 +52,7 @@ class AdminCommandTests(SynchronousTestCase):
         options = Options({})
         options.parseOptions(["--json", *words])
         self.out, self.err, statuses = io.BytesIO(), io.BytesIO(), []
-        show = Show(Console(self.out, self.err), Language(), options["json"])
+        show = Printer(Console(self.out, self.err), Language(), options["json"])
         admin = Admin(options, show, sockets=NO_SOCKETS, reactor=Clock())
         admin.done.addCallback(statuses.append)
         admin.now = lambda: self.cluster.now
@@ -124,7 +124,7 @@ class AdminCommandTests(SynchronousTestCase):
 
             async def confirm(_admin, _question, confirms=confirms, **_values):
                 if not confirms:
-                    raise Complaint("no")
+                    raise UserError("no")
 
             self.patch(Admin, "confirm", confirm)
             self.assertEqual(self.admin("users", "ana", "free")[0], status)
@@ -181,7 +181,7 @@ class AdminCommandTests(SynchronousTestCase):
         ):
             try:
                 status, _ = self.admin(*words.split())
-            except WrongUsage:
+            except CommandLineError:
                 status = 2
             self.assertEqual(status, 2, words)
 
@@ -215,10 +215,10 @@ class AdminCommandTests(SynchronousTestCase):
             describe_entry(
                 dict(zip(FIELDS, (WALL, "ana", MUTED, "geral", "eva", WALL + time), strict=True)), Language()
             )
-            for time in (FOR_EVER, 7200)
+            for time in (BAN_SECONDS, 7200)
         )
-        self.assertIn(moment(WALL + 7200), mute)
-        self.assertNotIn(moment(WALL + FOR_EVER), ban)
+        self.assertIn(format_time(WALL + 7200), mute)
+        self.assertNotIn(format_time(WALL + BAN_SECONDS), ban)
 
     def test_audit_log_escapes_control_characters(self):
         act = dict(zip(FIELDS, (0.0, "a\x1b[2J", ROLE, "c\x1b[2J", "b\x1b[2J", OWNER), strict=True))

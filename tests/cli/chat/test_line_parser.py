@@ -12,14 +12,14 @@ from bulletin.cli.chat.line_parser import (
     all_names,
     commands_by_name,
     complete,
+    parse_line,
     partial_name,
     quote_name,
     split_pasted,
-    understand,
     usage,
 )
-from bulletin.client.suggestions import Directory
-from bulletin.language import Complaint, Language
+from bulletin.client.suggestions import NameCache
+from bulletin.language import Language, UserError
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
 
@@ -31,10 +31,10 @@ def parsed(name, values):
 
 class ParsingTests(SynchronousTestCase):
     def assert_parses_to(self, line, expected):
-        self.assertEqual(understand(line, ENGLISH), expected)
+        self.assertEqual(parse_line(line, ENGLISH), expected)
 
     def error_for(self, line, language=ENGLISH):
-        return language.tell(self.assertRaises(Complaint, understand, line, language))
+        return language.translate_error(self.assertRaises(UserError, parse_line, line, language))
 
     def test_text_is_kept_as_typed_including_whitespace(self):
         self.assert_parses_to(" oi  mundo ", " oi  mundo ")
@@ -134,17 +134,17 @@ class ParsingTests(SynchronousTestCase):
     @given(st.text(st.characters() | st.sampled_from('/" \\\n\x1b'), max_size=30))
     def test_arbitrary_input_parses_or_raises_a_user_error(self, line):
         for text in (line, "/msg " + line, "/history " + line):
-            with contextlib.suppress(Complaint):
-                self.assertIsInstance(understand(text, PORTUGUESE), str | ParsedCommand | None)
+            with contextlib.suppress(UserError):
+                self.assertIsInstance(parse_line(text, PORTUGUESE), str | ParsedCommand | None)
 
 
 class CompletionTests(SynchronousTestCase):
     def setUp(self):
-        self.names = Directory()
+        self.names = NameCache()
         for channel in ("geral", "gente", "sala dois"):
-            self.names.channels.learn(channel)
+            self.names.channels.add(channel)
         for user in ("ana", "ana maria", "Bia", "e\u202evil"):
-            self.names.users.learn(user)
+            self.names.users.add(user)
 
     def completions(self, before, language="en"):
         return [each.text for each in complete(before, self.names, Language(language))]
@@ -155,7 +155,9 @@ class CompletionTests(SynchronousTestCase):
         self.assertEqual(self.completions("/", "pt")[0], "/entrar ")
         self.assertEqual(self.completions("  /jo"), ["/join "])
         (join,) = complete("/joi", self.names, PORTUGUESE)
-        self.assertEqual((join.help, join.start), (PORTUGUESE.say(commands_by_name()["join"].phrase), -4))
+        self.assertEqual(
+            (join.help, join.start), (PORTUGUESE.translate(commands_by_name()["join"].summary), -4)
+        )
 
     def test_channel_names_complete_ignoring_case(self):
         self.assertEqual(self.completions("/join ge"), ["gente", "geral"])
@@ -176,7 +178,7 @@ class CompletionTests(SynchronousTestCase):
 
     def test_name_with_a_zero_width_joiner_is_offered(self):
         coder = "\N{WOMAN}\u200d\N{PERSONAL COMPUTER}"
-        self.names.users.learn(coder)
+        self.names.users.add(coder)
         self.assertEqual(self.completions("/msg \N{WOMAN}"), [coder + " "])
 
     def test_name_with_control_characters_is_not_offered(self):

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.chat.local_state import OutboxEntry, ReadState, State
+from bulletin.cli.chat.local_state import LocalState, OutboxEntry, ReadState
 from bulletin.client.config import TokenFile, account_key, state_folder
 from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import MESSAGE_BYTES_MAX
@@ -27,7 +27,7 @@ class LocalStateTests(SynchronousTestCase):
         self.folder = Path(folder.name) / "state" / "bulletin"
 
     def state(self, user="ana"):
-        return State(self.folder, account_key(user, ["tcp://a:1"]))
+        return LocalState(self.folder, account_key(user, ["tcp://a:1"]))
 
     def outboxes(self):
         return sorted(self.folder.glob("outbox-*.json"))
@@ -40,18 +40,18 @@ class LocalStateTests(SynchronousTestCase):
         )
 
     def test_unsent_entries_are_adopted_in_order_by_the_same_user_only(self):
-        self.state().keep("ab", ENTRIES)
-        self.assertEqual(self.state("bia").take_over("cd"), ([], []))
-        self.assertEqual(self.state().take_over("cd"), (ENTRIES, []))
-        self.assertEqual(self.state().take_over("ef"), (ENTRIES, []))
+        self.state().save_outbox("ab", ENTRIES)
+        self.assertEqual(self.state("bia").adopt_outboxes("cd"), ([], []))
+        self.assertEqual(self.state().adopt_outboxes("cd"), (ENTRIES, []))
+        self.assertEqual(self.state().adopt_outboxes("ef"), (ENTRIES, []))
         self.assertEqual(len(self.outboxes()), 1)
-        self.state().keep("ef", [])
+        self.state().save_outbox("ef", [])
         self.assertEqual(self.outboxes(), [])
 
     def test_files_are_readable_only_by_their_owner(self):
         state = self.state()
-        state.keep("ab", ENTRIES)
-        state.remember(ReadState())
+        state.save_outbox("ab", ENTRIES)
+        state.save_read_state(ReadState())
         TokenFile(self.folder, account_key("ana", ["tcp://a:1"])).save("secret")
         state.history_file()
         self.assertEqual(stat.S_IMODE(self.folder.stat().st_mode), 0o700)
@@ -68,39 +68,39 @@ class LocalStateTests(SynchronousTestCase):
             '{"id": "a:1", "user": "ana", "channel": "x", "message": "y", "landmark": [99, "x", 1, "a:1"]}',
             "[" * 100_000,
         ):
-            self.state().keep("ab", ENTRIES)
+            self.state().save_outbox("ab", ENTRIES)
             (path,) = self.outboxes()
             damaged = path.read_text() + text + "\n"
             path.write_text(damaged)
             aside = path.with_suffix(".unreadable")
-            self.assertEqual(self.state().take_over("cd"), (ENTRIES, [aside]))
+            self.assertEqual(self.state().adopt_outboxes("cd"), (ENTRIES, [aside]))
             self.assertEqual(aside.read_text(), damaged)
-            self.state().keep("cd", [])
+            self.state().save_outbox("cd", [])
 
     def test_message_of_the_maximum_size_survives_a_round_trip(self):
         for character in ("\N{GRINNING FACE}", '"', "\xe9"):
             text = character * (MESSAGE_BYTES_MAX // len(character.encode()))
             entry = OutboxEntry("ab:1", Publish("ana", "geral", text))
-            self.state().keep("ab", [entry])
-            self.assertEqual(self.state().take_over("cd")[0], [entry])
-            self.state().keep("cd", [])
+            self.state().save_outbox("ab", [entry])
+            self.assertEqual(self.state().adopt_outboxes("cd")[0], [entry])
+            self.state().save_outbox("cd", [])
 
     def test_failed_write_keeps_the_previous_outbox(self):
-        self.state().keep("ab", ENTRIES[:1])
+        self.state().save_outbox("ab", ENTRIES[:1])
         self.patch(os, "fsync", lambda _: (_ for _ in ()).throw(OSError(28, "full")))
-        self.assertRaises(OSError, self.state().keep, "ab", ENTRIES)
-        self.assertRaises(OSError, self.state().take_over, "cd")
+        self.assertRaises(OSError, self.state().save_outbox, "ab", ENTRIES)
+        self.assertRaises(OSError, self.state().adopt_outboxes, "cd")
         self.assertIn("mundo", self.outboxes()[0].read_text())
 
     def test_read_state_survives_a_round_trip_and_is_renamed_if_corrupt(self):
-        self.assertEqual(self.state().seen(), ReadState())
+        self.assertEqual(self.state().load_read_state(), ReadState())
         saved = ReadState(
             {None: (3, "a:1"), "geral": (4, "a:2"), "avisos": (0, "")}, ["avisos", "geral"], {"eva"}
         )
-        self.state().remember(saved)
-        self.assertEqual(self.state().seen(), saved)
+        self.state().save_read_state(saved)
+        self.assertEqual(self.state().load_read_state(), saved)
         (path,) = self.folder.glob("seen-*.json")
         for text in ("", "[]", "[" * 100_000, '{"inbox": "xyz", "channels": {}, "following": []}'):
             path.write_text(text)
-            self.assertEqual(self.state().seen(), ReadState())
+            self.assertEqual(self.state().load_read_state(), ReadState())
             self.assertEqual(path.with_suffix(".unreadable").read_text(), text)

@@ -14,15 +14,15 @@ from bulletin.cli.chat.renderer import (
     Renderer,
     one_line,
 )
-from bulletin.cli.output import Show
+from bulletin.cli.output import Printer
 from bulletin.core.board.model import File, StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import Published
 from bulletin.language import Language
-from bulletin.runtime.escape import harmless
-from tests.support.fake_board import Screen
-from tests.support.fake_terminal import Seen
-from tests.support.mention_cases import CALLED, PEOPLE
+from bulletin.runtime.escape import escape_controls
+from tests.support.fake_board import CapturedConsole
+from tests.support.fake_terminal import FakeTerminal
+from tests.support.mention_cases import MENTIONS, USERS
 
 NOW = 1_700_000_000.0
 
@@ -33,12 +33,12 @@ def post(message="oi", *, user="bia", stream="geral", kind=StreamKind.CHANNEL, r
 
 class RendererTests(SynchronousTestCase):
     def setUp(self):
-        self.output = Screen()
-        self.screen = Seen()
+        self.output = CapturedConsole()
+        self.screen = FakeTerminal()
         self.renderer = self.make_renderer(self.screen)
 
     def make_renderer(self, screen):
-        show = Show(self.output.console, Language("en"), zone=UTC)
+        show = Printer(self.output.console, Language("en"), zone=UTC)
         return Renderer(show, "ana", lambda: Instant(0.0, NOW), screen)
 
     def lines(self, published, **options):
@@ -99,9 +99,9 @@ class RendererTests(SynchronousTestCase):
             return self.screen.bells > before
 
         self.assertTrue(rings_bell(post("@ana maria")))  # no user "ana maria" is known yet
-        self.renderer.known_names.users.listing(PEOPLE)
-        for text, mentioned in CALLED.items():
-            for self.renderer.user in PEOPLE:
+        self.renderer.known_names.users.add_page(USERS)
+        for text, mentioned in MENTIONS.items():
+            for self.renderer.user in USERS:
                 self.assertEqual(rings_bell(post(text, user="zoe")), self.renderer.user in mentioned, text)
         self.assertTrue(rings_bell(post(kind=StreamKind.INBOX)))
         self.assertFalse(rings_bell(post("@ana", user=self.renderer.user)))
@@ -121,7 +121,7 @@ class RendererTests(SynchronousTestCase):
     def test_untrusted_text_cannot_control_the_terminal_or_forge_a_post(self, user, stream, text):
         first, *rest = self.lines(post(text, user=user or "x", stream=stream or "x"))
         for line in (first, *rest):
-            self.assertEqual(line, harmless(line))
+            self.assertEqual(line, escape_controls(line))
         for line in rest:
             self.assertTrue(line.startswith("    | "))
 

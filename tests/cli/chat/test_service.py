@@ -2,7 +2,7 @@
 
 import errno
 
-from bulletin.cli.output import CONTINUED
+from bulletin.cli.output import CONTINUATION_PREFIX
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
@@ -65,7 +65,7 @@ class UserNameTests(SessionTestCase):
 
     def test_refused_name_from_the_command_line_exits_with_1(self):
         self.begin("geral", "ana")
-        self.assertEqual((self.output.complaints, self.status), ([IN_USE], 1))
+        self.assertEqual((self.output.stderr_lines, self.status), ([IN_USE], 1))
 
 
 class ScriptTests(SessionTestCase):
@@ -78,7 +78,7 @@ class ScriptTests(SessionTestCase):
     @property
     def stderr_messages(self):
         """The lines on standard error, without greetings and notices about the current channel."""
-        return [line for line in self.output.complaints if "ana" not in line and "now goes to" not in line]
+        return [line for line in self.output.stderr_lines if "ana" not in line and "now goes to" not in line]
 
     def posts(self):
         return [line.partition(": ")[2] for line in self.output.lines if " L" in line]
@@ -86,13 +86,13 @@ class ScriptTests(SessionTestCase):
     def test_script_runs_in_order_prints_its_posts_and_stops_at_quit(self):
         self.assertEqual(self.run_script("/entrar geral", "oi", "", "/msg bob psst", "tchau"), 0)
         self.assertEqual(self.posts(), ["um", "oi", "psst", "tchau"])
-        self.assertEqual((len(self.output.lines), len(self.output.complaints)), (4, 2))
+        self.assertEqual((len(self.output.lines), len(self.output.stderr_lines)), (4, 2))
         self.assertEqual((self.run_script("/fim", "/nada"), self.unread_input), (0, ["/nada"]))
 
     def test_script_continues_after_a_refusal_without_posting_to_the_wrong_channel(self):
         self.assertEqual(self.run_script("/join geral", "/join geal", "segredo", "/join geral", "oi"), 1)
         self.assertEqual(self.posts(), ["um", "oi"])
-        self.assertIn(f"{CONTINUED}segredo", self.stderr_messages)
+        self.assertIn(f"{CONTINUATION_PREFIX}segredo", self.stderr_messages)
         self.board.refusal = Refusal(Code.NAME_IN_USE)
         self.assertEqual((self.run_script("oi"), self.stderr_messages), (1, [IN_USE]))
 
@@ -114,7 +114,7 @@ class ScriptTests(SessionTestCase):
 
         def cut_off(text):
             if text == "oi":
-                self.sockets.away = {BROKER}
+                self.sockets.unreachable = {BROKER}
             return text
 
         self.assertEqual(self.run_script("/join geral", "oi", "mais", seconds=8, on_line=cut_off), 3)
@@ -138,7 +138,7 @@ class ScriptTests(SessionTestCase):
     def test_write_error_on_stdout_fails_the_script_unless_the_pipe_was_closed(self):
         for code, status in ((errno.EPIPE, 0), (errno.ENOSPC, 1)):
             self.assertIsNone(self.run_script("/users", keep_open=True))
-            self.output.console.lost = OSError(code, "gone")
+            self.output.console.write_error = OSError(code, "gone")
             self.pass_time(1)
             self.assertEqual(self.status, status)
 

@@ -4,7 +4,7 @@ import attrs
 
 from bulletin.cli.chat.line_parser import COMMANDS, slash_name
 from bulletin.cli.chat.subscriptions import BACKLOG_POSTS_MAX
-from bulletin.cli.output import CONTINUED
+from bulletin.cli.output import CONTINUATION_PREFIX
 from bulletin.client import api
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
@@ -391,7 +391,7 @@ class FailureTests(SessionTestCase):
         self.assertEqual((self.texts(), self.pending()), (["tchau"], []))
         self.assertIn("outro", session.subscriptions.channels)
         creations = {
-            seen.heading.id for seen in self.board.seen if isinstance(seen.request, requests.CreateChannel)
+            seen.header.id for seen in self.board.seen if isinstance(seen.request, requests.CreateChannel)
         }
         self.assertEqual(len(creations), 2)
 
@@ -429,7 +429,7 @@ class FailureTests(SessionTestCase):
         dealer._received = received
         self.pass_time(8)
         self.assertEqual((self.posts(), self.texts()), (["um", "a"], ["um", "a"]))
-        ids = {seen.heading.id for seen in self.board.seen if isinstance(seen.request, requests.Publish)}
+        ids = {seen.header.id for seen in self.board.seen if isinstance(seen.request, requests.Publish)}
         self.assertEqual(len(ids), 1)
 
     def test_connected_broker_without_replies_is_reported_as_missing_servers(self):
@@ -534,7 +534,7 @@ class FailureTests(SessionTestCase):
         self.session.submit("mais")
         self.screen.stop()
         self.assertEqual(self.status, 0)
-        self.assertIn("1", self.output.complaints[0])
+        self.assertIn("1", self.output.stderr_lines[0])
 
     def test_queued_input_is_executed_before_exit_or_shown_as_unsent(self):
         self.begin()
@@ -625,7 +625,10 @@ class FailureTests(SessionTestCase):
             self.board.post(GERAL, "bob", "novo", f"n:{begin.__name__}")
             begin()
             self.pass_time(2)
-            shown = {line.removeprefix(CONTINUED) for line in (*self.unsent_texts, *self.output.complaints)}
+            shown = {
+                line.removeprefix(CONTINUATION_PREFIX)
+                for line in (*self.unsent_texts, *self.output.stderr_lines)
+            }
             self.assertLessEqual({"a", "b"}, shown)
             self.assertEqual(self.posts(), ["novo"])
         self.begin()

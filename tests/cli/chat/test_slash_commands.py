@@ -6,16 +6,16 @@ import unicodedata
 import attrs
 
 from bulletin.cli.chat.presence import PRESENCE_TIMEOUT_SECONDS
-from bulletin.cli.moderation import FOR_EVER
-from bulletin.cli.output import moment
+from bulletin.cli.moderation import BAN_SECONDS
+from bulletin.cli.output import format_time
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.settings import MUTED, PRIVATE, READ, ROLE, TOKEN, TOPIC
+from bulletin.core.board.settings import MUTED, PRIVATE, READ_MARKER, ROLE, TOKEN, TOPIC
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
-from bulletin.core.wire.publications import Changes, Head, Presence, write, write_post
-from bulletin.core.wire.requests import PRESENT_SECONDS
-from tests.support.fake_board import WALL
+from bulletin.core.wire.publications import ChangeNotice, Head, Presence, write, write_post
+from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS
+from tests.support.fake_board import WALL_TIME
 from tests.support.fake_terminal import SessionTestCase
 
 GERAL = Stream(StreamKind.CHANNEL, "geral")
@@ -109,7 +109,7 @@ class DeviceTests(AuthenticatedTestCase):
     def setUp(self):
         super().setUp()
         for id_, name in (("aa11", "casa"), ("bb22", "celular")):
-            device = {"aparelho": name, "desde": WALL, "ate": WALL + 1e6, "este": name == "casa"}
+            device = {"aparelho": name, "desde": WALL_TIME, "ate": WALL_TIME + 1e6, "este": name == "casa"}
             self.board.settings[TOKEN, "ana", id_] = device
 
     def test_another_device_can_be_listed_and_logged_out(self):
@@ -130,7 +130,7 @@ class EditAndDeleteTests(AuthenticatedTestCase):
         """Change a post as another user would, and publish the change."""
         posts = self.board.posts[GERAL]
         posts[seq - 1] = attrs.evolve(posts[seq - 1], **changes)
-        self.sockets.publish(write(Changes((Head(StreamKind.CHANNEL, "geral", seq),), 200, WALL)))
+        self.sockets.publish(write(ChangeNotice((Head(StreamKind.CHANNEL, "geral", seq),), 200, WALL_TIME)))
         self.pass_time(0.2)
 
     def test_delete_removes_the_last_message_or_a_numbered_one(self):
@@ -198,7 +198,7 @@ class EditAndDeleteTests(AuthenticatedTestCase):
         self.assertIn("/discard", self.errors[0])
 
     def test_edits_and_deletions_by_others_are_shown(self):
-        self.change_post(1, message="dois", edited=WALL)
+        self.change_post(1, message="dois", edited=WALL_TIME)
         self.assertTrue(self.texts()[-1].startswith("dois "))
         self.change_post(1, deleted=True)
         self.assertNotIn("dois", self.texts()[-1])
@@ -281,8 +281,8 @@ class ModerationTests(AuthenticatedTestCase):
     def test_mute_needs_an_existing_user_and_a_valid_duration(self):
         self.board.users += ["bob", "Ana Maria"]
         self.type("/mute bob 30s", '/silenciar "ana maria" 2h', seconds=1)
-        self.assertEqual(self.board.settings[MUTED, "geral", "bob"], WALL + 30)
-        self.assertEqual(self.board.settings[MUTED, "geral", "Ana Maria"], WALL + 7200)
+        self.assertEqual(self.board.settings[MUTED, "geral", "bob"], WALL_TIME + 30)
+        self.assertEqual(self.board.settings[MUTED, "geral", "Ana Maria"], WALL_TIME + 7200)
         self.assertTrue(any("Ana Maria" in line for line in self.lines))
         self.type("/unban bob", seconds=1)
         self.assertIsNone(self.board.settings[MUTED, "geral", "bob"])
@@ -291,10 +291,10 @@ class ModerationTests(AuthenticatedTestCase):
         self.assertIn("bob", self.errors[0])
 
     def test_muted_user_is_told_the_end_time_unless_banned(self):
-        for until, notice_count in ((WALL + 7200, 1), (WALL + FOR_EVER, 0)):
+        for until, notice_count in ((WALL_TIME + 7200, 1), (WALL_TIME + BAN_SECONDS, 0)):
             self.board.settings[MUTED, "geral", "ana"] = until
             self.type("oi", seconds=1)
-            self.assertEqual(sum(moment(until) in notice for notice in self.notices), notice_count)
+            self.assertEqual(sum(format_time(until) in notice for notice in self.notices), notice_count)
         self.assertEqual(len(self.errors), 2)
 
     def test_commands_change_channel_privacy_and_roles(self):
@@ -313,7 +313,9 @@ class ModerationTests(AuthenticatedTestCase):
 
 class ReadMarkerTests(AuthenticatedTestCase):
     def markers(self):
-        return {which: value for (what, _, which), value in self.board.settings.items() if what == READ}
+        return {
+            which: value for (what, _, which), value in self.board.settings.items() if what == READ_MARKER
+        }
 
     def test_shown_posts_are_marked_read_after_the_next_input(self):
         self.board.post(ANA, "bob", "psst", "b:p")
@@ -338,8 +340,8 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.board.write("avisos", *"abc")
         self.stop_session()
         self.board.write("geral", "dois", "três")
-        self.board.settings[READ, "ana", "geral"] = 2
-        self.board.settings[READ, "ana", "avisos"] = 1
+        self.board.settings[READ_MARKER, "ana", "geral"] = 2
+        self.board.settings[READ_MARKER, "ana", "avisos"] = 1
         self.begin()
         self.assertEqual(self.texts(), ["três"])
         self.assertTrue(any("avisos (2)" in notice for notice in self.notices))
@@ -350,21 +352,21 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.board.write("avisos", "um", "dois", "três")
         self.board.write("avisos", "quatro", user="ana")
         self.board.write("notas", "um", user="ana")
-        self.board.amend(Stream(StreamKind.CHANNEL, "avisos"), 2, None)
+        self.board.edit_or_delete(Stream(StreamKind.CHANNEL, "avisos"), 2, None)
         for channel in ("avisos", "notas"):
-            self.board.settings[READ, "ana", channel] = 0
+            self.board.settings[READ_MARKER, "ana", channel] = 0
         self.begin()
         self.assertTrue(any("avisos (2)" in notice and "notas" not in notice for notice in self.notices))
 
     def test_new_device_shows_all_unread_posts_and_at_least_the_last_ten(self):
         self.board.write("avisos", *(f"{number}" for number in range(40)))
-        self.board.settings[READ, "ana", "avisos"] = 10
+        self.board.settings[READ_MARKER, "ana", "avisos"] = 10
         self.begin()
         self.type("/join avisos", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(10, 40)])
         self.type("/leave")
         self.board.write("novo", *(f"{number}" for number in range(40)))
-        self.board.settings[READ, "ana", "novo"] = 38
+        self.board.settings[READ_MARKER, "ana", "novo"] = 38
         self.begin()
         self.type("/join novo", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])
@@ -382,7 +384,7 @@ class ReadMarkerTests(AuthenticatedTestCase):
         apply = self.board.apply
         self.board.apply = lambda request, id_: (
             Refusal(Code.UNKNOWN_OPERATION)
-            if isinstance(request, requests.ShowSettings | requests.Set | requests.Present)
+            if isinstance(request, requests.ShowSettings | requests.SetSetting | requests.Present)
             else apply(request, id_)
         )
         self.begin("bia")
@@ -396,11 +398,11 @@ class PresenceAndDisplayTests(SessionTestCase):
         self.board.write("geral", "um")
 
     def publish_heartbeats(self, *users):
-        self.sockets.publish(*(write(Presence(user, 9, WALL)) for user in users))
+        self.sockets.publish(*(write(Presence(user, 9, WALL_TIME)) for user in users))
 
     def test_who_lists_users_with_a_recent_heartbeat_and_recent_authors(self):
         self.begin()
-        self.pass_time(2 * PRESENT_SECONDS + 1)
+        self.pass_time(2 * PRESENCE_INTERVAL_SECONDS + 1)
         self.assertEqual(self.board.present, ["ana"] * 3)
         self.publish_heartbeats("bia", "Caio")
         self.type("/who")

@@ -3,17 +3,17 @@
 from attrs import evolve
 from hypothesis import strategies as st
 
-from bulletin.core.board.commands import Command, Kind, OperationId, Proof, Scope, encode
+from bulletin.core.board.commands import AuthMethod, Command, CommandKind, IdScope, OperationId, encode
 from bulletin.core.board.dedup import (
     block_of,
-    blocks_forgotten,
     content_hash,
+    last_evicted_block,
     operation_key,
     pack_operations,
     parse_session_id,
 )
-from bulletin.core.board.model import StreamKind, StreamState
-from bulletin.core.board.rows import OperationRow, PostRow, RestoredBoard, SessionsRow, SettingRow, StreamRow
+from bulletin.core.board.model import StreamHead, StreamKind
+from bulletin.core.board.rows import OperationRow, PostRow, SessionsRow, SettingRow, StoredState, StreamRow
 from bulletin.core.log.interface import position_of
 
 SALT = bytes(range(16))
@@ -22,7 +22,9 @@ SALT = bytes(range(16))
 def operation(id_, user):
     """Return an operation id in the user's scope, or in the broker's if it starts with ``@``."""
     return (
-        OperationId(Scope.BROKER, "", id_[1:]) if id_.startswith("@") else OperationId(Scope.USER, user, id_)
+        OperationId(IdScope.BROKER, "", id_[1:])
+        if id_.startswith("@")
+        else OperationId(IdScope.USER, user, id_)
     )
 
 
@@ -38,25 +40,27 @@ content_of = content_hash
 
 
 def login(id_, user, **fields):
-    return _command(Kind.LOGIN, id_, user, "", "", fields)
+    return _command(CommandKind.LOGIN, id_, user, "", "", fields)
 
 
 def create(id_, channel, user="", **fields):
-    return _command(Kind.CREATE_CHANNEL, id_, user, channel, "", fields)
+    return _command(CommandKind.CREATE_CHANNEL, id_, user, channel, "", fields)
 
 
 def publish(id_, user, channel, message="text", **fields):
-    return _command(Kind.PUBLISH, id_, user, channel, message, fields)
+    return _command(CommandKind.PUBLISH, id_, user, channel, message, fields)
 
 
 def send(id_, user, receiver, message="text", **fields):
-    return _command(Kind.SEND, id_, user, receiver, message, fields)
+    return _command(CommandKind.SEND, id_, user, receiver, message, fields)
 
 
 def _command(kind, id_, user, target, message, fields):
     scope, _, own_id = operation(id_, user)
     stamp = 0, 1000.0, 0.5
-    command = Command(kind, scope, own_id, user, Proof.OPEN, target, message, 999.0, None, *stamp, SALT)
+    command = Command(
+        kind, scope, own_id, user, AuthMethod.UNAUTHENTICATED, target, message, 999.0, None, *stamp, SALT
+    )
     return evolve(command, **fields)
 
 
@@ -68,35 +72,35 @@ class Driver:
         self.index = index
         self.outcomes = []
 
-    def entry(self, *commands, term=7):
+    def apply_entry(self, *commands, term=7):
         """Apply one entry with these commands, and return their outcomes."""
         self.index += 1
         outcomes = [
             self.board.apply(position_of(self.index, offset), term, encode(command))
             for offset, command in enumerate(commands, 1)
         ]
-        self.board.applied_entry(self.index)
+        self.board.finish_entry(self.index)
         self.outcomes += outcomes
         return outcomes
 
-    def one(self, command, term=7):
+    def apply(self, command, term=7):
         """Apply an entry with a single command, and return its outcome."""
-        return self.entry(command, term=term)[0]
+        return self.apply_entry(command, term=term)[0]
 
     def answer(self, command):
-        return self.one(command).answer
+        return self.apply(command).answer
 
 
-class Tables:
+class MemoryTables:
     """An in-memory store that keeps enough rows to restore the state machine.
 
     :param spare: the number of operations kept beyond the window, as in a store that deletes them late.
     """
 
     def __init__(self, users_max, channels_max, window, spare=0):
-        self.empty = RestoredBoard.empty(users_max, channels_max)
+        self.empty = StoredState.empty(users_max, channels_max)
         self.kept = window + spare
-        self.marks = self.empty.marks
+        self.marks = self.empty.applied_state
         self.streams = {}
         self.posts = []
         self.operations = {}
@@ -108,7 +112,7 @@ class Tables:
             match row:
                 case StreamRow(number=number, kind=kind, name=name, position=position):
                     assert number not in self.streams
-                    self.streams[number] = StreamState(number, kind, name, position, 0, b"", 0.0)
+                    self.streams[number] = StreamHead(number, kind, name, position, 0, b"", 0.0)
                 case PostRow(number=number, post=post):
                     self.posts.append(post)
                     self.streams[number] = evolve(
@@ -117,17 +121,17 @@ class Tables:
                 case OperationRow(ordinal=ordinal):
                     number = block_of(ordinal)
                     (self.operations[number],) = pack_operations(self.operations.get(number), [row])
-                    self.operations.pop(blocks_forgotten(ordinal, self.kept), None)
+                    self.operations.pop(last_evicted_block(ordinal, self.kept), None)
                 case SessionsRow(user=user):
                     self.sessions[user] = row
                 case SettingRow(what=what, whose=whose, which=which):
                     self.settings[what, whose, which] = row
-        self.marks = applied.marks
+        self.marks = applied.applied_state
 
     def restored(self):
         return evolve(
             self.empty,
-            marks=self.marks,
+            applied_state=self.marks,
             streams=tuple(self.streams[number] for number in sorted(self.streams)),
             operations=tuple(self.operations[number] for number in sorted(self.operations)),
             sessions=tuple(self.sessions.values()),

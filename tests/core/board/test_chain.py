@@ -4,10 +4,10 @@ from attrs import evolve
 from hypothesis import given, settings
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.commands import Proof
+from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.hash_chain import chain_after, chain_start, text_hash
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.scripts import KINDS, NAMES, Driver, create, drawn_entries, publish, send
 
 CHANGES = {
@@ -21,7 +21,7 @@ CHANGES = {
     "clock": 99,
     "received": 1.0,
     "uncertainty": None,
-    "proof": Proof.TOKEN,
+    "auth": AuthMethod.TOKEN,
 }
 NOT_COVERED = {
     "kind",
@@ -39,9 +39,9 @@ NOT_COVERED = {
 
 
 def three_posts():
-    driver = Driver(Board.empty(9, 9))
-    driver.one(create("c", "geral"))
-    return [driver.one(publish(f"p{n}", "ana", "geral", f"text {n}")).post for n in range(3)]
+    driver = Driver(StateMachine.empty(9, 9))
+    driver.apply(create("c", "geral"))
+    return [driver.apply(publish(f"p{n}", "ana", "geral", f"text {n}")).post for n in range(3)]
 
 
 def verify(previous, posts):
@@ -105,10 +105,10 @@ class HashChainTests(SynchronousTestCase):
     @settings(deadline=None, derandomize=True, max_examples=50)
     @given(drawn_entries)
     def test_every_stream_verifies_after_random_commands(self, entries):
-        driver = Driver(Board.empty(3, 3), 0)
+        driver = Driver(StateMachine.empty(3, 3), 0)
         for commands in entries:
-            driver.entry(*commands)
-        driver.one(send("last", "ana", "ana"))
+            driver.apply_entry(*commands)
+        driver.apply(send("last", "ana", "ana"))
         posts = [outcome.post for outcome in driver.outcomes if outcome.post is not None]
         for kind in KINDS:
             for name in NAMES:

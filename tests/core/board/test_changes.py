@@ -2,13 +2,13 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.attachments import Stored, stream_of
+from bulletin.core.board.attachments import StoredFile, file_stream_name
 from bulletin.core.board.changes import AUDIT_LOG_ENTRIES_MAX, Actor, CommandHandlers
-from bulletin.core.board.commands import Change, Proof
+from bulletin.core.board.commands import AuthMethod, SettingChange
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.reactions import reactions_subject
-from bulletin.core.board.settings import ACTS, ENTRIES_MAX, FILE, MUTED, REACTION
-from bulletin.core.board.settings_store import Settings
+from bulletin.core.board.settings import AUDIT_LOG, FILE, MUTED, REACTION, VALUES_PER_SETTING_MAX
+from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.board.streams import StreamIndex
 from bulletin.core.errors import Code, Refusal
 
@@ -16,25 +16,27 @@ from bulletin.core.errors import Code, Refusal
 class CommandHandlerTests(SynchronousTestCase):
     def setUp(self):
         self.rows = []
-        self.streams = StreamIndex(2 * ENTRIES_MAX, 9, ())
-        self.settings = Settings((), self.rows)
+        self.streams = StreamIndex(2 * VALUES_PER_SETTING_MAX, 9, ())
+        self.settings = SettingsStore((), self.rows)
         self.handlers = CommandHandlers(self.streams, self.settings, self.rows)
 
     def test_expired_mutes_make_room_for_new_ones(self):
         self.streams.create(StreamKind.CHANNEL, "geral", 1)
-        for name in ("ana", *map(str, range(ENTRIES_MAX))):
+        for name in ("ana", *map(str, range(VALUES_PER_SETTING_MAX))):
             self.streams.create(StreamKind.INBOX, name, 1)
 
         def mute(user, time):
-            self.handlers.set(Actor("", Proof.ADMINISTRATOR, time, 1), Change(MUTED, "geral", user, 60))
+            self.handlers.change_setting(
+                Actor("", AuthMethod.ADMINISTRATOR, time, 1), SettingChange(MUTED, "geral", user, 60)
+            )
 
-        for number in range(ENTRIES_MAX):
+        for number in range(VALUES_PER_SETTING_MAX):
             mute(str(number), float(number // 500))
         error = self.assertRaises(Refusal, mute, "ana", 59.0)
         self.assertIs(error.code, Code.FULL)
         mute("0", 60.0)
         mute("ana", 60.0)
-        self.assertEqual(len(self.settings.all_of(MUTED, "geral")), ENTRIES_MAX - 500 + 2)
+        self.assertEqual(len(self.settings.get_all(MUTED, "geral")), VALUES_PER_SETTING_MAX - 500 + 2)
 
     def test_purge_removes_only_the_files_and_reactions_of_its_posts(self):
         """The result is the same whether the board has few or many other files and reactions."""
@@ -43,28 +45,28 @@ class CommandHandlerTests(SynchronousTestCase):
                 for seq in range(1, others + 9):
                     self.settings.set(REACTION, reactions_subject(name, seq), "👍 ana", 1)
                     id_ = f"{name} {seq}"
-                    if stream_of(id_) not in self.streams.by_name:
-                        self.streams.create(StreamKind.FILE, stream_of(id_), 1)
-                    self.settings.set(FILE, id_, "", Stored("", 5, 1.0, name, seq).packed())
-            before = {what: set(self.settings.places(what)) for what in (REACTION, FILE)}
+                    if file_stream_name(id_) not in self.streams.by_name:
+                        self.streams.create(StreamKind.FILE, file_stream_name(id_), 1)
+                    self.settings.set(FILE, id_, "", StoredFile("", 5, 1.0, name, seq).pack())
+            before = {what: set(self.settings.by_subject(what)) for what in (REACTION, FILE)}
             self.handlers.remove_files_and_reactions("geral", 3, 20)
             for what, places in before.items():
                 purged = {place for place in places if place in {f"geral {seq}" for seq in range(4, 21)}}
-                self.assertEqual(places - set(self.settings.places(what)), purged)
+                self.assertEqual(places - set(self.settings.by_subject(what)), purged)
 
     def audit(self, clock, user="ana"):
         self.rows.clear()
-        self.handlers.audit(Actor(user, Proof.TOKEN, 0.0, clock), "topico", "geral", "", True)
+        self.handlers.audit(Actor(user, AuthMethod.TOKEN, 0.0, clock), "topico", "geral", "", True)
 
     def test_full_audit_log_evicts_its_oldest_entry(self):
         for clock in range(1, AUDIT_LOG_ENTRIES_MAX + 2):
             self.audit(clock)
-        self.assertEqual(len(self.settings.all_of(ACTS)), AUDIT_LOG_ENTRIES_MAX)
+        self.assertEqual(len(self.settings.get_all(AUDIT_LOG)), AUDIT_LOG_ENTRIES_MAX)
         self.assertEqual([int(row.which, 16) for row in self.rows], [1, AUDIT_LOG_ENTRIES_MAX + 1])
 
     def test_busy_user_cannot_evict_the_audit_entries_of_others(self):
         for clock in range(1, 3 * AUDIT_LOG_ENTRIES_MAX):
             self.audit(clock, "bia" if clock <= 10 else "ana")
-        entries = self.settings.all_of(ACTS)
+        entries = self.settings.get_all(AUDIT_LOG)
         self.assertEqual(len(entries), AUDIT_LOG_ENTRIES_MAX)
         self.assertEqual(sum(user == "bia" for _, user, *_ in entries.values()), 10)

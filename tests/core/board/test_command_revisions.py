@@ -7,8 +7,8 @@ import msgpack
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.commands import Kind, Proof
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.commands import AuthMethod, CommandKind
+from bulletin.core.board.state_machine import StateMachine
 from tests.core.board.scripts import Driver, create, login, publish
 
 HEART, RED_HEART = "\u2764", "\u2764\ufe0f"
@@ -16,9 +16,9 @@ HEART, RED_HEART = "\u2764", "\u2764\ufe0f"
 
 class EarlierCommandTests(SynchronousTestCase):
     def setUp(self):
-        self.driver = Driver(Board.empty(10, 10))
-        self.driver.entry(login("1", "ana"), create("2", "geral"))
-        self.post = self.driver.one(publish("3", "ana", "geral")).post
+        self.driver = Driver(StateMachine.empty(10, 10))
+        self.driver.apply_entry(login("1", "ana"), create("2", "geral"))
+        self.post = self.driver.apply(publish("3", "ana", "geral")).post
 
     def apply(self, kind, target, detail, user="ana", **fields):
         """Apply a command, and return its error code, which is empty on success."""
@@ -26,10 +26,10 @@ class EarlierCommandTests(SynchronousTestCase):
         return self.driver.answer(evolve(command, kind=kind, detail=msgpack.packb(detail))).code
 
     def react(self, user, *detail, **fields):
-        return self.apply(Kind.REACT, "geral", [False, 1, *detail], user, **fields)
+        return self.apply(CommandKind.REACT, "geral", [False, 1, *detail], user, **fields)
 
     def reactions(self):
-        return self.driver.board.settings.shown(self.post).reactions
+        return self.driver.board.settings.with_files_and_reactions(self.post).reactions
 
     def test_stored_spellings_of_an_emoji_are_shown_and_removed_as_one(self):
         for user, emoji in (("ana", HEART), ("bia", RED_HEART), ("ana", RED_HEART)):
@@ -45,17 +45,19 @@ class EarlierCommandTests(SynchronousTestCase):
         self.assertEqual(self.react("bia", RED_HEART, revision=1), "")
 
     def test_revision_0_upload_evicts_no_idle_uploads(self):
-        self.apply(Kind.SET, "", ["espaco_aberto", "", "", 200_000], proof=Proof.ADMINISTRATOR)
-        self.assertEqual(self.apply(Kind.UPLOAD, "a" * 32, [1, 200_000]), "")
-        self.assertEqual(self.apply(Kind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0), "sem_espaco")
-        self.assertEqual(self.apply(Kind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0, revision=1), "")
+        self.apply(CommandKind.SET, "", ["espaco_aberto", "", "", 200_000], auth=AuthMethod.ADMINISTRATOR)
+        self.assertEqual(self.apply(CommandKind.UPLOAD, "a" * 32, [1, 200_000]), "")
+        self.assertEqual(self.apply(CommandKind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0), "sem_espaco")
+        self.assertEqual(self.apply(CommandKind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0, revision=1), "")
 
     def test_retry_after_an_upgrade_gets_the_original_answer(self):
         detail = msgpack.packb([False, 1, HEART])
-        earlier = evolve(publish("r", "ana", "geral", ""), kind=Kind.REACT, detail=detail)
+        earlier = evolve(publish("r", "ana", "geral", ""), kind=CommandKind.REACT, detail=detail)
         self.assertEqual(self.driver.answer(earlier), self.driver.answer(evolve(earlier, revision=1)))
 
     def test_revision_0_lets_a_muted_user_set_the_topic(self):
-        self.apply(Kind.SET, "", ["silenciado", "geral", "ana", 60], proof=Proof.ADMINISTRATOR)
-        self.assertEqual(self.apply(Kind.SET, "", ["topico", "geral", "", "spam"]), "")
-        self.assertEqual(self.apply(Kind.SET, "", ["topico", "geral", "", "spam"], revision=1), "silenciado")
+        self.apply(CommandKind.SET, "", ["silenciado", "geral", "ana", 60], auth=AuthMethod.ADMINISTRATOR)
+        self.assertEqual(self.apply(CommandKind.SET, "", ["topico", "geral", "", "spam"]), "")
+        self.assertEqual(
+            self.apply(CommandKind.SET, "", ["topico", "geral", "", "spam"], revision=1), "silenciado"
+        )

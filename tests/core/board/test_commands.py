@@ -7,15 +7,15 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import (
     REVISION,
-    Amendment,
-    Change,
-    Entrance,
-    Extras,
-    Kind,
-    Piece,
-    Proof,
+    AuthMethod,
+    CommandKind,
+    IdScope,
+    NewToken,
+    PostEdit,
+    PostExtras,
     Reaction,
-    Scope,
+    SettingChange,
+    UploadPiece,
     decode,
     decode_detail,
     encode,
@@ -26,13 +26,13 @@ from tests.core.board.scripts import create, drawn_commands, login, publish, sen
 POST = publish("1a:5", "ana", "geral", "olá")
 LOGIN = login("p", "ana")
 DETAILS = (
-    (LOGIN, Kind.LOGIN, Entrance(b"", b"verifier", "token", "celular", 9.5, "")),
-    (POST, Kind.PUBLISH, Extras(3, b"s" * 16, [[32 * "a", "a.png", "image/png", 2, 1]])),
-    (POST, Kind.AMEND, Amendment(False, 3, "ana")),
-    (POST, Kind.AMEND, Amendment(False, 3, "ana", owned=True)),
-    (LOGIN, Kind.SET, Change("topico", "geral", "", "Oi")),
-    (POST, Kind.UPLOAD, Piece(1, 3)),
-    (POST, Kind.REACT, Reaction(False, 3, "👍")),
+    (LOGIN, CommandKind.LOGIN, NewToken(b"", b"verifier", "token", "celular", 9.5, "")),
+    (POST, CommandKind.PUBLISH, PostExtras(3, b"s" * 16, [[32 * "a", "a.png", "image/png", 2, 1]])),
+    (POST, CommandKind.EDIT, PostEdit(False, 3, "ana")),
+    (POST, CommandKind.EDIT, PostEdit(False, 3, "ana", has_secret=True)),
+    (LOGIN, CommandKind.SET, SettingChange("topico", "geral", "", "Oi")),
+    (POST, CommandKind.UPLOAD, UploadPiece(1, 3)),
+    (POST, CommandKind.REACT, Reaction(False, 3, "👍")),
 )
 """Examples of details, each as (base command, kind to give it, detail)."""
 
@@ -51,9 +51,9 @@ class CommandsTests(SynchronousTestCase):
             evolve(POST, sent="2026-01-01T00:00:00Z"),
             evolve(POST, sent=2**64 - 1, timestamp=1e300),
             evolve(POST, clock=CLOCK_MAX, bound=None),
-            evolve(POST, proof=Proof.TOKEN),
-            evolve(POST, proof=b"t" * 16),
-            evolve(POST, scope=Scope.BROKER),
+            evolve(POST, auth=AuthMethod.TOKEN),
+            evolve(POST, auth=b"t" * 16),
+            evolve(POST, scope=IdScope.BROKER),
         ):
             self.assertEqual(decode(encode(command)), command)
 
@@ -73,16 +73,16 @@ class CommandsTests(SynchronousTestCase):
 
     def test_missing_or_unknown_detail_is_rejected(self):
         for command in (
-            evolve(LOGIN, kind=Kind.SET),
-            evolve(create("p", "geral"), detail=Piece(1, 3).pack()),
-            evolve(LOGIN, kind=Kind.SET, detail=Change("cor", "", "", "azul").pack()),
-            evolve(POST, kind=Kind.UPLOAD, detail=msgpack.packb([1, 2, 3])),
-            evolve(POST, kind=Kind.UPLOAD, detail=b"\xc1"),
+            evolve(LOGIN, kind=CommandKind.SET),
+            evolve(create("p", "geral"), detail=UploadPiece(1, 3).pack()),
+            evolve(LOGIN, kind=CommandKind.SET, detail=SettingChange("cor", "", "", "azul").pack()),
+            evolve(POST, kind=CommandKind.UPLOAD, detail=msgpack.packb([1, 2, 3])),
+            evolve(POST, kind=CommandKind.UPLOAD, detail=b"\xc1"),
         ):
             self.assertRaises(ValueError, decode_detail, command)
 
     def test_known_revision_is_decoded_and_unknown_one_is_rejected(self):
-        command = evolve(POST, kind=Kind.UPLOAD, detail=Piece(1, 3).pack(), revision=REVISION)
+        command = evolve(POST, kind=CommandKind.UPLOAD, detail=UploadPiece(1, 3).pack(), revision=REVISION)
         self.assertEqual(decode(encode(command)), command)
         self.assertRaises(ValueError, decode, encode(evolve(command, revision=REVISION + 1)))
 
@@ -92,7 +92,7 @@ class CommandsTests(SynchronousTestCase):
             *(
                 (0, 2),
                 (0, 3),
-                (1, max(Kind) + 1),
+                (1, max(CommandKind) + 1),
                 (1, []),
                 (2, 9),
                 (5, 9),

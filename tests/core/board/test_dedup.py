@@ -4,11 +4,11 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.dedup import (
-    Remembered,
+    DedupWindow,
     SessionId,
-    blocks_forgotten,
+    last_evicted_block,
+    operation_count,
     operation_record,
-    operations_in,
     pack_operations,
 )
 from bulletin.core.board.outcome import Answer
@@ -39,7 +39,7 @@ class DedupWindowTests(SynchronousTestCase):
         existing = evolve(ANSWER, existing=True, seq=0, chain=b"", clock=2**53)
         for answer in (ANSWER, refused, existing):
             with self.subTest(answer):
-                window = Remembered(2, 0, ())
+                window = DedupWindow(2, 0, ())
                 for id_ in ("p", "a:1"):
                     operation_id = operation(id_, "ana")
                     key, original = key_of(operation_id), evolve(answer, id=id_)
@@ -47,7 +47,7 @@ class DedupWindowTests(SynchronousTestCase):
                     self.assertEqual(window.find(key, id_), (b"contents", original))
 
     def test_full_window_evicts_the_oldest_operation(self):
-        window = Remembered(3, 0, ())
+        window = DedupWindow(3, 0, ())
         for id_ in ("p", "q", "r"):
             add_operation(window, id_)
         self.assertTrue(has_operation(window, "p"))
@@ -57,7 +57,7 @@ class DedupWindowTests(SynchronousTestCase):
         self.assertEqual((len(window), window.ordinal), (3, 4))
 
     def test_eviction_reports_the_session_of_the_evicted_operation(self):
-        window = Remembered(1, 0, ())
+        window = DedupWindow(1, 0, ())
         self.assertIsNone(add_operation(window, "a:1"))
         self.assertEqual(add_operation(window, "p", user="bia"), SessionId("ana", "a", 1))
         self.assertIsNone(add_operation(window, "@a:2"))
@@ -85,16 +85,16 @@ class DedupWindowTests(SynchronousTestCase):
                 self.assertEqual(
                     self.blocks(ordinal, batch_size), self.blocks(ordinal), (ordinal, batch_size)
                 )
-        self.assertEqual([operations_in(block) for block in self.blocks(70)], [32, 32, 6])
+        self.assertEqual([operation_count(block) for block in self.blocks(70)], [32, 32, 6])
 
     def test_restored_window_matches_the_original(self):
         for size in (3, 32, 40):
-            original = Remembered(size, 0, ())
+            original = DedupWindow(size, 0, ())
             for ordinal in range(110):
                 if ordinal:
                     add_operation(original, f"a:{ordinal}")
-                blocks = self.blocks(ordinal)[max(0, blocks_forgotten(ordinal, size) - 1) :]
-                restored = Remembered(size, ordinal, blocks)
+                blocks = self.blocks(ordinal)[max(0, last_evicted_block(ordinal, size) - 1) :]
+                restored = DedupWindow(size, ordinal, blocks)
                 self.assertEqual(len(restored), len(original))
                 self.assertEqual(
                     [has_operation(restored, f"a:{n}") for n in range(ordinal + 2)],
@@ -108,13 +108,13 @@ class DedupWindowTests(SynchronousTestCase):
 
     def test_id_reused_after_eviction_is_restored_at_its_new_position(self):
         """The oldest block still holds the id's first use, which must be neither found nor evicted again."""
-        original = Remembered(3, 0, ())
+        original = DedupWindow(3, 0, ())
         last, rows = None, []
         for id_ in ("p", "q", "r", "s", "p", "t"):
             operation_id = operation(id_, "ana")
             rows.append(original.add(key_of(operation_id), record_of(operation_id))[0])
         (last,) = pack_operations(None, rows)
-        restored = Remembered(3, 6, [last])
+        restored = DedupWindow(3, 6, [last])
         for _ in range(2):
             for window in (original, restored):
                 self.assertTrue(has_operation(window, "p"))
@@ -125,7 +125,7 @@ class DedupWindowTests(SynchronousTestCase):
 
     def test_inconsistent_blocks_are_rejected(self):
         blocks = self.blocks(70)
-        Remembered(40, 70, blocks[:1] + blocks[1:])
+        DedupWindow(40, 70, blocks[:1] + blocks[1:])
         last = blocks[-1]
         wrong = [
             blocks[:2],
@@ -141,9 +141,9 @@ class DedupWindowTests(SynchronousTestCase):
         ]
         for number, broken in enumerate(wrong):
             with self.subTest(number):
-                self.assertRaises(ValueError, Remembered, 60, 70, broken)
+                self.assertRaises(ValueError, DedupWindow, 60, 70, broken)
         for ordinal in (69, 71):
-            self.assertRaises(ValueError, Remembered, 60, ordinal, blocks)
+            self.assertRaises(ValueError, DedupWindow, 60, ordinal, blocks)
 
     def test_packing_rejects_non_consecutive_ordinals(self):
         (last,) = pack_operations(None, self.rows(1, 4))

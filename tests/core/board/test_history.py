@@ -5,16 +5,16 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.history import (
-    Page,
+    ConversationSide,
+    HistoryPage,
     PageQuery,
     SeqRange,
-    Side,
+    build_page,
     conversation_sides,
     merge_conversation,
     post_bytes,
     seq_range,
-    take,
-    trim_page,
+    take_within_size,
 )
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.limits import MESSAGE_BYTES_MAX, PAGE_BYTES_MAX, PAGE_POSTS_MAX
@@ -53,7 +53,7 @@ def read(posts, query, bytes_max=PAGE_BYTES_MAX):
     """Read a page of a stream as a store would."""
     found = seq_range(query, len(posts))
     chosen = posts[found.first - 1 : found.last]
-    return trim_page(
+    return build_page(
         chosen if found.forward else reversed(chosen), query, more=found.more, bytes_max=bytes_max
     )
 
@@ -88,7 +88,7 @@ def expected(posts, query, cursor, bytes_max=PAGE_BYTES_MAX):
         if kept and sum(map(post_bytes, kept)) + post_bytes(post) > bytes_max:
             break
         kept.append(post)
-    return Page(tuple(sorted(kept, key=cursor)), more=len(kept) < len(found))
+    return HistoryPage(tuple(sorted(kept, key=cursor)), more=len(kept) < len(found))
 
 
 cursors = st.one_of(st.none(), st.integers(-2, 30))
@@ -135,15 +135,15 @@ class RangeTests(SynchronousTestCase):
     def test_conversation_has_one_side_per_sender(self):
         self.assertEqual(
             conversation_sides(conversation(since=4, before=9)),
-            (Side("ana", "bia", 5, 8), Side("bia", "ana", 5, 8)),
+            (ConversationSide("ana", "bia", 5, 8), ConversationSide("bia", "ana", 5, 8)),
         )
-        self.assertEqual(conversation_sides(conversation())[0], Side("ana", "bia", 0, None))
+        self.assertEqual(conversation_sides(conversation())[0], ConversationSide("ana", "bia", 0, None))
 
     def test_conversation_with_oneself_has_only_one_side(self):
         query = conversation(partner="ana", limit=9)
-        self.assertEqual(conversation_sides(query), (Side("ana", "ana", 0, None),))
+        self.assertEqual(conversation_sides(query), (ConversationSide("ana", "ana", 0, None),))
         notes = [post(n, kind=INBOX, stream="ana") for n in (1, 2)]
-        self.assertEqual(read_conversation({"ana": notes}, query), Page(tuple(notes), more=False))
+        self.assertEqual(read_conversation({"ana": notes}, query), HistoryPage(tuple(notes), more=False))
 
 
 class SizeLimitTests(SynchronousTestCase):
@@ -168,8 +168,8 @@ class SizeLimitTests(SynchronousTestCase):
         posts = [post(1, "é"), post(2, "text")]
         size = sum(map(post_bytes, posts))
         self.assertEqual(size, 2 + 4 + 2 * len("ana" + "geral"))
-        self.assertEqual(read(posts, channel(since=0), size), Page(tuple(posts), more=False))
-        self.assertEqual(read(posts, channel(since=0), size - 1), Page(tuple(posts[:1]), more=True))
+        self.assertEqual(read(posts, channel(since=0), size), HistoryPage(tuple(posts), more=False))
+        self.assertEqual(read(posts, channel(since=0), size - 1), HistoryPage(tuple(posts[:1]), more=True))
 
     def test_page_has_one_post_even_if_it_exceeds_the_limit(self):
         self.assertEqual(self.seqs(read(self.posts, channel(), 10)), [20])
@@ -183,17 +183,17 @@ class SizeLimitTests(SynchronousTestCase):
                 read_so_far.append(each.seq)
                 yield each
 
-        trim_page(reading(self.posts), channel(since=0, limit=20), more=False)
+        build_page(reading(self.posts), channel(since=0, limit=20), more=False)
         self.assertEqual(read_so_far, [1, 2, 3, 4, 5, 6, 7, 8])
         read_so_far.clear()
         merge_conversation([reading(self.posts)], conversation(since=0, limit=2))
         self.assertEqual(read_so_far, [1, 2, 3])
 
     def test_leading_items_are_taken_up_to_the_size_limit(self):
-        self.assertEqual(take([3, 4, 5], int, 7), ([3, 4], True))
-        self.assertEqual(take([3, 4], int, 7), ([3, 4], False))
-        self.assertEqual(take([9], int, 7), ([9], False))
-        self.assertEqual(take([], int, 7), ([], False))
+        self.assertEqual(take_within_size([3, 4, 5], int, 7), ([3, 4], True))
+        self.assertEqual(take_within_size([3, 4], int, 7), ([3, 4], False))
+        self.assertEqual(take_within_size([9], int, 7), ([9], False))
+        self.assertEqual(take_within_size([], int, 7), ([], False))
 
 
 class PropertyTests(SynchronousTestCase):

@@ -3,7 +3,7 @@
 from hypothesis import given, settings, strategies as some
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.search import QUERY_WORDS_MAX, finds, phrases_of, words_of
+from bulletin.core.board.search import QUERY_WORDS_MAX, parse_phrases, split_words, text_matches
 
 
 class WordsTests(SynchronousTestCase):
@@ -19,7 +19,7 @@ class WordsTests(SynchronousTestCase):
             "Ёлка ΣΊΣΥΦΟΣ": "елка σισυφοσ",
             "\u0301 \ufe0f \u200b ...": "",
         }.items():
-            self.assertEqual(words_of(text), words.split(), text)
+            self.assertEqual(split_words(text), words.split(), text)
 
     def test_cjk_text_and_emoji_are_split_into_single_characters(self):
         for text, words in {
@@ -28,27 +28,27 @@ class WordsTests(SynchronousTestCase):
             "bom👩‍💻dia 👍🏽❤️": "bom 👩 💻 dia 👍 ❤",
             "1️⃣": "1",
         }.items():
-            self.assertEqual(words_of(text), words.split(), text)
+            self.assertEqual(split_words(text), words.split(), text)
 
     def test_hindi_vowel_signs_are_kept(self):
         """Without their vowel signs, these four words would be identical."""
-        self.assertEqual(len({tuple(words_of(word)) for word in ("कि", "का", "के", "क")}), 4)
+        self.assertEqual(len({tuple(split_words(word)) for word in ("कि", "का", "के", "क")}), 4)
 
     def test_text_with_many_accents_is_split_quickly(self):
         """Normalising this text as a whole would take seconds."""
-        self.assertEqual(words_of("a" + "\u0301\u0316" * 16_000), ["a"])
+        self.assertEqual(split_words("a" + "\u0301\u0316" * 16_000), ["a"])
 
     @given(some.text())
     def test_words_contain_only_characters_that_sqlite_treats_as_letters(self, text):
-        words = words_of(text)
-        self.assertEqual(words_of(" ".join(words)), words)
+        words = split_words(text)
+        self.assertEqual(split_words(" ".join(words)), words)
         for character in "".join(words):
             self.assertTrue(character.isalnum() or not character.isascii(), ascii(text))
 
 
 class MatchTests(SynchronousTestCase):
     def matches(self, query, text):
-        return finds(phrases_of(query), text)
+        return text_matches(parse_phrases(query), text)
 
     def test_every_query_term_must_match_a_word_or_prefix(self):
         text = "Reunião de sexta-feira: tragam os relatórios"
@@ -76,11 +76,11 @@ class MatchTests(SynchronousTestCase):
         self.assertFalse(self.matches("会开", "明天开会"))
 
     def test_long_query_is_deduplicated_and_truncated(self):
-        self.assertEqual(sum(len(phrase.words) for phrase in phrases_of("a b-c " * 1000)), 3)
+        self.assertEqual(sum(len(phrase.words) for phrase in parse_phrases("a b-c " * 1000)), 3)
         many = " ".join(f"w{number}" for number in range(1000))
-        self.assertEqual(sum(len(phrase.words) for phrase in phrases_of(many)), QUERY_WORDS_MAX)
+        self.assertEqual(sum(len(phrase.words) for phrase in parse_phrases(many)), QUERY_WORDS_MAX)
 
     @settings(max_examples=200)
     @given(some.text())
     def test_text_with_words_matches_itself(self, text):
-        self.assertEqual(self.matches(text, text), bool(words_of(text)))
+        self.assertEqual(self.matches(text, text), bool(split_words(text)))

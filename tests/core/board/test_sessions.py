@@ -4,7 +4,7 @@ from attrs import evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.commands import OperationId, Scope
+from bulletin.core.board.commands import IdScope, OperationId
 from bulletin.core.board.dedup import (
     NUMBER_MAX,
     ClientSessions,
@@ -26,7 +26,7 @@ class SessionIdTests(SynchronousTestCase):
             ("f" * 47 + ":" + str(NUMBER_MAX), "f" * 47, NUMBER_MAX),
         ):
             with self.subTest(id_):
-                found = session_of(OperationId(Scope.USER, "ana", id_))
+                found = session_of(OperationId(IdScope.USER, "ana", id_))
                 self.assertEqual(found, SessionId("ana", session, number))
 
     def test_id_of_any_other_form_has_no_session(self):
@@ -36,21 +36,21 @@ class SessionIdTests(SynchronousTestCase):
             *(f"a:{NUMBER_MAX + 1}", "a:" + "9" * 17, "a:" + "1" * 60),
         ):
             with self.subTest(id_):
-                self.assertIsNone(session_of(OperationId(Scope.USER, "ana", id_)))
+                self.assertIsNone(session_of(OperationId(IdScope.USER, "ana", id_)))
 
     def test_broker_id_has_no_session(self):
-        self.assertIsNone(session_of(OperationId(Scope.BROKER, "", "a:1")))
+        self.assertIsNone(session_of(OperationId(IdScope.BROKER, "", "a:1")))
 
 
 class HashTests(SynchronousTestCase):
     def test_operation_key_depends_on_scope_user_and_id(self):
         ids = [
-            OperationId(Scope.USER, "ana", "p"),
-            OperationId(Scope.USER, "bia", "p"),
-            OperationId(Scope.USER, "", "p"),
-            OperationId(Scope.BROKER, "", "p"),
-            OperationId(Scope.USER, "ana", "q"),
-            OperationId(Scope.USER, "an", "ap"),
+            OperationId(IdScope.USER, "ana", "p"),
+            OperationId(IdScope.USER, "bia", "p"),
+            OperationId(IdScope.USER, "", "p"),
+            OperationId(IdScope.BROKER, "", "p"),
+            OperationId(IdScope.USER, "ana", "q"),
+            OperationId(IdScope.USER, "an", "ap"),
         ]
         self.assertEqual(len({key_of(id_) for id_ in ids}), len(ids))
         self.assertEqual(len(key_of(ids[0])), 16)

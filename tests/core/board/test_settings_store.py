@@ -7,10 +7,10 @@ from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board import changes
-from bulletin.core.board.commands import Amendment, Change, Entrance, Kind, Proof
-from bulletin.core.board.settings import RULES, Place
-from bulletin.core.board.state_machine import Board
-from tests.core.board.scripts import Driver, Tables, create, login, publish
+from bulletin.core.board.commands import AuthMethod, CommandKind, NewToken, PostEdit, SettingChange
+from bulletin.core.board.settings import RULES, SettingScope
+from bulletin.core.board.state_machine import StateMachine
+from tests.core.board.scripts import Driver, MemoryTables, create, login, publish
 
 USERS = ("ana", "bia", "caio")
 CHANNELS = ("geral", "rust")
@@ -30,40 +30,46 @@ class CommandGenerator:
         """Return the next command. Most commands are built so that they can succeed."""
         pick = self.rng.choice
         user, channel = pick(USERS), pick(CHANNELS)
-        kind = pick((Kind.LOGIN, Kind.PUBLISH, Kind.AMEND, Kind.SET, Kind.SET))
+        kind = pick(
+            (CommandKind.LOGIN, CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.SET, CommandKind.SET)
+        )
         command = publish(str(number), user, channel)
-        if kind is Kind.LOGIN:
-            known = board.settings.known_password(user) if self.rng.random() < 0.9 else b"another"
+        if kind is CommandKind.LOGIN:
+            known = board.settings.verifier_hash(user) if self.rng.random() < 0.9 else b"another"
             verifier = pick((b"", b"", b"one", b"two")) if known else b"one"
-            entrance = Entrance(
+            entrance = NewToken(
                 known, verifier, self.rng.randbytes(4).hex(), "", self.time + self.rng.uniform(0, 50), ""
             )
             command = evolve(login(str(number), user), detail=entrance.pack())
-        elif kind is Kind.AMEND:
+        elif kind is CommandKind.EDIT:
             command = evolve(
-                command, kind=kind, detail=Amendment(False, self.rng.randint(1, 5), pick(USERS)).pack()
+                command, kind=kind, detail=PostEdit(False, self.rng.randint(1, 5), pick(USERS)).pack()
             )
-        elif kind is Kind.SET:
+        elif kind is CommandKind.SET:
             command = evolve(login(str(number), user), kind=kind, detail=self.change(user, channel).pack())
         self.time += self.rng.uniform(-1, 3)
-        proof = pick((Proof.OPEN, Proof.TOKEN, Proof.TOKEN, Proof.ADMINISTRATOR))
-        return evolve(command, proof=proof, time=self.time)
+        proof = pick(
+            (AuthMethod.UNAUTHENTICATED, AuthMethod.TOKEN, AuthMethod.TOKEN, AuthMethod.ADMINISTRATOR)
+        )
+        return evolve(command, auth=proof, time=self.time)
 
     def change(self, user, channel):
         pick = self.rng.choice
         what = pick(tuple(RULES))
         rule = RULES[what]
-        whose = {Place.BOARD: "", Place.CHANNEL: channel, Place.ANYWHERE: pick(("", channel))}.get(
-            rule.place, user
-        )
-        which = pick(USERS) if rule.names else pick(CHANNELS) if rule.place is Place.OWN else ""
-        value = pick([value for value in VALUES if value is None or rule.takes(value)])
-        return Change(what, whose, which, value)
+        whose = {
+            SettingScope.BOARD: "",
+            SettingScope.CHANNEL: channel,
+            SettingScope.CHANNEL_OR_BOARD: pick(("", channel)),
+        }.get(rule.scope, user)
+        which = pick(USERS) if rule.is_per_user else pick(CHANNELS) if rule.scope is SettingScope.OWN else ""
+        value = pick([value for value in VALUES if value is None or rule.accepts(value)])
+        return SettingChange(what, whose, which, value)
 
 
 class SettingsTests(SynchronousTestCase):
     def setUp(self):
-        self.patch(changes, "ENTRIES_MAX", 2)
+        self.patch(changes, "VALUES_PER_SETTING_MAX", 2)
         self.patch(changes, "SETTINGS_MAX", 20)
         self.patch(changes, "TOKENS_MAX", 2)
         self.patch(changes, "AUDIT_LOG_ENTRIES_MAX", 3)
@@ -72,22 +78,24 @@ class SettingsTests(SynchronousTestCase):
         answers = Counter()
         for seed in range(20):
             generator = CommandGenerator(seed)
-            original, tables = Driver(Board.empty(9, 9)), Tables(9, 9, 1000)
+            original, tables = Driver(StateMachine.empty(9, 9)), MemoryTables(9, 9, 1000)
             for command in FIRST:
-                tables.write(original.board.applied([original.one(command)]))
+                tables.write(original.board.write_batch([original.apply(command)]))
             restored = None
             for number in range(LENGTH):
                 if number % 50 == 0:
-                    restored = Driver(Board(tables.restored()), original.index)
+                    restored = Driver(StateMachine(tables.restored()), original.index)
                 command = generator.next(number, original.board)
-                outcome = original.one(command)
-                tables.write(original.board.applied([outcome]))
-                self.assertEqual(comparable(restored.one(command)), comparable(outcome))
+                outcome = original.apply(command)
+                tables.write(original.board.write_batch([outcome]))
+                self.assertEqual(comparable(restored.apply(command)), comparable(outcome))
                 answers[command.kind, outcome.answer.code == ""] += 1
             self.assertEqual(restored.board.settings.size, original.board.settings.size)
             for what in RULES:
-                self.assertEqual(restored.board.settings.places(what), original.board.settings.places(what))
-        for kind in (Kind.LOGIN, Kind.PUBLISH, Kind.AMEND, Kind.SET):
+                self.assertEqual(
+                    restored.board.settings.by_subject(what), original.board.settings.by_subject(what)
+                )
+        for kind in (CommandKind.LOGIN, CommandKind.PUBLISH, CommandKind.EDIT, CommandKind.SET):
             self.assertGreater(min(answers[kind, True], answers[kind, False]), 50, answers)
 
 

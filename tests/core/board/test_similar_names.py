@@ -2,9 +2,9 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.streams import StreamIndex
-from bulletin.core.board.validation import is_blank, look
+from bulletin.core.board.validation import is_blank, visible_form
 
 USER, CHANNEL = StreamKind.INBOX, StreamKind.CHANNEL
 
@@ -12,10 +12,10 @@ USER, CHANNEL = StreamKind.INBOX, StreamKind.CHANNEL
 class VisibleFormTests(SynchronousTestCase):
     def test_look_alike_names_have_the_same_visible_form(self):
         for name in ("jose\u0301 silva", " josé  silva", "josé\u00a0silva\u200b", "\ufeffjos\u00adé silva"):
-            self.assertEqual(look(name), "josé silva")
+            self.assertEqual(visible_form(name), "josé silva")
 
     def test_visibly_different_names_have_different_forms(self):
-        self.assertEqual(len({look(name) for name in ("bia", "Bia", "b ia", "bía", "bia2")}), 5)
+        self.assertEqual(len({visible_form(name) for name in ("bia", "Bia", "b ia", "bía", "bia2")}), 5)
 
     def test_text_is_blank_only_without_visible_characters(self):
         for text in ("", " ", "\r\n\t", "\u00a0\u3000", "\u200b\u2060", "\u2800", "\ufe0f"):
@@ -28,11 +28,11 @@ class SimilarTests(SynchronousTestCase):
     def similar(self, kind, name, *users, channels=()):
         """Look up a similar name, and check that restored and newly created streams give the same result."""
         streams = [(USER, user) for user in users] + [(CHANNEL, channel) for channel in channels]
-        heads = [StreamState(at, kind, name, at, 0, b"", 0.0) for at, (kind, name) in enumerate(streams, 1)]
+        heads = [StreamHead(at, kind, name, at, 0, b"", 0.0) for at, (kind, name) in enumerate(streams, 1)]
         later = StreamIndex(9, 9, ())
         for each, known in streams:
             later.create(each, known, 1)
-        found = {state.similar(kind, name) for state in (StreamIndex(9, 9, heads), later)}
+        found = {state.similar_name(kind, name) for state in (StreamIndex(9, 9, heads), later)}
         self.assertEqual(len(found), 1)
         return found.pop()
 

@@ -10,20 +10,27 @@ from attrs import astuple, evolve
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.commands import Change, Kind, encode
+from bulletin.core.board.commands import CommandKind, SettingChange, encode
 from bulletin.core.board.dedup import operation_record, pack_sessions
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.rows import INITIAL_DIGEST, Marks, OperationRow, PostRow, SessionsRow, StreamRow
-from bulletin.core.board.state_machine import Board, CannotApply
+from bulletin.core.board.rows import (
+    INITIAL_DIGEST,
+    AppliedState,
+    OperationRow,
+    PostRow,
+    SessionsRow,
+    StreamRow,
+)
+from bulletin.core.board.state_machine import StateMachine, UnknownCommandError
 from bulletin.core.errors import Code
-from bulletin.core.limits import CLOCK_MAX, OPERATIONS_REMEMBERED
+from bulletin.core.limits import CLOCK_MAX, DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import position_of
-from bulletin.core.store.records import values_of
+from bulletin.core.store.records import applied_state_values
 from tests.core.board.scripts import (
     KINDS,
     NAMES,
     Driver,
-    Tables,
+    MemoryTables,
     content_of,
     create,
     drawn_entries,
@@ -36,8 +43,8 @@ from tests.core.board.scripts import (
 CHANNEL, INBOX = StreamKind.CHANNEL, StreamKind.INBOX
 
 
-def new_driver(window=OPERATIONS_REMEMBERED, users_max=9, channels_max=9):
-    return Driver(Board.empty(users_max, channels_max, window))
+def new_driver(window=DEDUP_WINDOW_OPERATIONS, users_max=9, channels_max=9):
+    return Driver(StateMachine.empty(users_max, channels_max, window))
 
 
 def visible_state(board):
@@ -61,10 +68,10 @@ def rows(outcome, kind):
 class RegistrationTests(SynchronousTestCase):
     def test_login_registers_the_user_only_once(self):
         driver = new_driver()
-        outcome = driver.one(login("1", "ana"))
+        outcome = driver.apply(login("1", "ana"))
         self.assertFalse(outcome.answer.existing)
         self.assertEqual(rows(outcome, StreamRow), [StreamRow(1, INBOX, "ana", position_of(1, 1))])
-        again = driver.one(login("2", "ana"))
+        again = driver.apply(login("2", "ana"))
         self.assertTrue(again.answer.existing)
         self.assertEqual(rows(again, StreamRow), [])
         self.assertEqual(again.answer.code, "")
@@ -80,29 +87,29 @@ class RegistrationTests(SynchronousTestCase):
 
     def test_creating_a_channel_registers_nobody(self):
         driver = new_driver()
-        driver.one(create("1", "geral", "ana"))
+        driver.apply(create("1", "geral", "ana"))
         self.assertFalse(driver.board.has_user("ana"))
 
     def test_first_post_registers_its_sender(self):
         driver = new_driver()
-        driver.one(create("1", "geral"))
-        outcome = driver.one(publish("2", "ana", "geral"))
+        driver.apply(create("1", "geral"))
+        outcome = driver.apply(publish("2", "ana", "geral"))
         self.assertEqual(rows(outcome, StreamRow), [StreamRow(2, INBOX, "ana", position_of(2, 1))])
         self.assertEqual(outcome.answer.seq, 1)
         self.assertTrue(driver.board.has_user("ana"))
-        self.assertEqual(rows(driver.one(publish("3", "ana", "geral")), StreamRow), [])
+        self.assertEqual(rows(driver.apply(publish("3", "ana", "geral")), StreamRow), [])
 
     def test_first_private_message_registers_its_sender(self):
         driver = new_driver()
-        driver.one(login("1", "ana"))
-        driver.one(send("2", "bia", "ana"))
+        driver.apply(login("1", "ana"))
+        driver.apply(send("2", "bia", "ana"))
         self.assertTrue(driver.board.has_user("bia"))
 
     def test_users_and_channels_are_listed_in_log_order(self):
         driver = new_driver()
         for name in ("zoe", "ana", "mia"):
-            driver.one(login(name, name))
-            driver.one(create(f"c{name}", f"about {name}"))
+            driver.apply(login(name, name))
+            driver.apply(create(f"c{name}", f"about {name}"))
         self.assertEqual(driver.board.users(None, 99), (("zoe", "ana", "mia"), False))
         self.assertEqual(driver.board.users("zoe", 99), (("ana", "mia"), False))
         self.assertEqual(driver.board.channels(None, 99), (("about zoe", "about ana", "about mia"), False))
@@ -112,7 +119,7 @@ class RegistrationTests(SynchronousTestCase):
 
     def test_name_is_either_a_user_or_a_channel(self):
         driver = new_driver()
-        driver.entry(login("1", "ana"), create("2", "geral"))
+        driver.apply_entry(login("1", "ana"), create("2", "geral"))
         board = driver.board
         self.assertTrue(board.has_user("ana"))
         self.assertTrue(board.has_channel("geral"))
@@ -136,19 +143,19 @@ class RefusalTests(SynchronousTestCase):
     def test_post_to_a_missing_channel_is_refused_and_registers_nobody(self):
         driver = new_driver()
         self.assert_refused(driver, publish("1", "ana", "geral"), Code.NO_SUCH_CHANNEL, "canal")
-        driver.one(login("2", "bia"))
+        driver.apply(login("2", "bia"))
         self.assert_refused(driver, publish("3", "ana", "bia"), Code.NO_SUCH_CHANNEL, "canal")
 
     def test_message_to_a_missing_user_is_refused_and_registers_nobody(self):
         driver = new_driver()
         self.assert_refused(driver, send("1", "ana", "bia"), Code.NO_SUCH_USER, "receptor")
         self.assert_refused(driver, send("2", "ana", "ana"), Code.NO_SUCH_USER, "receptor")
-        driver.one(create("3", "geral"))
+        driver.apply(create("3", "geral"))
         self.assert_refused(driver, send("4", "ana", "geral"), Code.NO_SUCH_USER, "receptor")
 
     def test_a_user_and_a_channel_cannot_have_the_same_name(self):
         driver = new_driver()
-        driver.entry(login("1", "ana"), create("2", "geral"))
+        driver.apply_entry(login("1", "ana"), create("2", "geral"))
         self.assert_refused(driver, login("3", "geral"), Code.NAME_IN_USE, "user")
         self.assert_refused(driver, create("4", "ana"), Code.NAME_IN_USE, "canal")
         self.assert_refused(driver, publish("5", "geral", "geral"), Code.NAME_IN_USE, "user")
@@ -156,7 +163,7 @@ class RefusalTests(SynchronousTestCase):
 
     def test_full_board_refuses_new_names_but_serves_existing_ones(self):
         driver = new_driver(users_max=1, channels_max=1)
-        driver.entry(login("1", "ana"), create("2", "geral"))
+        driver.apply_entry(login("1", "ana"), create("2", "geral"))
         self.assert_refused(driver, login("3", "bia"), Code.FULL, "user")
         self.assert_refused(driver, create("4", "rust"), Code.FULL, "canal")
         self.assert_refused(driver, publish("5", "bia", "geral"), Code.FULL, "user")
@@ -167,14 +174,14 @@ class RefusalTests(SynchronousTestCase):
 
     def test_refusal_takes_a_clock_and_is_repeated_on_retry(self):
         driver = new_driver()
-        refused = driver.one(publish("1", "ana", "geral"))
+        refused = driver.apply(publish("1", "ana", "geral"))
         self.assertEqual(refused.answer.clock, 1)
         (row,) = refused.rows
         command = publish("1", "ana", "geral")
         record = operation_record(content_of(command), refused.answer, None)
         self.assertEqual(row, OperationRow(1, key_of(command.operation), record))
-        driver.one(create("2", "geral"))
-        again = driver.one(publish("1", "ana", "geral"))
+        driver.apply(create("2", "geral"))
+        again = driver.apply(publish("1", "ana", "geral"))
         self.assertTrue(again.duplicate)
         self.assertEqual(again.answer, refused.answer)
         self.assertEqual(driver.board.head(CHANNEL, "geral").seq, 0)
@@ -183,11 +190,11 @@ class RefusalTests(SynchronousTestCase):
 class PostTests(SynchronousTestCase):
     def test_post_has_the_senders_fields_and_the_assigned_ones(self):
         driver = new_driver()
-        driver.one(create("1", "geral"))
+        driver.apply(create("1", "geral"))
         command = publish(
             "a:1", "ana", "geral", "olá", timestamp=5.0, sent=5000, clock=40, time=1000.0, bound=0.25
         )
-        outcome = driver.one(command, term=3)
+        outcome = driver.apply(command, term=3)
         post = outcome.post
         self.assertEqual(
             (post.kind, post.stream, post.seq, post.position, post.id),
@@ -205,20 +212,20 @@ class PostTests(SynchronousTestCase):
 
     def test_private_message_is_stored_only_in_the_recipients_inbox(self):
         driver = new_driver()
-        driver.entry(login("1", "ana"), login("2", "bia"))
-        post = driver.one(send("3", "ana", "bia")).post
+        driver.apply_entry(login("1", "ana"), login("2", "bia"))
+        post = driver.apply(send("3", "ana", "bia")).post
         self.assertEqual((post.kind, post.stream, post.user, post.seq), (INBOX, "bia", "ana", 1))
         self.assertEqual(driver.board.head(INBOX, "bia").seq, 1)
         self.assertEqual(driver.board.head(INBOX, "ana").seq, 0)
 
     def test_users_can_send_messages_to_themselves(self):
         driver = new_driver()
-        driver.one(login("1", "ana"))
-        self.assertEqual(driver.one(send("2", "ana", "ana")).post.stream, "ana")
+        driver.apply(login("1", "ana"))
+        self.assertEqual(driver.apply(send("2", "ana", "ana")).post.stream, "ana")
 
     def test_each_stream_has_its_own_sequence_numbers(self):
         driver = new_driver()
-        driver.entry(create("1", "geral"), create("2", "rust"), login("3", "bia"))
+        driver.apply_entry(create("1", "geral"), create("2", "rust"), login("3", "bia"))
         seqs = [
             driver.answer(command).seq
             for command in (
@@ -249,10 +256,10 @@ class PostTests(SynchronousTestCase):
 
     def test_received_time_never_decreases_and_uncertainty_covers_the_correction(self):
         driver = new_driver()
-        driver.entry(create("1", "geral"), create("2", "rust"))
+        driver.apply_entry(create("1", "geral"), create("2", "rust"))
 
         def post(id_, channel, time, bound):
-            stored_post = driver.one(publish(id_, "ana", channel, clock=0, time=time, bound=bound)).post
+            stored_post = driver.apply(publish(id_, "ana", channel, clock=0, time=time, bound=bound)).post
             return stored_post.received, stored_post.uncertainty
 
         self.assertEqual(post("3", "geral", 1000.0, 0.5), (1000.0, 0.5))
@@ -265,49 +272,49 @@ class PostTests(SynchronousTestCase):
 class DeduplicationTests(SynchronousTestCase):
     def test_a_request_takes_effect_once_however_often_it_is_retried(self):
         driver = new_driver()
-        driver.one(create("1", "geral"))
+        driver.apply(create("1", "geral"))
         command = publish("2", "ana", "geral")
-        first = driver.one(command)
-        before_state = driver.board.marks()
+        first = driver.apply(command)
+        before_state = driver.board.applied_state()
         for _ in range(3):
-            again = driver.one(evolve(command, clock=77, time=2000.0, bound=None, salt=b"\xaa" * 16))
+            again = driver.apply(evolve(command, clock=77, time=2000.0, bound=None, salt=b"\xaa" * 16))
             self.assertTrue(again.duplicate)
             self.assertEqual(again.answer, first.answer)
             self.assertEqual((again.rows, again.post), ((), None))
         self.assertEqual(driver.board.head(CHANNEL, "geral").seq, 1)
-        after = driver.board.marks()
+        after = driver.board.applied_state()
         self.assertEqual((after.clock, after.ordinal), (before_state.clock, before_state.ordinal))
         self.assertNotEqual(after.digest, before_state.digest)
 
     def test_duplicate_within_one_entry_is_detected(self):
         driver = new_driver()
-        driver.one(create("1", "geral"))
-        one, two, three = driver.entry(*[publish("2", "ana", "geral")] * 3)
+        driver.apply(create("1", "geral"))
+        one, two, three = driver.apply_entry(*[publish("2", "ana", "geral")] * 3)
         self.assertEqual([one.duplicate, two.duplicate, three.duplicate], [False, True, True])
         self.assertEqual(three.answer, one.answer)
 
     def test_id_reused_for_other_content_is_refused_and_keeps_its_answer(self):
         driver = new_driver()
-        driver.one(create("1", "geral"))
-        first = driver.one(publish("2", "ana", "geral", "one"))
-        before, before_state = visible_state(driver.board), driver.board.marks()
+        driver.apply(create("1", "geral"))
+        first = driver.apply(publish("2", "ana", "geral", "one"))
+        before, before_state = visible_state(driver.board), driver.board.applied_state()
         for other in (
             publish("2", "ana", "geral", "two"),
             publish("2", "ana", "rust", "one"),
             send("2", "ana", "geral", "one"),
             login("2", "ana"),
         ):
-            outcome = driver.one(other)
+            outcome = driver.apply(other)
             self.assertEqual((outcome.answer.code, outcome.answer.field), ("id_reutilizado", "id"))
             self.assertEqual((outcome.duplicate, outcome.rows, outcome.post), (False, (), None))
             self.assertEqual(outcome.answer.clock, before_state.clock)
         self.assertEqual(visible_state(driver.board), before)
-        self.assertEqual(driver.board.marks().ordinal, before_state.ordinal)
+        self.assertEqual(driver.board.applied_state().ordinal, before_state.ordinal)
         self.assertEqual(driver.answer(publish("2", "ana", "geral", "one")), first.answer)
 
     def test_ids_are_scoped_by_user_and_broker(self):
         driver = new_driver()
-        driver.one(create("1", "geral"))
+        driver.apply(create("1", "geral"))
         seqs = [
             driver.answer(publish(id_, user, "geral")).seq
             for id_, user in (("2", "ana"), ("2", "bia"), ("@2", "ana"), ("@2", "ana"))
@@ -316,127 +323,129 @@ class DeduplicationTests(SynchronousTestCase):
 
     def test_broker_id_reused_for_another_user_is_refused(self):
         driver = new_driver()
-        driver.one(create("1", "geral"))
-        driver.one(publish("@2", "ana", "geral"))
+        driver.apply(create("1", "geral"))
+        driver.apply(publish("@2", "ana", "geral"))
         self.assertEqual(driver.answer(publish("@2", "bia", "geral")).code, "id_reutilizado")
 
     def test_id_without_a_session_is_forgotten_after_the_window(self):
         driver = new_driver(window=2)
-        driver.one(create("1", "geral"))
+        driver.apply(create("1", "geral"))
         for id_, seq in (("p", 1), ("q", 2), ("p", 1), ("r", 3), ("p", 4)):
             self.assertEqual(driver.answer(publish(id_, "ana", "geral")).seq, seq)
 
     def test_duplicates_and_reused_ids_take_no_slot_in_the_window(self):
         driver = new_driver(window=2)
-        driver.one(create("1", "geral"))
-        driver.entry(publish("p", "ana", "geral"), publish("q", "ana", "geral"))
+        driver.apply(create("1", "geral"))
+        driver.apply_entry(publish("p", "ana", "geral"), publish("q", "ana", "geral"))
         for _ in range(5):
-            driver.one(publish("q", "ana", "geral"))
-            driver.one(publish("q", "ana", "geral", "other"))
-        self.assertTrue(driver.one(publish("p", "ana", "geral")).duplicate)
+            driver.apply(publish("q", "ana", "geral"))
+            driver.apply(publish("q", "ana", "geral", "other"))
+        self.assertTrue(driver.apply(publish("p", "ana", "geral")).duplicate)
 
     def test_id_with_a_session_never_runs_twice_even_after_the_window(self):
         driver = new_driver(window=2)
-        driver.one(create("c", "geral"))
+        driver.apply(create("c", "geral"))
         for n in range(1, 6):
-            driver.one(publish(f"a:{n}", "ana", "geral"))
-        before, before_state = visible_state(driver.board), driver.board.marks()
+            driver.apply(publish(f"a:{n}", "ana", "geral"))
+        before, before_state = visible_state(driver.board), driver.board.applied_state()
         for n in (1, 2, 3, 0):
-            outcome = driver.one(publish(f"a:{n}", "ana", "geral"))
+            outcome = driver.apply(publish(f"a:{n}", "ana", "geral"))
             self.assertEqual((outcome.answer.code, outcome.answer.field), ("id_expirado", "id"))
             self.assertEqual((outcome.duplicate, outcome.rows, outcome.post), (False, (), None))
         self.assertEqual(visible_state(driver.board), before)
-        self.assertEqual(driver.board.marks().ordinal, before_state.ordinal)
-        self.assertTrue(driver.one(publish("a:4", "ana", "geral")).duplicate)
+        self.assertEqual(driver.board.applied_state().ordinal, before_state.ordinal)
+        self.assertTrue(driver.apply(publish("a:4", "ana", "geral")).duplicate)
         self.assertEqual(driver.answer(publish("a:6", "ana", "geral")).seq, 6)
 
     def test_id_in_the_window_gets_its_answer_even_below_the_evicted_number(self):
         driver = new_driver(window=2)
-        driver.one(create("c", "geral"))
-        driver.one(publish("a:9", "ana", "geral"))
-        late = driver.one(publish("a:2", "ana", "geral"))
-        evicting = driver.one(publish("a:10", "ana", "geral"))
+        driver.apply(create("c", "geral"))
+        driver.apply(publish("a:9", "ana", "geral"))
+        late = driver.apply(publish("a:2", "ana", "geral"))
+        evicting = driver.apply(publish("a:10", "ana", "geral"))
         self.assertEqual(rows(evicting, SessionsRow), [sessions("ana", ("a", 9, 4))])
         self.assertEqual(driver.answer(publish("a:2", "ana", "geral")), late.answer)
         self.assertEqual(driver.answer(publish("a:3", "ana", "geral")).code, "id_expirado")
 
     def test_unregistered_user_gets_no_session(self):
         driver = new_driver(window=1)
-        driver.one(publish("a:1", "ana", "geral"))
-        outcome = driver.one(create("c", "geral"))
+        driver.apply(publish("a:1", "ana", "geral"))
+        outcome = driver.apply(create("c", "geral"))
         self.assertEqual(rows(outcome, SessionsRow), [])
         self.assertEqual(driver.answer(publish("a:1", "ana", "geral")).seq, 1)
 
     def test_requests_without_a_user_have_sessions(self):
         driver = new_driver(window=1)
-        driver.one(create("a:1", "geral"))
-        self.assertEqual(rows(driver.one(create("a:2", "rust")), SessionsRow), [sessions("", ("a", 1, 2))])
+        driver.apply(create("a:1", "geral"))
+        self.assertEqual(rows(driver.apply(create("a:2", "rust")), SessionsRow), [sessions("", ("a", 1, 2))])
         self.assertEqual(driver.answer(create("a:1", "geral")).code, "id_expirado")
 
 
 class AppliedStateTests(SynchronousTestCase):
     def test_new_state_machine_has_an_empty_applied_state(self):
-        self.assertEqual(Board.empty(9, 9).marks(), Marks(0, 0, 0, INITIAL_DIGEST))
+        self.assertEqual(StateMachine.empty(9, 9).applied_state(), AppliedState(0, 0, 0, INITIAL_DIGEST))
 
     def test_empty_entry_advances_the_applied_index(self):
         driver = new_driver()
-        driver.one(login("1", "ana"))
-        before = driver.board.marks()
-        driver.entry()
-        self.assertEqual(driver.board.marks(), evolve(before, applied=2))
+        driver.apply(login("1", "ana"))
+        before = driver.board.applied_state()
+        driver.apply_entry()
+        self.assertEqual(driver.board.applied_state(), evolve(before, applied=2))
 
     def test_write_batch_has_all_rows_and_the_applied_state(self):
         driver = new_driver()
-        driver.entry(login("1", "ana"), create("2", "geral"))
-        driver.entry(publish("3", "ana", "geral"))
-        applied = driver.board.applied(driver.outcomes)
-        self.assertEqual(applied.marks, driver.board.marks())
+        driver.apply_entry(login("1", "ana"), create("2", "geral"))
+        driver.apply_entry(publish("3", "ana", "geral"))
+        applied = driver.board.write_batch(driver.outcomes)
+        self.assertEqual(applied.applied_state, driver.board.applied_state())
         self.assertEqual(
             [type(row) for row in applied.rows],
             [StreamRow, OperationRow, StreamRow, OperationRow, PostRow, OperationRow],
         )
 
     def test_applied_state_is_unavailable_in_the_middle_of_an_entry(self):
-        board = Board.empty(9, 9)
+        board = StateMachine.empty(9, 9)
         board.apply(position_of(1, 1), 1, encode(login("1", "ana")))
-        self.assertRaises(AssertionError, board.marks)
-        self.assertRaises(AssertionError, board.applied, ())
+        self.assertRaises(AssertionError, board.applied_state)
+        self.assertRaises(AssertionError, board.write_batch, ())
 
     def test_applying_out_of_order_fails_an_assertion(self):
         driver = new_driver()
-        driver.one(login("1", "ana"))
+        driver.apply(login("1", "ana"))
         payload = encode(login("2", "bia"))
         self.assertRaises(AssertionError, driver.board.apply, position_of(1, 1), 1, payload)
         self.assertRaises(AssertionError, driver.board.apply, position_of(1, 2), 1, payload)
-        self.assertRaises(AssertionError, driver.board.applied_entry, 0)
+        self.assertRaises(AssertionError, driver.board.finish_entry, 0)
         driver.board.apply(position_of(3, 1), 1, payload)
-        self.assertRaises(AssertionError, driver.board.applied_entry, 2)
+        self.assertRaises(AssertionError, driver.board.finish_entry, 2)
 
     def test_log_positions_may_have_gaps(self):
         driver = new_driver()
-        driver.one(login("1", "ana"))
+        driver.apply(login("1", "ana"))
         driver.board.apply(position_of(70, 9), 1, encode(login("2", "bia")))
-        driver.board.applied_entry(75)
-        self.assertEqual(driver.board.marks().applied, 75)
+        driver.board.finish_entry(75)
+        self.assertEqual(driver.board.applied_state().applied, 75)
 
 
 class UnreadableCommandTests(SynchronousTestCase):
     def test_unreadable_command_raises_and_changes_nothing(self):
-        setting = Change("cor", "", "", "azul").pack()
-        of_a_newer_version = encode(evolve(login("2", "ana"), kind=Kind.SET, detail=setting))
+        setting = SettingChange("cor", "", "", "azul").pack()
+        of_a_newer_version = encode(evolve(login("2", "ana"), kind=CommandKind.SET, detail=setting))
         for payload in (b"", b"\xc1", msgpack.packb([2, "of a newer version"]), of_a_newer_version):
             with self.subTest(payload):
                 driver = new_driver()
-                driver.one(login("1", "ana"))
+                driver.apply(login("1", "ana"))
                 before = visible_state(driver.board)
-                error = self.assertRaises(CannotApply, driver.board.apply, position_of(2, 1), 1, payload)
+                error = self.assertRaises(
+                    UnknownCommandError, driver.board.apply, position_of(2, 1), 1, payload
+                )
                 self.assertEqual(error.position, position_of(2, 1))
                 self.assertIn("entry 2", str(error))
                 self.assertEqual(visible_state(driver.board), before)
 
     def test_error_names_the_unknown_command_format(self):
-        board = Board.empty(9, 9)
-        error = self.assertRaises(CannotApply, board.apply, position_of(1, 1), 1, msgpack.packb([2]))
+        board = StateMachine.empty(9, 9)
+        error = self.assertRaises(UnknownCommandError, board.apply, position_of(1, 1), 1, msgpack.packb([2]))
         self.assertIn("format 2", str(error))
 
 
@@ -446,7 +455,7 @@ class PropertyTests(SynchronousTestCase):
     def test_random_logs_keep_clocks_increasing_seqs_gapless_and_answers_stable(self, entries):
         driver = new_driver(users_max=3, channels_max=2)
         for commands in entries:
-            driver.entry(*commands)
+            driver.apply_entry(*commands)
         clock = 0
         heads = {}
         answers = {}
@@ -483,31 +492,31 @@ class PropertyTests(SynchronousTestCase):
     @given(drawn_entries, st.integers(0, 20), st.integers(1, 6), st.integers(0, 3))
     def test_state_machine_restored_at_any_point_behaves_like_the_original(self, entries, cut, window, spare):
         original = new_driver(window, users_max=4, channels_max=3)
-        tables = Tables(4, 3, window, spare)
+        tables = MemoryTables(4, 3, window, spare)
         for commands in entries[:cut]:
-            tables.write(original.board.applied(original.entry(*commands)))
-        replica = Driver(Board(tables.restored(), window), original.index)
-        self.assertEqual(replica.board.marks(), original.board.marks())
+            tables.write(original.board.write_batch(original.apply_entry(*commands)))
+        replica = Driver(StateMachine(tables.restored(), window), original.index)
+        self.assertEqual(replica.board.applied_state(), original.board.applied_state())
         self.assertEqual(visible_state(replica.board), visible_state(original.board))
         for commands in entries[cut:]:
-            self.assertEqual(replica.entry(*commands), original.entry(*commands))
-            self.assertEqual(replica.board.marks(), original.board.marks())
+            self.assertEqual(replica.apply_entry(*commands), original.apply_entry(*commands))
+            self.assertEqual(replica.board.applied_state(), original.board.applied_state())
         self.assertEqual(visible_state(replica.board), visible_state(original.board))
 
     @settings(deadline=None, derandomize=True, max_examples=50)
     @given(drawn_entries, st.integers(1, 6), st.data())
     def test_stored_state_does_not_depend_on_write_batching(self, entries, window, data):
         one, two = new_driver(window), new_driver(window)
-        written = Tables(9, 9, window)
-        batched = Tables(9, 9, window)
+        written = MemoryTables(9, 9, window)
+        batched = MemoryTables(9, 9, window)
         pending = []
         for commands in entries:
-            written.write(one.board.applied(one.entry(*commands)))
-            pending += two.entry(*commands)
+            written.write(one.board.write_batch(one.apply_entry(*commands)))
+            pending += two.apply_entry(*commands)
             if data.draw(st.booleans()):
-                batched.write(two.board.applied(pending))
+                batched.write(two.board.write_batch(pending))
                 pending = []
-        batched.write(two.board.applied(pending))
+        batched.write(two.board.write_batch(pending))
         self.assertEqual(batched.restored(), written.restored())
         self.assertEqual(batched.posts, written.posts)
 
@@ -517,8 +526,8 @@ class PropertyTests(SynchronousTestCase):
         def digest(commands):
             driver = new_driver()
             for command in commands:
-                driver.one(command)
-            return driver.board.marks().digest
+                driver.apply(command)
+            return driver.board.applied_state().digest
 
         others = [
             script[:3],
@@ -537,19 +546,19 @@ class PropertyTests(SynchronousTestCase):
 
     def test_inconsistent_stored_data_is_rejected(self):
         driver = new_driver(window=2)
-        tables = Tables(9, 9, 2)
+        tables = MemoryTables(9, 9, 2)
         for command in (login("1", "ana"), login("2", "bia"), login("3", "ana")):
-            tables.write(driver.board.applied(driver.entry(command)))
+            tables.write(driver.board.write_batch(driver.apply_entry(command)))
         restored = tables.restored()
-        Board(restored, 2)
+        StateMachine(restored, 2)
         for name, broken in {
             "an operation is missing": evolve(restored, operations=()),
             "an operation is too many": evolve(restored, operations=restored.operations * 2),
             "a user is missing": evolve(restored, streams=restored.streams[1:]),
-            "the marks are behind": evolve(restored, marks=evolve(restored.marks, ordinal=2)),
+            "the marks are behind": evolve(restored, applied_state=evolve(restored.applied_state, ordinal=2)),
         }.items():
             with self.subTest(name):
-                self.assertRaises(ValueError, Board, broken, 2)
+                self.assertRaises(ValueError, StateMachine, broken, 2)
 
 
 def stored(row):
@@ -570,14 +579,14 @@ def golden():
         [publish("q", "caio", "rust"), login("a:1", "ana"), login("s", "geral"), login("t", "ana")],
     ]
     for commands in script:
-        driver.entry(*commands)
-    applied = driver.board.applied(driver.outcomes)
+        driver.apply_entry(*commands)
+    applied = driver.board.write_batch(driver.outcomes)
     plain = [
         [[type(row).__name__, stored(row)] for row in applied.rows],
         [[outcome.position, astuple(outcome.answer), outcome.duplicate] for outcome in driver.outcomes],
-        list(values_of(applied.marks)),
+        list(applied_state_values(applied.applied_state)),
     ]
-    return msgpack.packb(plain), applied.marks.digest
+    return msgpack.packb(plain), applied.applied_state.digest
 
 
 class DeterminismTests(SynchronousTestCase):

@@ -3,7 +3,7 @@
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.model import StreamKind, StreamState
+from bulletin.core.board.model import StreamHead, StreamKind
 from bulletin.core.board.rows import StreamRow
 from bulletin.core.board.streams import NAME_OVERHEAD_BYTES, StreamIndex
 
@@ -27,11 +27,11 @@ class StreamsTests(SynchronousTestCase):
     def test_each_stream_kind_has_its_own_limit(self):
         streams = StreamIndex(1, 2, ())
         streams.create(INBOX, "ana", 1)
-        self.assertTrue(streams.full(INBOX))
-        self.assertFalse(streams.full(CHANNEL))
+        self.assertTrue(streams.is_full(INBOX))
+        self.assertFalse(streams.is_full(CHANNEL))
         streams.create(CHANNEL, "geral", 2)
         streams.create(CHANNEL, "rust", 3)
-        self.assertTrue(streams.full(CHANNEL))
+        self.assertTrue(streams.is_full(CHANNEL))
 
     def test_stream_name_cannot_be_used_twice(self):
         streams = streams_of("ana")
@@ -39,15 +39,15 @@ class StreamsTests(SynchronousTestCase):
 
     def test_restored_heads_equal_the_stored_ones(self):
         heads = (
-            StreamState(1, INBOX, "ana", 5, 3, b"c" * 32, 9.5),
-            StreamState(2, CHANNEL, "geral", 6),
+            StreamHead(1, INBOX, "ana", 5, 3, b"c" * 32, 9.5),
+            StreamHead(2, CHANNEL, "geral", 6),
         )
         streams = StreamIndex(9, 9, heads)
         self.assertEqual((*streams.heads(INBOX), *streams.heads(CHANNEL)), heads)
 
     def test_heads_with_a_gap_or_duplicate_name_are_rejected(self):
         def head(number, name):
-            return StreamState(number, INBOX, name, 5, 0, b"", 0.0)
+            return StreamHead(number, INBOX, name, 5, 0, b"", 0.0)
 
         for heads in ([head(2, "ana")], [head(1, "ana"), head(3, "bia")], [head(1, "ana"), head(2, "ana")]):
             with self.subTest(heads):

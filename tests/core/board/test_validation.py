@@ -66,12 +66,12 @@ class NameTests(ValidationCase):
 
     def test_reserved_names_can_be_read_but_not_registered(self):
         for value in ("servers", "replication", "replicate", "replica"):
-            self.assert_refused(validation.own_name, value, None, Code.RESERVED_NAME)
+            self.assert_refused(validation.writable_name, value, None, Code.RESERVED_NAME)
             self.assertEqual(validation.name(value, "f"), value)
-        self.assertEqual(validation.own_name("Servers", "f"), "Servers")
+        self.assertEqual(validation.writable_name("Servers", "f"), "Servers")
 
     def test_internal_topic_is_refused_as_a_name(self):
-        self.assert_refused(validation.own_name, "\0heads", Reason.CONTROL_CHARACTER)
+        self.assert_refused(validation.writable_name, "\0heads", Reason.CONTROL_CHARACTER)
 
 
 class MessageTests(ValidationCase):
@@ -91,7 +91,7 @@ class PropertyTests(SynchronousTestCase):
     @given(VALUES | st.text(alphabet=st.characters(categories=["Cc", "Cs", "Lu", "So"])))
     @settings(deadline=None, max_examples=200, derandomize=True, database=None)
     def test_accepted_value_is_unchanged_and_safe_to_store(self, value):
-        for rule in (validation.name, validation.own_name, validation.message, validation.operation_id):
+        for rule in (validation.name, validation.writable_name, validation.message, validation.operation_id):
             try:
                 accepted = rule(value, "f")
             except Refusal:

@@ -4,17 +4,17 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import codec
 from bulletin.core.broker import (
-    DRAIN,
+    DRAIN_TIMEOUT_SECONDS,
     IN_FLIGHT_BYTES_PER_SERVER,
     IN_FLIGHT_REQUESTS_MAX,
     REQUEST_TIMEOUT_SECONDS,
     RETRY_AFTER_SECONDS,
-    Bounds,
+    QueueLimits,
 )
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, KIB, MIB, REQUEST_BYTES_MAX
 from bulletin.core.wire import broker as wire, replies, requests
-from tests.support.fake_broker_peers import PREFIX, DispatcherHarness, body, opened, refused
+from tests.support.fake_broker_peers import PREFIX, DispatcherHarness, outer_map_of, refusal_of, request_body
 
 A, B, C = b"A", b"B", b"C"
 
@@ -52,11 +52,15 @@ class RequestTests(SynchronousTestCase):
     def test_message_without_exactly_one_body_frame_is_refused(self):
         """The refusal uses the dialect of the first frame."""
         self.harness.heartbeat(A)
-        for frames in ([], [body(), body()], [b'{"service":"users","data":{"id":"7"}}', b"", b""]):
-            self.harness.dispatcher.client((b"c1", b""), frames, self.harness.now)
-        answers = [refused(reply) for _, reply in self.harness.answers]
+        for frames in (
+            [],
+            [request_body(), request_body()],
+            [b'{"service":"users","data":{"id":"7"}}', b"", b""],
+        ):
+            self.harness.dispatcher.receive_from_client((b"c1", b""), frames, self.harness.now)
+        answers = [refusal_of(reply) for _, reply in self.harness.answers]
         self.assertEqual(answers, [("formato_invalido", True)] * 3)
-        outer = opened(self.harness.answers[2][1])
+        outer = outer_map_of(self.harness.answers[2][1])
         self.assertEqual((outer["service"], outer["data"]["id"]), ("users", "7"))
         self.assertEqual(self.harness.pop_requests(A), [])
 
@@ -67,11 +71,11 @@ class RequestTests(SynchronousTestCase):
         self.assertEqual(len(self.harness.pop_requests(A)[0].body), REQUEST_BYTES_MAX)
         self.harness.send_request(content=b"{" + bytes(REQUEST_BYTES_MAX))
         self.assertEqual(self.harness.answers[0][1][:1], b"{")
-        self.assertEqual(refused(self.harness.answers[0][1]), ("grande_demais", True))
+        self.assertEqual(refusal_of(self.harness.answers[0][1]), ("grande_demais", True))
 
     def test_refusal_by_the_broker_has_a_later_lamport_clock_than_the_request(self):
-        self.harness.dispatcher.client((b"c1",), [body(clock=41)] * 2, self.harness.now)
-        outer = opened(self.harness.answers[0][1])
+        self.harness.dispatcher.receive_from_client((b"c1",), [request_body(clock=41)] * 2, self.harness.now)
+        outer = outer_map_of(self.harness.answers[0][1])
         self.assertEqual((outer["clock"], outer["dados"]["clock"]), (42, 42))
         self.assertEqual(outer["timestamp"], self.harness.now.wall)
 
@@ -154,23 +158,23 @@ class LoadBalancingTests(SynchronousTestCase):
 
 class QueueLimitTests(SynchronousTestCase):
     def codes(self, harness):
-        return [refused(reply) for _, reply in harness.answers]
+        return [refusal_of(reply) for _, reply in harness.answers]
 
     def test_request_beyond_the_count_limit_is_refused(self):
-        harness = DispatcherHarness(bounds=Bounds(requests=3))
+        harness = DispatcherHarness(bounds=QueueLimits(requests=3))
         for number in range(4):
             harness.send_request(b"c%d" % number)
         self.assertEqual(self.codes(harness), [("sobrecarregado", True)])
 
     def test_request_beyond_the_byte_limit_is_refused(self):
-        harness = DispatcherHarness(bounds=Bounds(size=2 * MIB))
+        harness = DispatcherHarness(bounds=QueueLimits(size=2 * MIB))
         for number in range(3):
             harness.send_request(b"c%d" % number, bytes(800 * KIB))
         self.assertEqual(self.codes(harness), [("sobrecarregado", True)])
 
     def test_one_connection_may_use_only_a_quarter_of_the_queue(self):
         """Other connections still have room, and an answer frees a slot."""
-        harness = DispatcherHarness(bounds=Bounds(requests=12))
+        harness = DispatcherHarness(bounds=QueueLimits(requests=12))
         for _ in range(4):
             harness.send_request(b"greedy")
         harness.send_request(b"modest")
@@ -182,7 +186,7 @@ class QueueLimitTests(SynchronousTestCase):
 
     def test_one_connection_may_use_only_its_share_of_the_bytes(self):
         """A connection's first request is accepted even if it exceeds that share."""
-        harness = DispatcherHarness(bounds=Bounds(size=3 * MIB))
+        harness = DispatcherHarness(bounds=QueueLimits(size=3 * MIB))
         for _ in range(2):
             harness.send_request(content=bytes(REQUEST_BYTES_MAX))
         self.assertEqual(self.codes(harness), [("sobrecarregado", True)])
@@ -204,7 +208,7 @@ class RetryTests(SynchronousTestCase):
         return retry
 
     def test_request_is_retried_when_its_server_falls_silent(self):
-        self.harness.advance(wire.SILENCE - 0.05, alive=[B])
+        self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS - 0.05, alive=[B])
         self.assertEqual(self.harness.pop_requests(B), [])
         self.harness.advance(0.1, alive=[B])
         self.assert_retried_on_b()
@@ -212,7 +216,7 @@ class RetryTests(SynchronousTestCase):
     def test_request_is_retried_when_its_server_disconnects(self):
         """The broker notices the disconnection when it sends the next heartbeat."""
         self.harness.disconnected.add(A)
-        self.harness.advance(wire.BEAT + 0.05, alive=[B])
+        self.harness.advance(wire.HEARTBEAT_INTERVAL_SECONDS + 0.05, alive=[B])
         self.assert_retried_on_b()
 
     def test_failed_send_does_not_count_as_an_attempt(self):
@@ -259,7 +263,7 @@ class RetryTests(SynchronousTestCase):
 
     def test_late_success_from_the_first_server_answers_the_request(self):
         """The second server's reply is then dropped."""
-        self.harness.advance(wire.SILENCE + 0.05, alive=[B])
+        self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS + 0.05, alive=[B])
         retry = self.assert_retried_on_b()
         self.harness.reply(A, self.first, content=b"first")
         self.harness.reply(B, retry, content=b"second")
@@ -275,9 +279,9 @@ class RetryTests(SynchronousTestCase):
 
     def test_refusal_of_an_earlier_attempt_is_ignored(self):
         """The newer attempt may still succeed. A late LATER is ignored, too."""
-        self.harness.advance(wire.SILENCE + 0.05, alive=[B])
+        self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS + 0.05, alive=[B])
         retry = self.assert_retried_on_b()
-        for result in (wire.REFUSAL, wire.LATER):
+        for result in (wire.REFUSAL, wire.RETRY_ELSEWHERE):
             self.harness.reply(A, self.first, result, b"no")
         self.assertEqual(self.harness.answers, [])
         self.harness.reply(B, retry, content=b"second")
@@ -303,7 +307,7 @@ class LaterReplyTests(SynchronousTestCase):
             for identity in (A, B):
                 for request in self.harness.pop_requests(identity):
                     attempts += 1
-                    self.harness.reply(identity, request, wire.LATER, refusal)
+                    self.harness.reply(identity, request, wire.RETRY_ELSEWHERE, refusal)
             self.harness.advance(0.1, alive=[A, B], step=0.1)
         return attempts
 
@@ -313,13 +317,13 @@ class LaterReplyTests(SynchronousTestCase):
             if A in self.harness.dispatched
             else (self.harness.pop_requests(B), A)
         )
-        self.harness.reply(A, first, wire.LATER, b"no leader")
+        self.harness.reply(A, first, wire.RETRY_ELSEWHERE, b"no leader")
         (retry,) = self.harness.pop_requests(other)
         self.assertEqual((retry.id, retry.attempt), (first.id, 2))
 
     def test_client_gets_the_servers_refusal_if_all_keep_replying_later(self):
         """The number of attempts is bounded."""
-        refusal = replies.refuse(requests.read(b"{}").heading, Refusal(Code.NO_LEADER), 1, 1.0)
+        refusal = replies.refuse(requests.read(b"{}").header, Refusal(Code.NO_LEADER), 1, 1.0)
         attempts = self.decline(REQUEST_TIMEOUT_SECONDS + 0.2, refusal)
         self.assertEqual([reply for _, reply in self.harness.answers], [refusal])
         self.assertEqual(self.harness.counters.refused, {"sem_lider": 1})
@@ -330,7 +334,7 @@ class LaterReplyTests(SynchronousTestCase):
         self.decline(0.3, b"definite")
         self.harness.advance(0.2, alive=[A, B])
         self.harness.advance(REQUEST_TIMEOUT_SECONDS + 0.1)
-        self.assertEqual(refused(self.harness.answers[0][1]), ("tempo_esgotado", False))
+        self.assertEqual(refusal_of(self.harness.answers[0][1]), ("tempo_esgotado", False))
 
 
 class TimeoutTests(SynchronousTestCase):
@@ -338,7 +342,7 @@ class TimeoutTests(SynchronousTestCase):
         self.harness = DispatcherHarness()
 
     def answers(self):
-        return [refused(reply) for _, reply in self.harness.answers]
+        return [refusal_of(reply) for _, reply in self.harness.answers]
 
     def test_request_that_was_never_dispatched_times_out_as_definitely_failed(self):
         self.harness.send_request()
@@ -367,7 +371,7 @@ class TimeoutTests(SynchronousTestCase):
     def test_timeout_reply_uses_the_dialect_and_id_of_the_request(self):
         self.harness.send_request(content=b'{"service":"publish","data":{"user":"ana","id":"q:1"}}')
         self.harness.advance(REQUEST_TIMEOUT_SECONDS + 0.1)
-        outer = opened(self.harness.answers[0][1])
+        outer = outer_map_of(self.harness.answers[0][1])
         self.assertEqual((outer["service"], outer["data"]["id"]), ("publish", "q:1"))
 
     def test_latency_from_arrival_to_answer_is_counted(self):
@@ -384,7 +388,7 @@ class HeartbeatTests(SynchronousTestCase):
         harness = DispatcherHarness()
         harness.heartbeat(A)
         self.assertEqual(len(harness.messages), 1)
-        harness.advance(10 * wire.BEAT, alive=[A])
+        harness.advance(10 * wire.HEARTBEAT_INTERVAL_SECONDS, alive=[A])
         self.assertTrue(8 <= len(harness.messages) <= 12)
 
     def test_malformed_message_is_counted_and_does_not_keep_a_server_alive(self):
@@ -394,7 +398,7 @@ class HeartbeatTests(SynchronousTestCase):
         for _ in range(30):
             harness.advance(0.05)
             for frame in junk:
-                harness.dispatcher.server(A, frame, harness.now)
+                harness.dispatcher.receive_from_server(A, frame, harness.now)
         self.assertEqual(harness.counters.malformed, 30 * len(junk))
         self.assertFalse(harness.dispatcher.servers)
 
@@ -412,7 +416,7 @@ class DrainTests(SynchronousTestCase):
         harness.dispatcher.drain(harness.now)
         harness.send_request(b"new")
         self.assertEqual([envelope[0] for envelope, _ in harness.answers], [b"new"])
-        self.assertEqual(refused(harness.answers[0][1]), ("sem_servidores", True))
+        self.assertEqual(refusal_of(harness.answers[0][1]), ("sem_servidores", True))
         harness.reply(A, *harness.pop_requests(A))
         self.assertFalse(harness.dispatcher.pending)
 
@@ -421,7 +425,7 @@ class DrainTests(SynchronousTestCase):
         harness.heartbeat(A)
         harness.send_request()
         harness.dispatcher.drain(harness.now)
-        harness.advance(DRAIN - 0.1, alive=[A])
+        harness.advance(DRAIN_TIMEOUT_SECONDS - 0.1, alive=[A])
         self.assertEqual(harness.answers, [])
         harness.advance(0.2, alive=[A])
-        self.assertEqual([refused(reply) for _, reply in harness.answers], [("tempo_esgotado", False)])
+        self.assertEqual([refusal_of(reply) for _, reply in harness.answers], [("tempo_esgotado", False)])

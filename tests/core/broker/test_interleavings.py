@@ -15,12 +15,12 @@ from hypothesis.stateful import (
 )
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.broker import REQUEST_TIMEOUT_SECONDS, Bounds, Dispatcher
+from bulletin.core.broker import REQUEST_TIMEOUT_SECONDS, Dispatcher, QueueLimits
 from bulletin.core.clocks import Instant
 from bulletin.core.wire import broker as wire
-from tests.support.fake_broker_peers import PREFIX, WALL, body, opened
+from tests.support.fake_broker_peers import PREFIX, WALL, outer_map_of, request_body
 
-BOUNDS = Bounds(requests=12)
+BOUNDS = QueueLimits(requests=12)
 SERVERS = [b"A", b"B", b"C"]
 STEP = 0.1
 SUCCESS, DEFINITE, INDEFINITE = b"success", b"definitely not", b"unknown"
@@ -60,7 +60,7 @@ class Interleavings(RuleBasedStateMachine):
     def send_request(self):
         client = b"c%d" % len(self.sent_at)
         self.sent_at[client] = self.now.monotonic
-        self.dispatcher.client((client, b""), [body(id=client.decode())], self.now)
+        self.dispatcher.receive_from_client((client, b""), [request_body(id=client.decode())], self.now)
         self.dispatcher.turn_ended()
 
     @rule(identity=st.sampled_from(SERVERS))
@@ -106,14 +106,14 @@ class Interleavings(RuleBasedStateMachine):
         if not server.requests:
             return
         request = server.requests.pop(choice.draw(st.integers(0, len(server.requests) - 1)))
-        result = choice.draw(st.sampled_from([wire.SUCCESS, wire.REFUSAL, wire.LATER]))
+        result = choice.draw(st.sampled_from([wire.SUCCESS, wire.REFUSAL, wire.RETRY_ELSEWHERE]))
         if result == wire.SUCCESS:
             self.effects.add(request.id)
             content = SUCCESS
         else:
             self.may_act[request.id].discard(request.attempt)
             content = DEFINITE if request.attempt == 1 else INDEFINITE
-        row = wire.Reply(request.id, request.attempt, result, content)
+        row = wire.ForwardedReply(request.id, request.attempt, result, content)
         self.replies.append((identity, row))
         if choice.draw(st.booleans()):
             identity = b"another"  # such as the leader
@@ -135,7 +135,7 @@ class Interleavings(RuleBasedStateMachine):
         if live:
             id_, attempt = choice.draw(st.sampled_from(sorted(live)))
             self.effects.add(id_)
-            row = wire.Reply(id_, attempt, wire.SUCCESS, SUCCESS)
+            row = wire.ForwardedReply(id_, attempt, wire.SUCCESS, SUCCESS)
             self.send_from_server(
                 choice.draw(st.sampled_from([*SERVERS, b"another"])), wire.Replies((row,), 1, WALL)
             )
@@ -166,7 +166,7 @@ class Interleavings(RuleBasedStateMachine):
     # Helpers
 
     def send_from_server(self, identity, message):
-        self.dispatcher.server(identity, wire.TO_BROKER.encode(message), self.now)
+        self.dispatcher.receive_from_server(identity, wire.TO_BROKER.encode(message), self.now)
         self.dispatcher.turn_ended()
 
     def heartbeat(self, identity):
@@ -186,7 +186,7 @@ class Interleavings(RuleBasedStateMachine):
                 assert request.attempt == self.attempts.get(request.id, 0) + 1, "attempts count"
                 self.attempts[request.id] = request.attempt
                 self.may_act.setdefault(request.id, set()).add(request.attempt)
-                self.client_of.setdefault(request.id, opened(request.body)["dados"]["id"].encode())
+                self.client_of.setdefault(request.id, outer_map_of(request.body)["dados"]["id"].encode())
                 if message.session == server.session:
                     server.requests.append(request)
         return True
@@ -202,7 +202,7 @@ class Interleavings(RuleBasedStateMachine):
             return
         definite = content == DEFINITE
         if content not in (DEFINITE, INDEFINITE):
-            definite = opened(content)["dados"]["definitivo"]
+            definite = outer_map_of(content)["dados"]["definitivo"]
             assert definite == (request_id is None), "the broker's own refusal"
         if definite:
             assert request_id not in self.effects

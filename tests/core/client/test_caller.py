@@ -5,7 +5,7 @@ import itertools
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.client.caller import CALLS_MAX, RESEND_TIMEOUT_SECONDS, Caller, Finished, Unreachable
+from bulletin.core.client.caller import CALLS_MAX, RESEND_TIMEOUT_SECONDS, Caller, FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
@@ -40,7 +40,7 @@ class Harness:
 
     def answer(self, outcome=None, *, broker=0, body=None, clock=7):
         """Deliver a broker's reply to ``body``, or by default to the last request sent."""
-        header = requests.read(body or self.sent[-1][1]).heading
+        header = requests.read(body or self.sent[-1][1]).header
         outcome = LoggedIn(existing=False) if outcome is None else outcome
         write = replies.refuse if isinstance(outcome, Refusal) else replies.write
         self.caller.receive(broker, [write(header, outcome, clock, WALL)])
@@ -59,7 +59,7 @@ class RequestIdTests(SynchronousTestCase):
         harness = Harness()
         first = "0a:1"
         harness.call(id_=first)
-        self.assertEqual(requests.read(harness.sent[-1][1]).heading.id, first)
+        self.assertEqual(requests.read(harness.sent[-1][1]).header.id, first)
         harness.answer()
         harness.call(id_=first)
         harness.answer(LoggedIn(existing=True))
@@ -69,13 +69,13 @@ class RequestIdTests(SynchronousTestCase):
         harness = Harness()
         allocated = [harness.caller.next_id(), harness.caller.next_id()]
         harness.call()
-        self.assertNotIn(requests.read(harness.sent[-1][1]).heading.id, allocated)
+        self.assertNotIn(requests.read(harness.sent[-1][1]).header.id, allocated)
 
     def test_second_request_with_an_id_in_flight_is_refused(self):
         """The first request is not affected."""
         harness = Harness()
         harness.call()
-        id_ = requests.read(harness.sent[0][1]).heading.id
+        id_ = requests.read(harness.sent[0][1]).header.id
         harness.call(Login("bia"), id_=id_)
         self.assertEqual(harness.outcomes, [Refusal(Code.TIMED_OUT)])
         harness.answer()
@@ -106,7 +106,7 @@ class ReplyTests(SynchronousTestCase):
             harness.call(Publish("ana", "geral", "oi"))
             incoming = requests.read(harness.sent[-1][1])
             self.assertEqual(incoming.request, Publish("ana", "geral", "oi"))
-            self.assertEqual((incoming.heading.id, incoming.timestamp), (expected, WALL))
+            self.assertEqual((incoming.header.id, incoming.timestamp), (expected, WALL))
         self.assertEqual(incoming.clock, 2)
 
     def test_clock_of_a_reply_is_merged(self):
@@ -143,7 +143,7 @@ class ReplyTests(SynchronousTestCase):
         harness.answer(Refusal(Code.NAME_IN_USE, "user"))
         (finished,) = harness.finished
         self.assertEqual(finished.outcome, Refusal(Code.NAME_IN_USE, "user"))
-        self.assertEqual(finished.sentence, Refusal(Code.NAME_IN_USE).sentence())
+        self.assertEqual(finished.message, Refusal(Code.NAME_IN_USE).sentence())
 
     def test_invalid_request_is_refused_locally(self):
         """The client validates by the server's rules, and sends nothing."""
@@ -214,7 +214,7 @@ class TimeoutTests(SynchronousTestCase):
         harness.advance(TIMEOUT_SECONDS - 0.1)
         self.assertEqual(harness.finished, [])
         harness.advance(0.2)
-        self.assertEqual(harness.finished, [Finished(Unreachable())])
+        self.assertEqual(harness.finished, [FinishedCall(Unreachable())])
         harness.advance(5)
         self.assertEqual(harness.brokers, [0, 1, 0, 1])
 
@@ -320,7 +320,7 @@ class InvalidReplyTests(SynchronousTestCase):
         other = requests.write(CreateChannel("", "x"), clock=1, timestamp=1.0, id="00ff:1")
         harness.answer(ChannelCreated(existing=False), body=other)
         harness.answer(body=requests.write(Login("ana"), clock=1, timestamp=1.0, id="abcd:1"))
-        header = requests.read(harness.sent[0][1]).heading
+        header = requests.read(harness.sent[0][1]).header
         harness.caller.receive(0, [replies.write(header, LoggedIn(existing=False), 7, WALL), b""])
         self.assertEqual(harness.finished, [])
 

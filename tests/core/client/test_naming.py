@@ -2,17 +2,17 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.client.naming import tidy
+from bulletin.core.client.naming import normalize_name
 
 
 class NormalizeNameTests(SynchronousTestCase):
     def test_name_is_composed_and_stripped(self):
         for typed in ("josé", "jose\u0301", " josé ", "\ufeffjosé\u200b", "josé\r\n", "\u00a0josé\u3000"):
-            self.assertEqual(tidy(typed), "josé")
+            self.assertEqual(normalize_name(typed), "josé")
 
     def test_inner_spaces_joiners_and_variation_selectors_are_kept(self):
         for name in ("Bia", "sala 3", "می‌خواهم", "👩‍💻", "❤️"):
-            self.assertEqual(tidy(name), name)
+            self.assertEqual(normalize_name(name), name)
 
     def test_invisible_name_becomes_empty(self):
-        self.assertEqual(tidy(" \u2800\u200b"), "")
+        self.assertEqual(normalize_name(" \u2800\u200b"), "")

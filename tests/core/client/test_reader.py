@@ -4,13 +4,13 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.client.caller import Finished, Unreachable
+from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.client.reader import (
     BACKOFF_MAX_SECONDS,
+    BUFFERED_POSTS_MAX,
     GAP_TIMEOUT_SECONDS,
-    QUIET,
+    IDLE_POLL_SECONDS,
     REFETCH_DELAY_SECONDS,
-    WAITING_MAX,
     Caught,
     Delivered,
     Failed,
@@ -74,11 +74,11 @@ class Harness:
 
     def publish(self, published):
         """Deliver a post's publication to the reader."""
-        self.reader.publication(*write_post(published))
+        self.reader.receive(*write_post(published))
 
     def beacon(self, *heads):
         for frames in write_heads([Head(stream.kind, stream.name, seq) for stream, seq in heads], 1, WALL):
-            self.reader.publication(*frames)
+            self.reader.receive(*frames)
 
     def advance(self, seconds, step=0.05):
         end = self.now.monotonic + seconds
@@ -101,7 +101,7 @@ class Harness:
         if not self.pending:
             return False
         query, callback = self.pending.pop(0)
-        callback(Finished(outcome or self.page(query)))
+        callback(FinishedCall(outcome or self.page(query)))
         return True
 
     def answer_all_pages(self):
@@ -187,7 +187,7 @@ class FollowTests(SynchronousTestCase):
         for new in self.harness.write(5):
             self.harness.publish(new)
         self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5])
-        self.harness.advance(QUIET - 1)
+        self.harness.advance(IDLE_POLL_SECONDS - 1)
         self.assertEqual(self.harness.pending, [])
 
     def test_slightly_reordered_publications_are_sorted_without_a_fetch(self):
@@ -230,7 +230,7 @@ class FollowTests(SynchronousTestCase):
 
     def test_post_published_without_its_text_is_fetched(self):
         (one,) = self.harness.write()
-        self.harness.reader.publication(*write_post(one, bell=True))
+        self.harness.reader.receive(*write_post(one, bell=True))
         self.harness.answer_all_pages()
         self.assertEqual(
             [event.post.message for event in self.harness.events if isinstance(event, Delivered)], ["oi"]
@@ -239,10 +239,10 @@ class FollowTests(SynchronousTestCase):
     def test_idle_stream_is_polled(self):
         """The proxy may have been down, so silence doesn't prove that there are no posts."""
         self.harness.write(2)
-        self.harness.advance(QUIET + 0.1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.seqs(), [1, 2])
-        self.harness.advance(QUIET + 0.1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.assertEqual(len(self.harness.pending), 1)
 
     def test_publications_of_other_streams_are_ignored(self):
@@ -250,21 +250,21 @@ class FollowTests(SynchronousTestCase):
         longer = Stream(StreamKind.CHANNEL, "geral2")
         self.harness.publish(post(1, longer))
         self.harness.publish(post(1, Stream(StreamKind.INBOX, "geral")))
-        self.harness.reader.publication(*write(Election("s1", 1, WALL)))
+        self.harness.reader.receive(*write(Election("s1", 1, WALL)))
         self.harness.beacon((longer, 7))
         self.harness.advance(1)
         self.assertEqual((self.harness.seqs(), self.harness.pending), ([], []))
 
     def test_posts_that_overflow_the_buffer_are_fetched(self):
-        new = self.harness.write(WAITING_MAX + 500)
+        new = self.harness.write(BUFFERED_POSTS_MAX + 500)
         for each in new[1:]:
             self.harness.publish(each)
         progress = self.harness.reader.streams[GERAL]
-        self.assertEqual(len(progress.waiting), WAITING_MAX)
+        self.assertEqual(len(progress.buffered), BUFFERED_POSTS_MAX)
         self.harness.advance(1)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.seqs(), list(range(1, len(new) + 1)))
-        self.assertEqual(progress.waiting, {})
+        self.assertEqual(progress.buffered, {})
 
 
 class FailureTests(SynchronousTestCase):
@@ -309,7 +309,7 @@ class FailureTests(SynchronousTestCase):
         self.harness.advance(5)
         self.assertEqual(self.harness.seqs(), [1, 2, 3, 4, 5, 6])
         self.assertEqual(self.harness.pending, [])
-        self.assertEqual(self.harness.reader.streams[GERAL].waiting, {})
+        self.assertEqual(self.harness.reader.streams[GERAL].buffered, {})
 
     def test_post_announced_during_a_fetch_causes_another_fetch(self):
         self.harness.follow(since=0)
@@ -340,7 +340,7 @@ class FailureTests(SynchronousTestCase):
     def test_random_bytes_produce_no_post(self, topic, body):
         harness = Harness()
         harness.follow(since=0)
-        harness.reader.publication(topic, body)
+        harness.reader.receive(topic, body)
         harness.answer_all_pages()
         self.assertEqual(harness.events, [Caught(GERAL)])
 
@@ -359,7 +359,7 @@ class PurgedChannelTests(SynchronousTestCase):
         self.harness.beacon((GERAL, 7))
         self.harness.advance(1)
         self.assertEqual(self.harness.pending, [])
-        self.harness.advance(QUIET)
+        self.harness.advance(IDLE_POLL_SECONDS)
         self.harness.answer_all_pages()
         before = self.harness.seqs()
         self.harness.publish(*self.harness.write())
@@ -383,7 +383,7 @@ class PurgedChannelTests(SynchronousTestCase):
         self.harness.follow(last=5)
         self.harness.answer_all_pages()
         self.harness.gone = 7
-        self.harness.advance(QUIET + 0.1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.assert_keeps_following()
 
     def test_unreported_purge_by_an_older_server_is_not_mistaken_for_a_reset(self):
@@ -392,7 +392,7 @@ class PurgedChannelTests(SynchronousTestCase):
         self.harness.answer_all_pages()
         self.harness.write(2)
         del self.harness.posts[GERAL][:8]
-        self.harness.advance(QUIET + 0.1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.seqs(), [3, 4, 5, 6, 7, 9])
         self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
@@ -428,7 +428,7 @@ class ResetTests(SynchronousTestCase):
         self.harness.follow(last=5)
         self.harness.answer_all_pages()
         self.replace(20)
-        self.harness.advance(QUIET + 0.1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 20)])
         self.assertEqual(len(self.harness.seqs()), 25)
@@ -438,7 +438,7 @@ class ResetTests(SynchronousTestCase):
         self.harness.answer_all_pages()
         self.replace(3)
         self.harness.beacon((GERAL, 3))
-        self.harness.advance(QUIET + 0.1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 3)])
         self.assertEqual(self.harness.seqs()[5:], [1, 2, 3])
@@ -453,7 +453,7 @@ class ResetTests(SynchronousTestCase):
     def test_post_arriving_during_a_poll_is_not_mistaken_for_a_reset(self):
         self.harness.follow(last=1)
         self.harness.answer_all_pages()
-        self.harness.advance(QUIET + 0.1)
+        self.harness.advance(IDLE_POLL_SECONDS + 0.1)
         page = self.harness.page()
         self.harness.publish(*self.harness.write())
         self.harness.answer_page(page)
@@ -491,9 +491,9 @@ class PropertyTests(SynchronousTestCase):
                     harness.publish(data.draw(st.sampled_from(harness.posts[GERAL])))
             harness.advance(data.draw(st.sampled_from([0.01, 0.1, 1.0])), step=1.0)
             progress = harness.reader.streams[GERAL]
-            self.assertLessEqual(len(progress.waiting), len(harness.posts[GERAL]))
+            self.assertLessEqual(len(progress.buffered), len(harness.posts[GERAL]))
         for _ in range(5):
-            harness.advance(QUIET + 0.1, step=1.0)
+            harness.advance(IDLE_POLL_SECONDS + 0.1, step=1.0)
             harness.answer_all_pages()
         seqs = harness.seqs()
         if seqs:

@@ -1,6 +1,6 @@
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.clocks import agreeing
+from bulletin.core.clocks import largest_agreeing_group
 
 
 class AgreeingGroupTests(SynchronousTestCase):
@@ -12,7 +12,7 @@ class AgreeingGroupTests(SynchronousTestCase):
             ([9.0, 0.0, 9.05, 9.09], [9.0, 9.05, 9.09]),
             ([0.0, 0.08, 0.16, 0.17], [0.08, 0.16, 0.17]),
         ):
-            self.assertEqual(sorted(agreeing(clocks)), group)
+            self.assertEqual(sorted(largest_agreeing_group(clocks)), group)
 
     def test_tie_goes_to_the_group_nearest_the_local_clock(self):
-        self.assertEqual(agreeing([5.0, 0.3, -2.0]), [0.3])
+        self.assertEqual(largest_agreeing_group([5.0, 0.3, -2.0]), [0.3])

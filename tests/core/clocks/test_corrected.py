@@ -4,15 +4,15 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import (
-    DRIFT_BOUND,
-    FAR_OFF,
-    FREE_AFTER,
+    DRIFT_RATE_MAX,
+    FREE_RUNNING_AFTER_SECONDS,
     SECONDS_MAX,
-    SLEW,
+    SLEW_RATE,
+    STEP_THRESHOLD_SECONDS,
     CorrectedClock,
     Instant,
-    Measured,
-    State,
+    Measurement,
+    SyncState,
 )
 
 WALL = 1.7e9
@@ -25,7 +25,7 @@ def at(seconds, wall=None):
 def adjust(clock, seconds, difference, error=0.0001, source=0):
     """Adjust the clock with a measurement that puts the board's time ``difference`` seconds ahead of it."""
     now = at(seconds)
-    return clock.adjust(Measured(seconds, clock.read(now) + difference, error, source), now)
+    return clock.adjust(Measurement(seconds, clock.read(now) + difference, error, source), now)
 
 
 class ReadingTests(SynchronousTestCase):
@@ -41,11 +41,11 @@ class ReadingTests(SynchronousTestCase):
 
     def test_state_goes_from_unsynchronized_to_in_step_to_free_running(self):
         clock = CorrectedClock(at(0.0))
-        self.assertIs(clock.state(at(1e6)), State.NEVER)
-        self.assertIsNone(clock.bound(at(1e6)))
+        self.assertIs(clock.state(at(1e6)), SyncState.NEVER)
+        self.assertIsNone(clock.error_bound(at(1e6)))
         adjust(clock, 0.0, 0.0)
-        self.assertIs(clock.state(at(FREE_AFTER - 0.1)), State.IN_STEP)
-        self.assertIs(clock.state(at(FREE_AFTER)), State.FREE)
+        self.assertIs(clock.state(at(FREE_RUNNING_AFTER_SECONDS - 0.1)), SyncState.IN_STEP)
+        self.assertIs(clock.state(at(FREE_RUNNING_AFTER_SECONDS)), SyncState.FREE)
 
 
 class AdjustmentTests(SynchronousTestCase):
@@ -57,28 +57,28 @@ class AdjustmentTests(SynchronousTestCase):
         clock = CorrectedClock(at(0.0), offset=5.0)
         self.assertTrue(adjust(clock, 1.0, -5.0))
         self.assertAlmostEqual(clock.correction(at(1.0)), 0.0)
-        self.assertEqual((clock.steps, clock.left(at(1.0)), clock.jumped_at), (1, 0.0, 1.0))
+        self.assertEqual((clock.steps, clock.remaining_correction(at(1.0)), clock.jumped_at), (1, 0.0, 1.0))
         self.assertAlmostEqual(clock.stepped, -5.0, 6)
 
     def test_clock_in_use_is_not_stepped_back(self):
         clock = CorrectedClock(at(0.0), offset=5.0)
-        clock.fix()
+        clock.mark_in_use()
         adjust(clock, 1.0, -5.0)
         self.assertEqual(clock.steps, 0)
         self.assertAlmostEqual(clock.read(at(1.0)), WALL + 6.0)
-        self.assertAlmostEqual(clock.left(at(1.0)), -5.0, 5)
+        self.assertAlmostEqual(clock.remaining_correction(at(1.0)), -5.0, 5)
 
     def test_later_adjustments_slew_the_clock(self):
         for difference in (0.5, -0.5):
             clock = CorrectedClock(at(0.0))
             adjust(clock, 0.0, 0.0)
             adjust(clock, 10.0, difference)
-            moved = SLEW * difference
+            moved = SLEW_RATE * difference
             self.assertAlmostEqual(clock.correction(at(10.0)), 0.0, 6)
             self.assertAlmostEqual(clock.correction(at(10.5)), moved, 6)
-            self.assertAlmostEqual(clock.left(at(10.5)), difference - moved, 6)
+            self.assertAlmostEqual(clock.remaining_correction(at(10.5)), difference - moved, 6)
             self.assertAlmostEqual(clock.correction(at(11.0)), difference, 6)
-            self.assertEqual(clock.left(at(11.0)), 0.0)
+            self.assertEqual(clock.remaining_correction(at(11.0)), 0.0)
 
     def test_clock_far_behind_is_stepped_forward(self):
         """This happens when a virtual machine was paused, or the board's time was set forward."""
@@ -88,30 +88,30 @@ class AdjustmentTests(SynchronousTestCase):
 
     def test_delayed_measurement_gives_the_same_correction(self):
         now = at(10.0)
-        self.clock.adjust(Measured(10.0, self.clock.read(now) + 0.05, 0.0001), at(10.7))
-        self.assertAlmostEqual(self.clock.left(at(10.7)), 0.05, 5)
+        self.clock.adjust(Measurement(10.0, self.clock.read(now) + 0.05, 0.0001), at(10.7))
+        self.assertAlmostEqual(self.clock.remaining_correction(at(10.7)), 0.05, 5)
 
     def test_error_bound_sums_measurement_error_drift_and_remaining_correction(self):
         adjust(self.clock, 10.0, 0.5, error=0.003)
-        self.assertAlmostEqual(self.clock.bound(at(10.0)), 0.003 + 0.5, 5)
-        self.assertAlmostEqual(self.clock.bound(at(110.0)), 0.003 + 100 * DRIFT_BOUND, 5)
+        self.assertAlmostEqual(self.clock.error_bound(at(10.0)), 0.003 + 0.5, 5)
+        self.assertAlmostEqual(self.clock.error_bound(at(110.0)), 0.003 + 100 * DRIFT_RATE_MAX, 5)
 
     def test_imprecise_measurement_does_not_replace_a_precise_one(self):
-        before = self.clock.bound(at(2.0))
+        before = self.clock.error_bound(at(2.0))
         self.assertFalse(adjust(self.clock, 2.0, 0.015, error=0.02))
-        self.assertEqual(self.clock.bound(at(2.0)), before)
-        self.assertEqual(self.clock.left(at(2.0)), 0.0)
+        self.assertEqual(self.clock.error_bound(at(2.0)), before)
+        self.assertEqual(self.clock.remaining_correction(at(2.0)), 0.0)
 
     def test_precise_measurement_is_replaced_if_contradicted_old_or_from_another_source(self):
-        old = 0.0199 / DRIFT_BOUND
+        old = 0.0199 / DRIFT_RATE_MAX
         for seconds, difference, source in ((2.0, 0.025, 0), (old + 1.0, 0.015, 0), (2.0, 0.015, 1)):
             self.setUp()
             self.assertTrue(adjust(self.clock, seconds, difference, error=0.02, source=source))
 
     def test_measurement_out_of_range_is_rejected(self):
         for time in (float("nan"), float("inf"), 1e12):
-            self.assertRaises(ValueError, self.clock.adjust, Measured(1.0, time, 0.0), at(1.0))
-        self.assertRaises(ValueError, self.clock.adjust, Measured(1.0, WALL, float("nan")), at(1.0))
+            self.assertRaises(ValueError, self.clock.adjust, Measurement(1.0, time, 0.0), at(1.0))
+        self.assertRaises(ValueError, self.clock.adjust, Measurement(1.0, WALL, float("nan")), at(1.0))
         self.assertEqual(self.clock.read(at(2.0)), WALL + 2.0)
 
 
@@ -129,11 +129,11 @@ class PropertyTests(SynchronousTestCase):
         for wait, error, share in rounds:
             seconds += wait
             now = at(seconds)
-            bound = clock.bound(now)
+            bound = clock.error_bound(now)
             if bound is not None:
                 self.assertLessEqual(abs(clock.correction(now)), bound + 1e-6)
-            clock.adjust(Measured(seconds, now.wall + share * error, error), now)
-            self.assertLessEqual(abs(clock.correction(now)), clock.bound(now) + 1e-6)
+            clock.adjust(Measurement(seconds, now.wall + share * error, error), now)
+            self.assertLessEqual(abs(clock.correction(now)), clock.error_bound(now) + 1e-6)
 
     @settings(deadline=None, max_examples=300, derandomize=True)
     @given(
@@ -158,7 +158,7 @@ class PropertyTests(SynchronousTestCase):
     def test_clock_never_runs_backwards_whatever_the_measurements(self, drift, steps):
         """The measurements may be contradictory, old or absurd."""
         clock = CorrectedClock(at(1000.0), offset=3.0, drift_ppm=drift)
-        clock.fix()
+        clock.mark_in_use()
         seconds, before = 1000.0, clock.read(at(1000.0))
         for wait, difference, age, error, source in steps:
             seconds += wait
@@ -168,10 +168,12 @@ class PropertyTests(SynchronousTestCase):
             self.assertLessEqual(before, time)
             if difference is not None:
                 try:
-                    clock.adjust(Measured(seconds + age, time + difference, error, source), now)
+                    clock.adjust(Measurement(seconds + age, time + difference, error, source), now)
                 except ValueError:
                     self.assertFalse(abs(time + difference) <= SECONDS_MAX and error >= 0.0)
-            before, bound = clock.read(now), clock.bound(now)
-            self.assertTrue(before == time or (clock.steps > jumps and before > time + FAR_OFF / 2))
+            before, bound = clock.read(now), clock.error_bound(now)
+            self.assertTrue(
+                before == time or (clock.steps > jumps and before > time + STEP_THRESHOLD_SECONDS / 2)
+            )
             self.assertTrue(bound is None or bound >= 0.0)
-            self.assertTrue(isfinite(before) and isfinite(clock.left(now)))
+            self.assertTrue(isfinite(before) and isfinite(clock.remaining_correction(now)))

@@ -8,18 +8,18 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.etcd import backend, keys, node
-from bulletin.core.etcd.keys import LATE_AFTER_ENTRIES, TXN, Keys
+from bulletin.core.etcd.keys import LATE_AFTER_ENTRIES, TXN_PATH, EtcdKeys
 from bulletin.core.log.interface import EntryKind, encode_batch
 from bulletin.core.server import replica
 from tests.support.fake_etcd import Key
-from tests.support.memory_cluster import Asked, Cluster
+from tests.support.memory_cluster import ClientCall, MemoryCluster
 from tests.support.memory_etcd_cluster import MEMBERS, EtcdCluster
 
 RECORDED = Path(__file__).with_name("log_2834dba.json")
 
 
 class LogCase(SynchronousTestCase):
-    def cluster(self, seed: int = 1, cls: type[Cluster] = EtcdCluster, **arguments) -> Cluster:
+    def cluster(self, seed: int = 1, cls: type[MemoryCluster] = EtcdCluster, **arguments) -> MemoryCluster:
         """Return a bootstrapped cluster with one user and one channel."""
         cluster = cls(seed, **arguments)
         cluster.form()
@@ -30,17 +30,17 @@ class LogCase(SynchronousTestCase):
         self.assertEqual(cluster.ask("channel", channel="geral")["status"], "sucesso")
         return cluster
 
-    def post(self, cluster: Cluster, id_: str) -> Asked:
+    def post(self, cluster: MemoryCluster, id_: str) -> ClientCall:
         return cluster.send("publish", channel="geral", user="ana", message=id_, id=id_)
 
-    def publish(self, cluster: Cluster, count: int, tag: str) -> None:
+    def publish(self, cluster: MemoryCluster, count: int, tag: str) -> None:
         """Publish ``count`` posts, and wait for each to be acknowledged."""
         for number in range(count):
             call = self.post(cluster, f"{tag}{number}")
             cluster.until(lambda call=call: call.answered_at is not None, 6.0)
             self.assertTrue(call.ok, call.data)
 
-    def assert_converged(self, cluster: Cluster, posts: int) -> None:
+    def assert_converged(self, cluster: MemoryCluster, posts: int) -> None:
         """Assert that all servers have the same state, with exactly ``posts`` posts."""
         cluster.settle()
         self.assertEqual(len(cluster.digests()), 1)
@@ -97,7 +97,7 @@ class FailureTests(LogCase):
     def test_leader_with_a_nearly_full_disk_transfers_leadership(self) -> None:
         cluster = self.cluster()
         victim = cluster.leader
-        victim.input(victim.core.measured, 1, 1)
+        victim.input(victim.core.update_disk_space, 1, 1)
         cluster.until(lambda: cluster.leader not in {None, victim})
         self.publish(cluster, 3, "x")
         cluster.run(0.5)
@@ -155,7 +155,7 @@ class FailureTests(LogCase):
         self.patch(keys, "PAGE_BATCHES", 5)
         for seed in range(8):
             cluster = self.cluster(seed, size=2 + seed % 3, retained=24)
-            calls: dict[str, Asked] = {}
+            calls: dict[str, ClientCall] = {}
             for _ in range(40):
                 for _ in range(cluster.rng.randint(0, 12)):
                     calls[f"p{len(calls)}"] = self.post(cluster, f"p{len(calls)}")
@@ -179,14 +179,14 @@ class FailureTests(LogCase):
             self.assertEqual(len(cluster.digests()), 1, seed)
             self.assertEqual(sorted(call.data["seq"] for call in posts), list(range(1, len(posts) + 1)))
 
-    def retry(self, cluster: Cluster, id_: str, call: Asked) -> Asked:
+    def retry(self, cluster: MemoryCluster, id_: str, call: ClientCall) -> ClientCall:
         """Resend a post until it is acknowledged."""
         while not call.ok:
             call = self.post(cluster, id_)
             cluster.until(lambda call=call: call.answered_at is not None, 8.0)
         return call
 
-    def inject_fault(self, cluster: Cluster) -> None:
+    def inject_fault(self, cluster: MemoryCluster) -> None:
         """Start or end one random fault."""
         rng = cluster.rng
         server = rng.choice(cluster.servers)
@@ -218,8 +218,8 @@ class ReadingTests(LogCase):
         cluster = self.cluster()
         self.publish(cluster, 10, "x")
         cluster.settle()
-        stray = Keys("board").write(3, "stray", EntryKind.OPERATIONS, encode_batch([b"anything"]))
-        cluster.etcd.ask(TXN, stray)
+        stray = EtcdKeys("board").write(3, "stray", EntryKind.OPERATIONS, encode_batch([b"anything"]))
+        cluster.etcd.ask(TXN_PATH, stray)
         cluster.run(0.5)
         cluster.servers[0].kill()
         cluster.servers[0].start()
@@ -285,7 +285,7 @@ class TrimmingTests(LogCase):
 
     def test_a_server_that_was_away_during_a_deletion_needs_no_snapshot(self) -> None:
         cluster = self.cluster()
-        absent = next(server for server in cluster.servers if not server.leads)
+        absent = next(server for server in cluster.servers if not server.is_leader)
         absent.kill()
         seq = cluster.ask("publish", user="ana", canal="geral", message="x", segredo="s")["seq"]
         self.assertEqual(cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")["seq"], seq)
@@ -302,22 +302,22 @@ class TrimmingTests(LogCase):
         cluster = self.cluster(retained=1)
         self.publish(cluster, 100, "x")
         lost = iter([True, False] * 5)
-        trim = Keys.trim
-        self.patch(Keys, "trim", lambda *arguments: {} if next(lost, False) else trim(*arguments))
+        trim = EtcdKeys.trim
+        self.patch(EtcdKeys, "trim", lambda *arguments: {} if next(lost, False) else trim(*arguments))
         cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 15, 90.0)
 
     def test_a_server_without_room_for_a_snapshot_holds_no_entries(self) -> None:
-        self.patch(Cluster, "retain_seconds", 5.0)
+        self.patch(MemoryCluster, "retain_seconds", 5.0)
         self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster(retained=1)
         self.publish(cluster, 20, "a")
         cluster.run(30.0)
         newcomer = cluster.add()
-        newcomer.core.measured(1, 0)
-        cluster.until(lambda: newcomer.core.replica and newcomer.replica.log.source)
+        newcomer.core.update_disk_space(1, 0)
+        cluster.until(lambda: newcomer.core.replica and newcomer.replica.log.snapshot_source)
         self.publish(cluster, 50, "b")
         cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 15, 60.0)
-        newcomer.core.measured(2**40, 0)
+        newcomer.core.update_disk_space(2**40, 0)
         self.assert_converged(cluster, 70)
 
     def test_large_posts_are_trimmed_by_size(self) -> None:
@@ -337,14 +337,14 @@ class TrimmingTests(LogCase):
         self.patch(keys, "PAGE_BATCHES", 7)
         self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster()
-        victim = next(server for server in cluster.servers if not server.leads)
+        victim = next(server for server in cluster.servers if not server.is_leader)
         victim.kill()
         self.publish(cluster, 60, "x")
         victim.start()
         before = victim.replica.applied
         cluster.until(lambda: victim.replica.applied > before)
-        beginning = keys.log_start_of(cluster.etcd.ask(TXN, Keys("board").poll()), 2)
-        cluster.etcd.ask(TXN, Keys("board").trim(beginning, cluster.leader.replica.applied - 20))
+        beginning = keys.log_start_of(cluster.etcd.ask(TXN_PATH, EtcdKeys("board").poll()), 2)
+        cluster.etcd.ask(TXN_PATH, EtcdKeys("board").trim(beginning, cluster.leader.replica.applied - 20))
         self.assert_converged(cluster, 60)
         self.assertEqual(victim.installs, 1)
 
@@ -359,8 +359,8 @@ class TrimmingTests(LogCase):
         cluster.run(4.0)
         newcomer = cluster.add()
         cluster.run(4.0)
-        self.assertEqual(newcomer.core.unready(), backend.NO_DATA_MESSAGE)
-        self.assertFalse(newcomer.core.brokers.accepting)
+        self.assertEqual(newcomer.core.not_ready_reason(), backend.NO_DATA_MESSAGE)
+        self.assertFalse(newcomer.core.brokers.is_accepting)
         old[0].start()
         self.assert_converged(cluster, 60)
 
@@ -383,7 +383,7 @@ class MigrationTests(LogCase):
 
     def moved(self, size: int) -> EtcdCluster:
         """Return an etcd cluster whose only server has the disk of one server of a Raft cluster."""
-        old = self.cluster(cls=Cluster, size=size)
+        old = self.cluster(cls=MemoryCluster, size=size)
         self.publish(old, 5, "old")
         old.run(12.0)
         old.servers[0].kill()
@@ -409,7 +409,7 @@ class MigrationTests(LogCase):
 
 
 class WrongEtcdTests(LogCase):
-    def fatal(self, cluster: Cluster) -> set[str | None]:
+    def fatal(self, cluster: MemoryCluster) -> set[str | None]:
         return {server.fatal for server in cluster.servers}
 
     def test_server_stops_if_etcd_has_the_log_of_another_cluster(self) -> None:
@@ -426,7 +426,7 @@ class WrongEtcdTests(LogCase):
         (first,) = cluster.servers
         second = cluster.add(first.name)
         cluster.run(4.0)
-        self.assertEqual(second.core.unready(), backend.NAME_TAKEN_MESSAGE)
+        self.assertEqual(second.core.not_ready_reason(), backend.NAME_TAKEN_MESSAGE)
         first.kill()
         cluster.until(lambda: second.core.replica)
 
@@ -466,15 +466,15 @@ class WrongEtcdTests(LogCase):
         cluster.run(6.0)
         self.assertFalse(call.ok)
         for server in cluster.servers:
-            self.assertIn("space exceeded", server.core.unready())
+            self.assertIn("space exceeded", server.core.not_ready_reason())
         cluster.etcd.write_error = ""
         cluster.until(lambda: not cluster.unready())
         self.publish(cluster, 1, "x")
         self.assert_converged(cluster, 1)
 
-    def put(self, cluster: Cluster, name: str, content: bytes) -> None:
+    def put(self, cluster: MemoryCluster, name: str, content: bytes) -> None:
         put = {"key": b64encode(name.encode()).decode(), "value": b64encode(content).decode()}
-        cluster.etcd.ask(TXN, {"success": [{"request_put": put}]})
+        cluster.etcd.ask(TXN_PATH, {"success": [{"request_put": put}]})
 
     def test_servers_stop_at_a_batch_from_a_newer_version(self) -> None:
         for content in (b"\x09\x01", b"\x00\x63"):

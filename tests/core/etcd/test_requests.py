@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.etcd.keys import TXN, WATCH, Keys
+from bulletin.core.etcd.keys import TXN_PATH, WATCH_PATH, EtcdKeys
 from bulletin.core.etcd.requests import (
     TIMEOUT_SECONDS_MAX,
     TIMEOUT_SECONDS_MIN,
@@ -13,19 +13,19 @@ from bulletin.core.etcd.requests import (
 
 class RequestSchedulerTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.scheduler = RequestScheduler(Keys("board"), 0)
+        self.scheduler = RequestScheduler(EtcdKeys("board"), 0)
         self.results: list[object] = []
         self.scheduler.tick(10)
 
     def start_request(self) -> None:
-        self.scheduler.run(self.wait(TXN))
+        self.scheduler.run(self.wait(TXN_PATH))
 
     async def wait(self, path: str) -> None:
         """Send a request, and record its responses or the type of its failure."""
         request = self.scheduler.request(path, {})
         try:
             self.results.append(await request)
-            while path == WATCH:
+            while path == WATCH_PATH:
                 self.results.append(await request)
         except RequestFailed as error:
             self.results.append(type(error))
@@ -41,14 +41,14 @@ class RequestSchedulerTests(SynchronousTestCase):
     def test_timeout_fails_all_requests_and_moves_on_to_the_next_member(self) -> None:
         """The watch fails, too, and late responses from the old member are ignored."""
         self.start_request()
-        self.scheduler.run(self.wait(WATCH))
+        self.scheduler.run(self.wait(WATCH_PATH))
         first, watch = self.scheduler.drain_outbox()
         self.scheduler.tick(10 + TIMEOUT_SECONDS_MIN)
         self.assertEqual(self.results, [RequestFailed, RequestFailed])
         self.scheduler.tick(20)
         self.start_request()
         (second,) = self.scheduler.drain_outbox()
-        self.assertEqual(second.place, first.place + 1)
+        self.assertEqual(second.member_number, first.member_number + 1)
         for late in (first, watch):
             self.scheduler.handle_response(late, {"late": 1}, 20)
         self.assertEqual(len(self.results), 2)
@@ -65,7 +65,7 @@ class RequestSchedulerTests(SynchronousTestCase):
             self.scheduler.tick(30)
             self.start_request()
             (request,) = self.scheduler.drain_outbox()
-            self.assertEqual(request.place, member_number)
+            self.assertEqual(request.member_number, member_number)
             self.scheduler.handle_response(request, {}, 30)
             self.results.pop()
 

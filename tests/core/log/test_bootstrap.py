@@ -4,29 +4,29 @@ import attrs
 import msgpack
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.core.log.membership import BootstrapDocument, Member
 
-DOCUMENT = FoundingDocument(
+DOCUMENT = BootstrapDocument(
     b"c" * 16,
-    (Seat(b"1" * 16, "a", "tcp://127.0.0.1:1", 1), Seat(b"2" * 16, "b", "tcp://127.0.0.1:2", 2)),
+    (Member(b"1" * 16, "a", "tcp://127.0.0.1:1", 1), Member(b"2" * 16, "b", "tcp://127.0.0.1:2", 2)),
 )
 
 
 class BootstrapDocumentTests(SynchronousTestCase):
     def test_bootstrap_document_survives_encoding_and_decoding(self) -> None:
-        self.assertEqual(FoundingDocument.decode(DOCUMENT.encode()), DOCUMENT)
+        self.assertEqual(BootstrapDocument.decode(DOCUMENT.encode()), DOCUMENT)
 
     def test_document_with_no_members_duplicates_or_short_ids_is_rejected(self) -> None:
         one = DOCUMENT.members[0]
         for document in (
             attrs.evolve(DOCUMENT, members=()),
             attrs.evolve(DOCUMENT, members=(one, one)),
-            attrs.evolve(DOCUMENT, members=(one, Seat(b"9" * 16, one.name, one.endpoint, one.rank))),
+            attrs.evolve(DOCUMENT, members=(one, Member(b"9" * 16, one.name, one.endpoint, one.rank))),
             attrs.evolve(DOCUMENT, cluster=b"c"),
-            attrs.evolve(DOCUMENT, members=(Seat(b"1", one.name, one.endpoint, one.rank),)),
+            attrs.evolve(DOCUMENT, members=(Member(b"1", one.name, one.endpoint, one.rank),)),
         ):
             with self.assertRaises(ValueError):
-                FoundingDocument.decode(document.encode())
+                BootstrapDocument.decode(document.encode())
 
     def test_field_of_the_wrong_type_or_out_of_range_is_rejected(self) -> None:
         """Canonical encoding is not enough: anybody could send the reference a document with arbitrary limits."""
@@ -48,13 +48,13 @@ class BootstrapDocumentTests(SynchronousTestCase):
                 attrs.evolve(DOCUMENT, members=(attrs.evolve(one, endpoint=wrong), two))
                 for wrong in ("e" * 257, b"e")
             ),
-            attrs.evolve(DOCUMENT, members=tuple(Seat(b"%016d" % n, f"s{n}", "", n) for n in range(1, 66))),
+            attrs.evolve(DOCUMENT, members=tuple(Member(b"%016d" % n, f"s{n}", "", n) for n in range(1, 66))),
         ):
             with self.assertRaises(ValueError, msg=document):
-                FoundingDocument.decode(document.encode())
+                BootstrapDocument.decode(document.encode())
 
     def test_document_of_an_unknown_format_is_rejected(self) -> None:
         fields = msgpack.unpackb(DOCUMENT.encode())
         fields[0] = 2
         with self.assertRaises(ValueError):
-            FoundingDocument.decode(msgpack.packb(fields))
+            BootstrapDocument.decode(msgpack.packb(fields))

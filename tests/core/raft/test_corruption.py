@@ -4,7 +4,7 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.raft.journal import Journal, JournalDamaged, pack
+from bulletin.core.raft.journal import Journal, JournalDamaged, pack_record
 from bulletin.simulation.disk import SimulatedFiles
 
 SECTOR = 512
@@ -12,7 +12,7 @@ SECTOR = 512
 
 def copy_of(files):
     copy = SimulatedFiles(lambda done: done(), files.file_bytes)
-    copy.be_like(files)
+    copy.copy_from(files)
     return copy
 
 
@@ -24,10 +24,10 @@ class CorruptionTests(SynchronousTestCase):
     def setUp(self):
         self.files = SimulatedFiles(lambda done: done(), file_bytes=8 * SECTOR)
         self.journal = Journal(self.files)
-        self.journal.begin(1, 1)
+        self.journal.reset(1, 1)
 
     def append(self, size):
-        self.journal.append(pack(self.journal.last + 1, 2, b"x" * size))
+        self.journal.append(pack_record(self.journal.last + 1, 2, b"x" * size))
 
     def append_and_sync(self, *sizes):
         for size in sizes:
@@ -59,7 +59,7 @@ class CorruptionTests(SynchronousTestCase):
 
     def test_zeroed_sector_before_the_last_sync_is_detected_after_a_power_cut(self):
         self.append_and_sync(700, 700, 700)
-        files = copy_of(self.files.after_power_cut())
+        files = copy_of(self.files.after_power_loss())
         files.write(1, 2 * SECTOR, bytes(SECTOR))  # in the second entry
         self.assertRaises(JournalDamaged, Journal, files)
 
@@ -67,7 +67,7 @@ class CorruptionTests(SynchronousTestCase):
         """These entries were not synced before the restart, but the server acknowledges them afterwards."""
         self.append(2000)
         Journal(self.files)
-        files = copy_of(self.files.after_power_cut())
+        files = copy_of(self.files.after_power_loss())
         files.write(1, SECTOR, bytes(SECTOR))
         self.assertRaises(JournalDamaged, Journal, files)
 
@@ -91,15 +91,15 @@ class CorruptionTests(SynchronousTestCase):
         self.files.write(1, 2 * SECTOR, bytes(SECTOR))
         before = contents(self.files)
         journal = Journal(self.files, read_only=True)
-        self.assertEqual((journal.last, journal.unreadable), (2, 9))
+        self.assertEqual((journal.last, journal.unreadable_entries), (2, 9))
         self.assertEqual(contents(self.files), before)
 
     def test_lost_entries_flag_survives_file_rotation_and_a_power_cut(self):
         self.journal.mark_lost()
         self.journal.sync()
-        self.assertTrue(Journal(copy_of(self.files.after_power_cut())).has_lost)
+        self.assertTrue(Journal(copy_of(self.files.after_power_loss())).has_lost_entries)
         self.append_and_sync(*[700] * 10)
         self.journal.save_vote(3, b"")
         self.journal.trim(self.journal.last)
         self.journal.sync()
-        self.assertTrue(Journal(self.files).has_lost)
+        self.assertTrue(Journal(self.files).has_lost_entries)

@@ -8,8 +8,8 @@ from random import Random
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.interface import EntryKind
-from bulletin.core.log.membership import Roster, Seat
-from bulletin.core.raft.journal import Journal, pack
+from bulletin.core.log.membership import Member, Membership
+from bulletin.core.raft.journal import Journal, pack_record
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.simulation.disk import SimulatedFiles
 
@@ -23,18 +23,18 @@ class ElectionSimulation:
         self.rng, self.delay, self.time = Random(seed), delay, 0.0
         self.events, self.order = [], count()
         members = [
-            Seat(bytes([rank]) * 16, f"s{rank}", "tcp://127.0.0.1:1", rank) for rank in range(1, voters + 1)
+            Member(bytes([rank]) * 16, f"s{rank}", "tcp://127.0.0.1:1", rank) for rank in range(1, voters + 1)
         ]
         self.nodes = {}
         for member in self.rng.sample(members, voters - dead):
-            member_id = member.member
+            member_id = member.id
             journal = Journal(SimulatedFiles(partial(self.after, sync, member_id)))
-            journal.begin(1, 2)
+            journal.reset(1, 2)
             for _ in range(self.rng.choice((0, 1, 1, 2))):
-                journal.append(pack(journal.last + 1, 2, bytes([EntryKind.NOOP])))
+                journal.append(pack_record(journal.last + 1, 2, bytes([EntryKind.NOOP])))
             send = partial(self.send, member_id)
             self.nodes[member_id] = Node(
-                member_id, journal, Roster(tuple(members)), 1, self.rng, lambda: self.time, send
+                member_id, journal, Membership(tuple(members)), 1, self.rng, lambda: self.time, send
             )
             self.after(
                 self.rng.random() * self.rng.choice((TICK_SECONDS, 0.02)),
@@ -56,7 +56,7 @@ class ElectionSimulation:
 
     def run_until_elected(self):
         """Run until a server leads or `TIMEOUT_SECONDS` have passed, and return the elapsed seconds."""
-        while self.time < TIMEOUT_SECONDS and not any(node.leads for node in self.nodes.values()):
+        while self.time < TIMEOUT_SECONDS and not any(node.is_leader for node in self.nodes.values()):
             self.time, _, member_id, event = heappop(self.events)
             event()
             self.nodes[member_id].turn_ended()

@@ -7,8 +7,8 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.interface import EntryKind
-from bulletin.core.log.membership import Roster, Seat
-from bulletin.core.raft.journal import Journal, pack
+from bulletin.core.log.membership import Member, Membership
+from bulletin.core.raft.journal import Journal, pack_record
 from bulletin.core.raft.node import Node
 from bulletin.simulation.disk import SimulatedFiles
 
@@ -24,16 +24,16 @@ class NodeTests(SynchronousTestCase):
         self.delayed: list[tuple[bytes, bytes, tuple[Any, ...]]] = []
         self.partitioned = b""
         """The server whose incoming and outgoing messages are held back in ``delayed``."""
-        membership = Roster(
+        membership = Membership(
             tuple(
-                Seat(member, f"s{rank}", f"tcp://127.0.0.1:{rank}", rank)
+                Member(member, f"s{rank}", f"tcp://127.0.0.1:{rank}", rank)
                 for rank, member in enumerate(reversed(members), 1)
             )
         )
         self.nodes = {}
         for member in members:
             journal = Journal(SimulatedFiles(lambda done: done()))
-            journal.begin(1, 1)
+            journal.reset(1, 1)
             send = partial(self.send, member)
             self.nodes[member] = Node(
                 member, journal, membership, 1, Random(seed + member[0]), lambda: self.time, send
@@ -66,20 +66,20 @@ class NodeTests(SynchronousTestCase):
         for seed in range(50):
             self.start_cluster(ANA, BIA, CAIO, *MORE, seed=seed)
             self.run_for(0.5)
-            self.assertEqual(sum(node.leads for node in self.nodes.values()), 1)
+            self.assertEqual(sum(node.is_leader for node in self.nodes.values()), 1)
 
     def test_votes_from_before_a_restart_do_not_elect_a_leader(self) -> None:
         """The restarted leader may have lost entries of this term that its peers have."""
         self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana = self.nodes[ANA]
-        self.assertTrue(ana.leads)
+        self.assertTrue(ana.is_leader)
         restarted = Node(
-            ANA, Journal(ana.journal.files), ana.roster, 1, Random(1), lambda: self.time, self.send
+            ANA, Journal(ana.journal.files), ana.membership, 1, Random(1), lambda: self.time, self.send
         )
         for voter in (BIA, CAIO):  # one vote is delayed, and the other is a duplicate
             restarted.received(voter, "vote", restarted.term)
-        self.assertFalse(restarted.leads)
+        self.assertFalse(restarted.is_leader)
 
     def test_restored_backup_whose_entries_differ_from_the_acknowledged_ones_is_detected(self) -> None:
         """The backup's log is as long as the leader's, so the length does not reveal the loss."""
@@ -87,13 +87,13 @@ class NodeTests(SynchronousTestCase):
         self.run_for(1.0)
         ana = self.nodes[ANA]
         journal = Journal(SimulatedFiles(lambda done: done()))
-        journal.begin(1, 1)
-        journal.append(pack(2, 1, bytes([EntryKind.NOOP])))
+        journal.reset(1, 1)
+        journal.append(pack_record(2, 1, bytes([EntryKind.NOOP])))
         self.assertEqual(journal.last, ana.journal.last)
         send = partial(self.send, BIA)
-        self.nodes[BIA] = Node(BIA, journal, ana.roster, 1, Random(1), lambda: self.time, send)
+        self.nodes[BIA] = Node(BIA, journal, ana.membership, 1, Random(1), lambda: self.time, send)
         self.run_for(1.0)
-        self.assertTrue(self.nodes[BIA].has_lost)
+        self.assertTrue(self.nodes[BIA].has_lost_entries)
 
     def test_leader_keeps_the_entries_that_a_recently_seen_follower_lacks(self) -> None:
         self.start_cluster(ANA, BIA, CAIO)
@@ -121,7 +121,7 @@ class NodeTests(SynchronousTestCase):
         first = bia.journal.first
         del self.nodes[ANA]
         self.partitioned = ANA
-        while not bia.leads:
+        while not bia.is_leader:
             self.run_for(0.05)
         bia.trim(bia.commit, bia.commit)
         bia.turn_ended()
@@ -132,15 +132,15 @@ class NodeTests(SynchronousTestCase):
         self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana, bia, caio = self.nodes.values()
-        self.assertTrue(ana.leads)
+        self.assertTrue(ana.is_leader)
         self.partitioned = ANA
         bia.barrier(lambda index: None)
         self.deliver()
         (request,) = (each for each in self.delayed if each[2][0] == "question")
         self.run_for(1.6)
-        self.assertTrue(ana.leads)
-        new = bia if bia.leads else caio
-        self.assertTrue(new.leads)
+        self.assertTrue(ana.is_leader)
+        new = bia if bia.is_leader else caio
+        self.assertTrue(new.is_leader)
         new.propose(EntryKind.OPERATIONS, b"acknowledged")
         self.deliver()
         self.assertGreater(new.commit, ana.commit)
@@ -158,17 +158,17 @@ class NodeTests(SynchronousTestCase):
         ana = self.nodes[ANA]
         term, self.partitioned = ana.term, ANA
         self.run_for(3.0)
-        self.assertEqual((ana.leads, ana.term), (False, term))
+        self.assertEqual((ana.is_leader, ana.term), (False, term))
         ana.received(CAIO, "vote", term)
-        self.assertFalse(ana.leads)
+        self.assertFalse(ana.is_leader)
 
     def test_follower_that_has_the_last_trimmed_entry_needs_no_snapshot(self) -> None:
         """A snapshot would discard the follower's later entries, although it has acknowledged them."""
         self.start_cluster(ANA, BIA, CAIO)
         bia = self.nodes[BIA]
-        records = [pack(index, 2, bytes([EntryKind.NOOP])) for index in range(2, 10)]
+        records = [pack_record(index, 2, bytes([EntryKind.NOOP])) for index in range(2, 10)]
         bia.received(ANA, "append", 2, 1, 1, 1, 0, 0, records)
         bia.received(CAIO, "far", 3, 5, 2)
-        self.assertIsNone(bia.source)
+        self.assertIsNone(bia.snapshot_source)
         bia.received(CAIO, "far", 3, 9, 3)
-        self.assertEqual(bia.source, CAIO)
+        self.assertEqual(bia.snapshot_source, CAIO)

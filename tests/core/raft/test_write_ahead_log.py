@@ -5,7 +5,7 @@ from random import Random
 from hypothesis import given, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.raft.journal import Journal, JournalDamaged, pack
+from bulletin.core.raft.journal import Journal, JournalDamaged, pack_record
 from bulletin.simulation.disk import SimulatedFiles
 
 START_INDEX = 7
@@ -15,12 +15,12 @@ class JournalTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.files = SimulatedFiles(lambda done: done(), file_bytes=400)
         self.journal = Journal(self.files)
-        self.journal.begin(START_INDEX, 2)
+        self.journal.reset(START_INDEX, 2)
 
     def add(self, count: int, term: int = 3, size: int = 50) -> None:
         for _ in range(count):
             index = self.journal.last + 1
-            self.journal.append(pack(index, term, f"{index}".encode().ljust(size, b".")))
+            self.journal.append(pack_record(index, term, f"{index}".encode().ljust(size, b".")))
 
     def entries(self, journal: Journal) -> list[tuple[int, bytes]]:
         return [
@@ -38,7 +38,7 @@ class JournalTests(SynchronousTestCase):
     def test_appended_entry_replaces_all_entries_from_its_index_on(self) -> None:
         """Entries in earlier files are replaced, too."""
         self.add(20)
-        self.journal.append(pack(10, 5, b"new"))
+        self.journal.append(pack_record(10, 5, b"new"))
         self.assertEqual(self.journal.last, 10)
         self.add(9, term=5)
         self.assertEqual(self.entries(Journal(self.files)), self.entries(self.journal))
@@ -80,7 +80,7 @@ class JournalTests(SynchronousTestCase):
         for seed in range(20):
             self.setUp()
             self.add(20)
-            self.journal.append(pack(10, 5, b"new"))
+            self.journal.append(pack_record(10, 5, b"new"))
             self.journal.trim(9)
             self.journal.sync()
             self.files.lose_power(Random(seed))
@@ -89,10 +89,10 @@ class JournalTests(SynchronousTestCase):
     def test_replaced_entries_stay_dropped_if_their_replacement_was_never_written(self) -> None:
         """The new file continues from before the old entries, so trimming would delete their files."""
         self.add(20)
-        self.journal.append(pack(10, 5, b"new"))
+        self.journal.append(pack_record(10, 5, b"new"))
         number = self.files.numbers()[-1]
         content = self.files.content(number)
-        self.files.write(number, len(content) - len(pack(10, 5, b"new")), bytes(100))
+        self.files.write(number, len(content) - len(pack_record(10, 5, b"new")), bytes(100))
         reopened = Journal(self.files)
         reopened.trim(9)
         reopened.sync()
@@ -101,7 +101,7 @@ class JournalTests(SynchronousTestCase):
     def test_reset_to_a_snapshot_index_keeps_the_term_and_vote(self) -> None:
         self.add(5)
         self.journal.save_vote(4, b"ana")
-        self.journal.begin(100, 3)
+        self.journal.reset(100, 3)
         reopened = Journal(self.files)
         self.assertEqual((reopened.first, reopened.last, reopened.term, reopened.vote), (101, 100, 4, b"ana"))
 
@@ -134,7 +134,7 @@ class JournalTests(SynchronousTestCase):
         self.files.sync_now()
         synced = self.journal.last
         if rng.random() < 0.3 and synced > START_INDEX:
-            self.journal.append(pack(rng.randint(START_INDEX + 1, synced), 4, b"another"))
+            self.journal.append(pack_record(rng.randint(START_INDEX + 1, synced), 4, b"another"))
             synced = min(synced, self.journal.last - 1)
         self.add(rng.randint(0, 6), term=4, size=rng.choice((5, 600, 2000)))
         before = self.entries(self.journal)

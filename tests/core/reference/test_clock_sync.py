@@ -3,14 +3,14 @@ from random import Random
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.clocks import ROUND_SECONDS, STEER, Instant, Standing, State
+from bulletin.core.clocks import ROUND_SECONDS, STEER_RATE_MAX, Instant, RoundResult, SyncState
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.reference.rounds import (
-    GATHERING,
+    FIRST_ROUND_WAIT_SECONDS,
     ROUND_INTERVAL_SECONDS_MIN,
-    ROUND_PATIENCE,
+    ROUND_TIMEOUT_SECONDS,
+    ClockRounds,
     Participant,
-    Rounds,
 )
 from bulletin.core.wire.reference import Adjustment, Probe, ProbeAnswer
 
@@ -28,7 +28,9 @@ class RoundsCase(SynchronousTestCase):
         self.states = {}
         self.offsets = {}
         self.received = []
-        self.rounds = Rounds(Random(1), lambda kind, message: self.log_messages.append(message), self.now())
+        self.rounds = ClockRounds(
+            Random(1), lambda kind, message: self.log_messages.append(message), self.now()
+        )
 
     def now(self):
         return Instant(self.seconds, 1.7e9 + self.seconds)
@@ -50,7 +52,7 @@ class RoundsCase(SynchronousTestCase):
         return 1.7e9 + self.seconds + self.offsets[name]
 
     def answer_to(self, name, probe):
-        state = self.states.get(name, State.IN_STEP)
+        state = self.states.get(name, SyncState.IN_STEP)
         return ProbeAnswer(name, probe.round, probe.number, self.time_of(name), 0.001, 0.0, 0.0, state)
 
     def tick(self):
@@ -86,7 +88,7 @@ class RoundsCase(SynchronousTestCase):
             self.tick()
         adjustments = self.deliver(out)
         if any(delay is None for delay in self.delays.values()):
-            self.seconds += ROUND_PATIENCE
+            self.seconds += ROUND_TIMEOUT_SECONDS
             self.tick()
             adjustments |= self.deliver()
         return adjustments
@@ -106,15 +108,15 @@ class RoundTests(RoundsCase):
         for name, difference in (("a", -5.0), ("b", 0.0), ("c", 3.0)):
             self.assertAlmostEqual(adjustments[name].difference, difference, 4)
             self.assertAlmostEqual(adjustments[name].error, TRIP / 2, 4)
-        self.assertEqual(self.standing("a"), Standing.OUTLIER)
+        self.assertEqual(self.standing("a"), RoundResult.OUTLIER)
         self.round()
-        self.assertEqual([row.standing for row in self.rounds.rows(self.now())], 3 * [Standing.COUNTED])
+        self.assertEqual([row.standing for row in self.rounds.rows(self.now())], 3 * [RoundResult.COUNTED])
         self.assertAlmostEqual(self.board_offset(), 0.0, 5)
 
     def test_board_time_is_stepped_in_the_first_round_and_steered_afterwards(self):
         self.add_servers(a=0.04, b=0.04, c=0.04)
-        self.states = dict.fromkeys("abc", State.NEVER)
-        source = self.round(GATHERING)["a"].source
+        self.states = dict.fromkeys("abc", SyncState.NEVER)
+        source = self.round(FIRST_ROUND_WAIT_SECONDS)["a"].source
         self.states.clear()
         self.assertAlmostEqual(self.board_offset(), 0.04, 5)
         self.stubborn.update("abc")
@@ -122,31 +124,31 @@ class RoundTests(RoundsCase):
         adjustments = self.round()
         self.assertEqual(adjustments["a"].source, source)
         # The clocks are adjusted to the board's time, which has only begun to move.
-        self.assertAlmostEqual(adjustments["a"].difference, STEER * ROUND_SECONDS - 0.05, 4)
+        self.assertAlmostEqual(adjustments["a"].difference, STEER_RATE_MAX * ROUND_SECONDS - 0.05, 4)
         before = self.board_offset()
         self.round()
-        self.assertAlmostEqual(self.board_offset() - before, STEER * ROUND_SECONDS, 4)
+        self.assertAlmostEqual(self.board_offset() - before, STEER_RATE_MAX * ROUND_SECONDS, 4)
 
     def test_restarted_reference_adopts_the_time_of_the_running_servers(self):
         self.add_servers(a=9.0, b=9.0)
-        self.round(GATHERING)
+        self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 9.0, 4)
         self.assertAlmostEqual(self.offsets["a"], 9.0, 4)
 
     def test_restarted_reference_does_not_adopt_the_time_of_a_single_server(self):
         self.add_servers(a=9.0)
-        self.round(GATHERING)
+        self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 0.0, 4)
 
     def test_slightly_wrong_server_does_not_shift_the_adopted_time(self):
         self.add_servers(a=9.0, b=9.0, c=9.09)
-        self.round(GATHERING)
+        self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 9.0, 4)
 
     def test_restarted_server_adopts_the_time_of_the_reference(self):
         self.add_servers(a=9.0)
-        self.states["a"] = State.NEVER
-        self.round(GATHERING)
+        self.states["a"] = SyncState.NEVER
+        self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 0.0, 4)
         self.assertAlmostEqual(self.offsets["a"], 0.0, 4)
 
@@ -162,7 +164,7 @@ class RoundTests(RoundsCase):
 
     def test_non_members_are_corrected_but_do_not_affect_the_board_time(self):
         self.add_servers(new1=0.09, new2=0.09, a=0.0)
-        adjustments = self.round(GATHERING)
+        adjustments = self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 0.0, 5)
         self.assertAlmostEqual(adjustments["new1"].difference, -0.09, 4)
 
@@ -170,16 +172,16 @@ class RoundTests(RoundsCase):
         for _ in range(5):
             self.assertEqual(self.round(), {})
         self.assertEqual(self.rounds.status(self.now()).rounds, 0)
-        self.assertIs(self.rounds.status(self.now()).state, State.NEVER)
+        self.assertIs(self.rounds.status(self.now()).state, SyncState.NEVER)
 
 
 class UnresponsiveServerTests(RoundsCase):
     def test_server_that_does_not_answer_is_marked_slow_and_not_adjusted(self):
         self.add_servers(a=0.0, b=1.0)
         self.delays["b"] = None
-        adjustments = self.round(GATHERING)
+        adjustments = self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertEqual(set(adjustments), {"a"})
-        self.assertEqual(self.standing("b"), Standing.SLOW)
+        self.assertEqual(self.standing("b"), RoundResult.SLOW)
         self.assertIn(" b ", self.log_messages[0])
         del self.delays["b"]
         self.assertEqual(set(self.round()), {"a", "b"})
@@ -187,19 +189,19 @@ class UnresponsiveServerTests(RoundsCase):
     def test_slow_answer_gives_an_adjustment_with_a_larger_error(self):
         self.add_servers(a=0.0, b=5.0)
         self.delays["b"] = 0.6
-        adjustment = self.round(GATHERING)["b"]
+        adjustment = self.round(FIRST_ROUND_WAIT_SECONDS)["b"]
         self.assertAlmostEqual(adjustment.error, 0.3, 4)
         self.assertLess(abs(adjustment.difference + 5.0), adjustment.error)
 
     def test_silent_member_stays_in_the_clock_list(self):
         self.add_servers(a=0.0, b=0.0)
-        self.round(GATHERING)
+        self.round(FIRST_ROUND_WAIT_SECONDS)
         del self.offsets["b"]
         self.round()
-        self.assertEqual(self.standing("b"), Standing.SILENT)
+        self.assertEqual(self.standing("b"), RoundResult.SILENT)
         self.seconds += 20
         row = self.rounds.rows(self.now())[1]
-        self.assertEqual((row.name, row.state), ("b", State.FREE))
+        self.assertEqual((row.name, row.state), ("b", SyncState.FREE))
 
 
 class ScheduleTests(RoundsCase):
@@ -210,7 +212,7 @@ class ScheduleTests(RoundsCase):
     def test_first_round_waits_for_all_servers(self):
         self.add_servers(a=0.0, b=0.0)
         self.assertFalse(self.round_starts())
-        self.seconds += GATHERING / 2
+        self.seconds += FIRST_ROUND_WAIT_SECONDS / 2
         self.assertFalse(self.round_starts())
         self.add_servers(c=0.0)
         self.assertTrue(self.round_starts())
@@ -218,7 +220,7 @@ class ScheduleTests(RoundsCase):
     def test_first_round_starts_without_missing_servers_after_a_timeout(self):
         self.add_servers(a=0.0)
         self.assertFalse(self.round_starts())
-        self.seconds += GATHERING
+        self.seconds += FIRST_ROUND_WAIT_SECONDS
         self.assertTrue(self.round_starts())
 
     def test_first_round_does_not_start_without_a_member(self):
@@ -226,16 +228,16 @@ class ScheduleTests(RoundsCase):
         self.add_servers(new1=0.0, new2=0.0, new3=0.0)
         for _ in range(3):
             self.assertFalse(self.round_starts())
-            self.seconds += GATHERING
+            self.seconds += FIRST_ROUND_WAIT_SECONDS
         self.add_servers(a=0.0)
         self.assertFalse(self.round_starts())
-        self.seconds += GATHERING
+        self.seconds += FIRST_ROUND_WAIT_SECONDS
         self.assertTrue(self.round_starts())
 
     def test_rounds_repeat_at_the_regular_interval(self):
         self.add_servers(a=0.0)
         self.tick()
-        self.round(GATHERING)
+        self.round(FIRST_ROUND_WAIT_SECONDS)
         self.seconds += ROUND_SECONDS / 2
         self.assertFalse(self.round_starts())
         self.seconds += ROUND_SECONDS / 2
@@ -244,7 +246,7 @@ class ScheduleTests(RoundsCase):
     def test_requested_round_starts_early_but_respects_the_minimum_interval(self):
         self.add_servers(a=0.0)
         self.tick()
-        self.round(GATHERING)
+        self.round(FIRST_ROUND_WAIT_SECONDS)
         for _ in range(100):
             self.assertTrue(self.rounds.request_round("a", self.route("a")))
         self.seconds += ROUND_INTERVAL_SECONDS_MIN / 2
@@ -298,7 +300,7 @@ class HostileTests(RoundsCase):
         for wild in (1e11, -1e11, 1.7e308):
             self.offsets["a"] = wild
             self.round()
-            self.assertEqual(self.standing("a"), Standing.OUTLIER)
+            self.assertEqual(self.standing("a"), RoundResult.OUTLIER)
         self.assertLess(abs(self.board_offset()), 0.001)
 
     def test_memory_stays_bounded_when_new_servers_keep_appearing(self):

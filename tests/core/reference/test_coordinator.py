@@ -6,15 +6,13 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core import codec
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
-from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.reference import coordinator
 from bulletin.core.reference.coordinator import Coordinator
-from bulletin.core.reference.registration import NAMES_MAX, Record
+from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord
 from bulletin.core.wire.envelope import Dialect, Encoding
 from bulletin.core.wire.reference import (
-    Addressed,
     ClockRequest,
-    Condition,
     HeartbeatReply,
     HeartbeatRequest,
     ListedServer,
@@ -26,6 +24,8 @@ from bulletin.core.wire.reference import (
     Probe,
     RankReply,
     RankRequest,
+    ReferenceMessage,
+    ServerHealth,
     decode_reply,
     encode,
 )
@@ -40,8 +40,8 @@ def endpoint(name):
 
 
 def document_of(*names, cluster=b"C" * 16):
-    members = (Seat(member_id(name), name, endpoint(name), rank) for rank, name in enumerate(names, 1))
-    return FoundingDocument(cluster, tuple(members))
+    members = (Member(member_id(name), name, endpoint(name), rank) for rank, name in enumerate(names, 1))
+    return BootstrapDocument(cluster, tuple(members))
 
 
 class CoordinatorCase(SynchronousTestCase):
@@ -49,7 +49,7 @@ class CoordinatorCase(SynchronousTestCase):
 
     def setUp(self):
         self.seconds = 100.0
-        self.disk = Record()
+        self.disk = ReferenceRecord()
         self.log_messages = []
         self.replies = []
         self.start()
@@ -64,15 +64,15 @@ class CoordinatorCase(SynchronousTestCase):
     def drain(self):
         """Store the coordinator's record, and only then deliver its replies."""
         ready = self.coordinator.ready(self.now())
-        self.log_messages += ready.sentences
+        self.log_messages += ready.log_messages
         if ready.record is not None:
             # A restart reads what was stored.
-            self.disk = Record.decode(ready.record.encode())
+            self.disk = ReferenceRecord.decode(ready.record.encode())
         replies = [(route[0], decode_reply(frame)) for route, frame in ready.replies]
         self.replies += [reply for reply in replies if not isinstance(reply[1].body, Probe)]
 
     def send(self, body, route=b"r", *, clock=1, **fields):
-        frame = encode(Addressed(body, fields.pop("dialect", Dialect.SERVICE), clock, 1.0, **fields))
+        frame = encode(ReferenceMessage(body, fields.pop("dialect", Dialect.SERVICE), clock, 1.0, **fields))
         self.coordinator.receive((route,), [frame], self.now())
         self.drain()
 
@@ -108,7 +108,7 @@ class CoordinatorCase(SynchronousTestCase):
         return [(server.name, server.rank) for server in self.ask(ListRequest()).servers]
 
     def stored_document(self):
-        return None if self.disk.document is None else FoundingDocument.decode(self.disk.document)
+        return None if self.disk.document is None else BootstrapDocument.decode(self.disk.document)
 
 
 class RankTests(CoordinatorCase):
@@ -123,7 +123,7 @@ class RankTests(CoordinatorCase):
         self.assertEqual(self.ask(ListRequest()), ListReply((ListedServer("old", 1, ""),)))
 
     def test_new_name_beyond_the_limit_is_refused(self):
-        self.disk = Record(tuple((str(number), number) for number in range(1, NAMES_MAX + 1)))
+        self.disk = ReferenceRecord(tuple((str(number), number) for number in range(1, NAMES_MAX + 1)))
         self.start()
         self.assertIs(self.rank("one more").code, Code.FULL)
         self.assertEqual(self.rank("7").rank, 7)
@@ -225,7 +225,7 @@ class BootstrapTests(CoordinatorCase):
         self.register_and_heartbeat("a", disk=2)
         self.assertFalse(self.heartbeat("a", disk=1).known)
         self.register_and_heartbeat("c")
-        self.assertEqual(self.stored_document().members[0].member, member_id("a", 2))
+        self.assertEqual(self.stored_document().members[0].id, member_id("a", 2))
 
     def test_server_with_a_new_disk_is_not_a_member_after_bootstrap(self):
         self.register_and_heartbeat("a", "b", "c")
@@ -301,7 +301,7 @@ class LostDiskTests(CoordinatorCase):
     def test_ranks_stay_unique_after_adopting_a_document(self):
         """Names whose ranks don't collide with the document's keep them."""
         for names in ("", "yabc", "abcdzyx", "zyxa"):
-            self.disk = Record()
+            self.disk = ReferenceRecord()
             self.start()
             before = {name: self.rank(name).rank for name in names}
             self.rank("x", document=self.document.encode())
@@ -344,7 +344,7 @@ class LostDiskTests(CoordinatorCase):
                 self.refusal_of(RankRequest("x", "", member_id("x"), data, 3)),
                 (Code.INVALID_FIELD, "documento", Reason.NOT_DECODABLE),
             )
-        self.assertEqual(self.disk, Record())
+        self.assertEqual(self.disk, ReferenceRecord())
 
 
 class LamportTests(CoordinatorCase):
@@ -421,7 +421,7 @@ class EnvelopeTests(CoordinatorCase):
 
     def test_reply_carries_the_lamport_clock_and_the_time(self):
         self.coordinator.receive(
-            (b"r",), [encode(Addressed(ClockRequest(), Dialect.NATIVE, 40, 1.0))], self.now()
+            (b"r",), [encode(ReferenceMessage(ClockRequest(), Dialect.NATIVE, 40, 1.0))], self.now()
         )
         self.drain()
         ((_, reply),) = self.replies
@@ -477,7 +477,7 @@ class BootstrapPropertyTests(SynchronousTestCase):
         documents -= {None}
         self.assertLessEqual(len(documents), 1)
         for document in documents:
-            self.assertEqual(len(FoundingDocument.decode(document).members), 3)
+            self.assertEqual(len(BootstrapDocument.decode(document).members), 3)
         return len(documents)
 
 
@@ -495,21 +495,21 @@ class MembersTests(CoordinatorCase):
         self.heartbeat_with("a", LogState(2, 9, 8, "a"))
         self.heartbeat_with("b", LogState(2, 7, 7, "a"))
         self.advance(2.5)
-        self.heartbeat_with("b", LogState(3, 8, 7), Condition("0.2", "The disk is full.", 5, 9))
+        self.heartbeat_with("b", LogState(3, 8, 7), ServerHealth("0.2", "The disk is full.", 5, 9))
         self.advance(1.0)
         self.assertEqual(
             self.members(),
             (
                 MemberRow("a", 1, alive=False, age=3.5, beats=1, log=LogState(2, 9, 8, "a")),
                 MemberRow(
-                    "b", 2, True, 1.0, 2, LogState(3, 8, 7), Condition("0.2", "The disk is full.", 5, 9)
+                    "b", 2, True, 1.0, 2, LogState(3, 8, 7), ServerHealth("0.2", "The disk is full.", 5, 9)
                 ),
                 MemberRow("c", 3, alive=False),
             ),
         )
 
     def test_server_with_a_members_name_but_another_disk_does_not_count_as_that_member(self):
-        self.disk = Record((("a", 1),), document_of("a", "b").encode(), b"C" * 16)
+        self.disk = ReferenceRecord((("a", 1),), document_of("a", "b").encode(), b"C" * 16)
         self.start()
         self.register_and_heartbeat("a", disk=2)
         self.assertEqual(self.members()[0], MemberRow("a", 1, alive=False))

@@ -4,9 +4,9 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.clocks import CorrectedClock, Instant, Standing
-from bulletin.core.reference.rounds import Participant, Rounds
-from bulletin.core.server.clock_sync import Timekeeping
+from bulletin.core.clocks import CorrectedClock, Instant, RoundResult
+from bulletin.core.reference.rounds import ClockRounds, Participant
+from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import Probe
 
@@ -42,18 +42,18 @@ class Server:
     def start(self):
         now = self.machine.now
         self.clock = CorrectedClock(now)
-        self.clock_sync = Timekeeping(self.name, self.clock, Notices(), now)
+        self.clock_sync = ClockSync(self.name, self.clock, Notices(), now)
         self.last_reading = None
 
     def check_clock(self, board_time):
         """Read the clock as if to stamp a post, and assert that it is monotonic and within its error bound."""
-        if self.clock_sync.settled:
-            self.clock.fix()
+        if self.clock_sync.is_settled:
+            self.clock.mark_in_use()
             now = self.machine.now
             time = self.clock.read(now)
             assert self.last_reading is None or time >= self.last_reading, f"{self.name} ran backwards"
             self.last_reading = time
-            bound = self.clock.bound(now)
+            bound = self.clock.error_bound(now)
             assert bound is None or abs(time - board_time) <= bound + 2e-6, (
                 f"{self.name}: {time - board_time} > {bound}"
             )
@@ -72,7 +72,7 @@ class MachinesCase(SynchronousTestCase):
         self.random = Random(1)
 
     def start_reference(self):
-        self.rounds = Rounds(self.random, lambda *_: None, self.servers[0].machine.now)
+        self.rounds = ClockRounds(self.random, lambda *_: None, self.servers[0].machine.now)
 
     def hold_round(self):
         alive = [server for server in self.servers if server not in self.away]
@@ -87,11 +87,11 @@ class MachinesCase(SynchronousTestCase):
                 server = by_route[route]
                 if isinstance(message, Probe):
                     self.seconds += TRIP / 2
-                    answer = server.clock_sync.probed(message, server.machine.now)
+                    answer = server.clock_sync.answer_probe(message, server.machine.now)
                     self.seconds += TRIP / 2
                     self.rounds.handle_answer(answer, route, reference.now)
                 else:
-                    server.clock_sync.adjusted(message, server.machine.now)
+                    server.clock_sync.apply_adjustment(message, server.machine.now)
 
     def advance(self, seconds, step=2.0):
         until = self.seconds + seconds
@@ -99,7 +99,7 @@ class MachinesCase(SynchronousTestCase):
             self.seconds += step
             self.hold_round()
             for server in self.servers:
-                server.check_clock(self.rounds.clock.goal(self.servers[0].machine.now))
+                server.check_clock(self.rounds.clock.target(self.servers[0].machine.now))
 
     def offsets(self):
         """Return each server's offset from true time."""
@@ -202,7 +202,7 @@ class ThreeMachinesTests(MachinesCase):
         while not self.rounds.status(self.machines[0].now).rounds:
             self.advance(0.5, step=0.5)
         standings = [row.standing for row in self.rounds.rows(self.machines[0].now)]
-        self.assertEqual(standings, [Standing.OUTLIER, Standing.COUNTED, Standing.COUNTED])
+        self.assertEqual(standings, [RoundResult.OUTLIER, RoundResult.COUNTED, RoundResult.COUNTED])
         self.advance(10.0)
         self.assert_offsets(0.0, 0.0, 0.0)
 

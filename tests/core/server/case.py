@@ -5,9 +5,9 @@ from base64 import b64encode
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.attachments import pieces_in
+from bulletin.core.board.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 PHOTO, PLAN = "a" * 32, "0123456789abcdef" * 2
 BYTES = bytes(range(256)) * 600  # This takes two pieces.
@@ -17,15 +17,15 @@ class BoardTestCase(SynchronousTestCase):
     retained = 65_536
     """The number of entries that the servers keep in their logs."""
 
-    def cluster(self, seed: int = 1, **arguments) -> Cluster:
+    def cluster(self, seed: int = 1, **arguments) -> MemoryCluster:
         """Return a running board with the user "ana" and the channel "geral"."""
-        cluster = Cluster(seed, **{"retained": self.retained, **arguments})
+        cluster = MemoryCluster(seed, **{"retained": self.retained, **arguments})
         cluster.form()
         self.assertEqual(cluster.ask("login", user="ana")["status"], "sucesso")
         self.assertEqual(cluster.ask("channel", channel="geral")["status"], "sucesso")
         return cluster
 
-    def publish(self, cluster: Cluster, count: int, tag: str) -> None:
+    def publish(self, cluster: MemoryCluster, count: int, tag: str) -> None:
         """Publish ``count`` posts, and check that each is acknowledged."""
         for number in range(count):
             answer = cluster.ask(
@@ -36,7 +36,7 @@ class BoardTestCase(SynchronousTestCase):
 
 class CatchUpCase(BoardTestCase):
     def kill_follower(self, cluster):
-        follower = next(server for server in cluster.alive if not server.leads)
+        follower = next(server for server in cluster.alive if not server.is_leader)
         follower.kill()
         return follower
 
@@ -51,7 +51,7 @@ class CatchUpCase(BoardTestCase):
 
 class AccountsTestCase(SynchronousTestCase):
     def setUp(self):
-        self.cluster = Cluster(7)
+        self.cluster = MemoryCluster(7)
         self.cluster.form()
         for user in ("ana", "bia", "caio"):
             self.ask("login", user=user)
@@ -82,7 +82,7 @@ class AccountsTestCase(SynchronousTestCase):
         replies = []
         body = json.dumps({"service": service, "data": data}).encode()
         server = self.cluster.leader
-        server.input(server.core.ask, body, replies.append)
+        server.input(server.core.admin_request, body, replies.append)
         self.cluster.until(lambda: replies)
         return json.loads(replies[0])["data"]
 
@@ -100,7 +100,7 @@ class AttachmentTestCase(AccountsTestCase):
         }
 
     def upload(self, file, data=BYTES, **fields):
-        for number in range(1, pieces_in(len(data)) + 1):
+        for number in range(1, piece_count(len(data)) + 1):
             reply = self.done("upload", **self.piece(file, number, data, **fields))
             self.assertEqual(reply["partes"], number)
 

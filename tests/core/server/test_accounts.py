@@ -7,11 +7,11 @@ from bulletin.core.board.changes import TOKENS_MAX
 from bulletin.core.board.commands import token_id
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import TOKEN
-from bulletin.core.board.settings_store import Settings
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.settings_store import SettingsStore
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.server.passwords import derive_at_once, token_of
 from tests.core.server.case import AccountsTestCase
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 
 class PasswordTests(AccountsTestCase):
@@ -79,7 +79,7 @@ class PasswordTests(AccountsTestCase):
         self.token("bia", "nova")
 
     def test_wrong_password_counts_as_one_failure_even_with_accents_or_a_new_password(self):
-        cluster = Cluster(8, size=1)
+        cluster = MemoryCluster(8, size=1)
         cluster.form()
         for user, wrong in (
             ("ana", {}),
@@ -125,12 +125,12 @@ class PasswordTests(AccountsTestCase):
         self.done("publish", user="ana", channel="geral", message="um", token=lost)
         self.cluster.settle()
         requests = [server.core.requests for server in self.cluster.servers]
-        tokens = requests[0].board.settings.all_of(TOKEN, "ana").items()
+        tokens = requests[0].board.settings.get_all(TOKEN, "ana").items()
         before = [SettingRow(TOKEN, "ana", which, value) for which, value in tokens]
         self.done("set", user="ana", setting="ficha", which=token_id(lost), token=kept)
         for each in requests:
             late = copy(each.board)
-            late.settings = Settings(before, [])
+            late.settings = SettingsStore(before, [])
             self.patch(each, "board", late)
         self.refused("nao_autorizado", "publish", user="ana", channel="geral", message="dois", token=lost)
         self.refused("nao_autorizado", "delete", user="ana", channel="geral", seq=1, token=lost)
@@ -138,7 +138,7 @@ class PasswordTests(AccountsTestCase):
         self.assertEqual(self.texts(channel="geral"), ["um", "três"])
 
     def test_unknown_token_is_refused_without_listing_all_users(self):
-        self.patch(Board, "users", None)
+        self.patch(StateMachine, "users", None)
         for service, data in (
             ("publish", {"channel": "geral", "message": "x"}),
             ("history", {"channel": "geral"}),

@@ -1,16 +1,16 @@
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.membership import FoundingDocument, Roster, Seat
+from bulletin.core.log.membership import BootstrapDocument, Member, Membership
 from bulletin.core.server.addresses import Addresses
-from bulletin.core.server.interfaces import Reach
+from bulletin.core.server.interfaces import PeerAddress
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import ListedServer
 
 ME, BETA, GAMMA = (letter * 16 for letter in (b"m", b"b", b"g"))
-DOCUMENT = FoundingDocument(
+DOCUMENT = BootstrapDocument(
     b"k" * 16,
     tuple(
-        Seat(member, name, f"tcp://{name}:1", rank)
+        Member(member, name, f"tcp://{name}:1", rank)
         for rank, (member, name) in enumerate(((ME, "alfa"), (BETA, "beta"), (GAMMA, "gama")), 1)
     ),
 )
@@ -20,21 +20,21 @@ def listed(member, name, endpoint):
     return ListedServer(name, 1, endpoint, member)
 
 
-NEW = Seat(b"n" * 16, "nova", "tcp://nova:1", 4)
+NEW = Member(b"n" * 16, "nova", "tcp://nova:1", 4)
 
 
 class AddressesTests(SynchronousTestCase):
     def make(self):
         self.notices = Notices()
         addresses = Addresses(ME, self.notices)
-        addresses.update_from_membership(Roster.of(DOCUMENT))
+        addresses.update_from_membership(Membership.initial(DOCUMENT))
         return addresses
 
     def test_initial_addresses_come_from_the_bootstrap_document(self):
         addresses = self.make()
         self.assertEqual(
             addresses.drain_changes(),
-            (Reach(BETA, "beta", "tcp://beta:1"), Reach(GAMMA, "gama", "tcp://gama:1")),
+            (PeerAddress(BETA, "beta", "tcp://beta:1"), PeerAddress(GAMMA, "gama", "tcp://gama:1")),
         )
         self.assertEqual(addresses.drain_changes(), ())
 
@@ -45,17 +45,17 @@ class AddressesTests(SynchronousTestCase):
             addresses.update_from_reference(
                 [listed(BETA, "beta", "tcp://b:2"), listed(GAMMA, "gama", "tcp://gama:1")]
             )
-        self.assertEqual(addresses.drain_changes(), (Reach(BETA, "beta", "tcp://b:2"),))
+        self.assertEqual(addresses.drain_changes(), (PeerAddress(BETA, "beta", "tcp://b:2"),))
         self.assertEqual(len(self.notices.drain()), 1)
 
     def test_membership_change_updates_only_the_addresses_that_it_changes(self):
         addresses = self.make()
         addresses.drain_changes()
-        moved = Roster.of(DOCUMENT).with_server(Seat(BETA, "beta", "tcp://b:2", 2), votes=True)
+        moved = Membership.initial(DOCUMENT).with_member(Member(BETA, "beta", "tcp://b:2", 2), as_voter=True)
         addresses.update_from_membership(moved)
-        self.assertEqual(addresses.drain_changes(), (Reach(BETA, "beta", "tcp://b:2"),))
+        self.assertEqual(addresses.drain_changes(), (PeerAddress(BETA, "beta", "tcp://b:2"),))
         addresses.update_from_reference([listed(BETA, "beta", "tcp://b:3")])
-        addresses.update_from_membership(moved.with_server(NEW))
+        addresses.update_from_membership(moved.with_member(NEW))
         self.assertEqual(addresses.endpoint(BETA), "tcp://b:3", "the reference knows it better")
 
     def test_two_peers_can_swap_addresses(self):
@@ -92,11 +92,11 @@ class AddressesTests(SynchronousTestCase):
         addresses = self.make()
         addresses.drain_changes()
         initial = [listed(BETA, "beta", "tcp://beta:1")]
-        addresses.update_from_reference([*initial, listed(NEW.member, "nova", "tcp://nova:1")])
-        self.assertEqual(addresses.drain_changes(), (Reach(NEW.member, "nova", "tcp://nova:1"),))
-        addresses.update_from_membership(Roster.of(DOCUMENT).with_server(NEW))
+        addresses.update_from_reference([*initial, listed(NEW.id, "nova", "tcp://nova:1")])
+        self.assertEqual(addresses.drain_changes(), (PeerAddress(NEW.id, "nova", "tcp://nova:1"),))
+        addresses.update_from_membership(Membership.initial(DOCUMENT).with_member(NEW))
         addresses.update_from_reference(initial)
         self.assertEqual(addresses.drain_changes(), ())
-        addresses.update_from_membership(Roster.of(DOCUMENT))
-        self.assertEqual(addresses.drain_changes(), (Reach(NEW.member, "nova", ""),))
-        self.assertEqual(addresses.endpoint(NEW.member), "")
+        addresses.update_from_membership(Membership.initial(DOCUMENT))
+        self.assertEqual(addresses.drain_changes(), (PeerAddress(NEW.id, "nova", ""),))
+        self.assertEqual(addresses.endpoint(NEW.id), "")

@@ -23,7 +23,7 @@ class FileTests(AttachmentTestCase):
         self.done("delete", user="ana", channel="geral", seq=seq, token=token)
         for server in self.cluster.servers:
             self.cluster.settle()
-            self.assertNotIn(PHOTO, server.replica.board.settings.places("arquivo"))
+            self.assertNotIn(PHOTO, server.replica.board.settings.by_subject("arquivo"))
         self.refused("arquivo_inexistente", "download", file=PHOTO)
         self.assertNotIn("arquivos", self.page()[0])
 
@@ -115,9 +115,11 @@ class FileTests(AttachmentTestCase):
         self.post(channel="fotos", token=token)
         self.done("set", user="ana", setting="guardar_posts", channel="fotos", value=1, token=token)
         self.upload(PLAN, token=token)
-        files = self.cluster.leader.replica.board.settings.places("arquivo")
+        files = self.cluster.leader.replica.board.settings.by_subject("arquivo")
         self.cluster.until(lambda: PHOTO not in files)
         self.assertIn(PLAN, files)
         self.patch(retention, "DAY", 1.0)
-        self.patch(retention, "TRUSTED_AFTER", 0.0)
-        self.cluster.until(lambda: PLAN not in self.cluster.leader.replica.board.settings.places("arquivo"))
+        self.patch(retention, "CLOCK_STABLE_SECONDS", 0.0)
+        self.cluster.until(
+            lambda: PLAN not in self.cluster.leader.replica.board.settings.by_subject("arquivo")
+        )

@@ -2,7 +2,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.server.bootstrap import (
     BOOTSTRAP_POLL_SECONDS,
     NAME_CONFLICT_SECONDS,
@@ -10,20 +10,20 @@ from bulletin.core.server.bootstrap import (
     REFUSED,
     REREGISTER_INTERVAL_SECONDS,
     WAITING_NOTICE_SECONDS,
-    Formation,
+    Bootstrap,
 )
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
-    INTERVAL,
-    SILENCE,
-    Addressed,
+    HEARTBEAT_INTERVAL_SECONDS,
+    HEARTBEAT_TIMEOUT_SECONDS,
     ClockReply,
     HeartbeatReply,
     HeartbeatRequest,
     ListedServer,
     RankReply,
     RankRequest,
+    ReferenceMessage,
     ReferenceReply,
 )
 
@@ -31,18 +31,18 @@ ME, OTHER = b"m" * 16, b"o" * 16
 ENDPOINT = "tcp://127.0.0.1:5561"
 
 
-def document(*members: bytes, cluster: bytes = b"k" * 16) -> FoundingDocument:
-    return FoundingDocument(
+def document(*members: bytes, cluster: bytes = b"k" * 16) -> BootstrapDocument:
+    return BootstrapDocument(
         cluster,
-        tuple(Seat(member, f"s{rank}", ENDPOINT, rank) for rank, member in enumerate(members, 1)),
+        tuple(Member(member, f"s{rank}", ENDPOINT, rank) for rank, member in enumerate(members, 1)),
     )
 
 
 class BootstrapTests(SynchronousTestCase):
-    def make(self, known: FoundingDocument | None = None) -> None:
+    def make(self, known: BootstrapDocument | None = None) -> None:
         self.time = 10.0
         self.notices = Notices()
-        self.bootstrap = Formation("s1", ENDPOINT, ME, 3, known, self.notices)
+        self.bootstrap = Bootstrap("s1", ENDPOINT, ME, 3, known, self.notices)
 
     def setUp(self) -> None:
         self.make()
@@ -51,14 +51,14 @@ class BootstrapTests(SynchronousTestCase):
     def now(self) -> Instant:
         return Instant(self.time, 0.0)
 
-    def next_request(self) -> Addressed | None:
+    def next_request(self) -> ReferenceMessage | None:
         request = self.bootstrap.tick(self.now)
-        self.time += INTERVAL
-        return None if request is None else self.bootstrap.address(request, 7, 5.0)
+        self.time += HEARTBEAT_INTERVAL_SECONDS
+        return None if request is None else self.bootstrap.wrap(request, 7, 5.0)
 
-    def answer(self, request: Addressed | None, reply: ReferenceReply | Refusal) -> None:
+    def answer(self, request: ReferenceMessage | None, reply: ReferenceReply | Refusal) -> None:
         assert request is not None
-        self.bootstrap.receive(Addressed(reply, Dialect.SERVICE, 1, 1.0, request.nonce), self.now)
+        self.bootstrap.receive(ReferenceMessage(reply, Dialect.SERVICE, 1, 1.0, request.nonce), self.now)
 
     def test_server_registers_until_it_has_a_rank_and_then_sends_heartbeats(self) -> None:
         first, second = self.next_request(), self.next_request()
@@ -88,12 +88,12 @@ class BootstrapTests(SynchronousTestCase):
         self.make(document(ME, OTHER))
         self.answer(self.next_request(), RankReply(1, None))
         self.answer(self.next_request(), HeartbeatReply(True, None))
-        request = self.bootstrap.address(self.bootstrap.tick(self.now), 7, 5.0)  # type: ignore[arg-type]
+        request = self.bootstrap.wrap(self.bootstrap.tick(self.now), 7, 5.0)  # type: ignore[arg-type]
         self.answer(request, HeartbeatReply(False, None))
-        request = self.bootstrap.address(self.bootstrap.tick(self.now), 7, 5.0)  # type: ignore[arg-type]
+        request = self.bootstrap.wrap(self.bootstrap.tick(self.now), 7, 5.0)  # type: ignore[arg-type]
         self.assertIsInstance(request.body, RankRequest)
         self.answer(request, RankReply(1, None))
-        request = self.bootstrap.address(self.bootstrap.tick(self.now), 7, 5.0)  # type: ignore[arg-type]
+        request = self.bootstrap.wrap(self.bootstrap.tick(self.now), 7, 5.0)  # type: ignore[arg-type]
         self.assertIsInstance(request.body, HeartbeatRequest)
         self.answer(request, HeartbeatReply(False, None))
         self.assertIsNone(self.bootstrap.tick(self.now))
@@ -118,7 +118,7 @@ class BootstrapTests(SynchronousTestCase):
         for name in ("s1", "tcp://copy:1", ENDPOINT):
             self.assertIn(name, notice.text)
         registered_again = []
-        for _ in range(int(2 * REREGISTER_INTERVAL_SECONDS / INTERVAL)):
+        for _ in range(int(2 * REREGISTER_INTERVAL_SECONDS / HEARTBEAT_INTERVAL_SECONDS)):
             request = self.next_request()
             assert request is not None
             if isinstance(request.body, RankRequest):
@@ -142,7 +142,7 @@ class BootstrapTests(SynchronousTestCase):
         self.assertEqual(self.bootstrap.document, expected)
 
     def test_server_accepts_a_bootstrap_document_that_does_not_name_it(self) -> None:
-        self.bootstrap = Formation("s9", ENDPOINT, ME, 3, None, self.notices)
+        self.bootstrap = Bootstrap("s9", ENDPOINT, ME, 3, None, self.notices)
         for _ in range(3):
             self.answer(self.next_request(), RankReply(1, document(OTHER).encode()))
         self.assertEqual(self.bootstrap.pop_document(), document(OTHER))
@@ -163,9 +163,9 @@ class BootstrapTests(SynchronousTestCase):
         assert request is not None
         reply = RankReply(1, document(ME).encode())
         for nonce in (None, 0, -1, 2, 10**9):
-            self.bootstrap.receive(Addressed(reply, Dialect.SERVICE, 1, 1.0, nonce), self.now)
+            self.bootstrap.receive(ReferenceMessage(reply, Dialect.SERVICE, 1, 1.0, nonce), self.now)
         self.assertIsNone(self.bootstrap.pop_document())
-        self.assertFalse(self.bootstrap.reference_heard(self.now))
+        self.assertFalse(self.bootstrap.is_reference_up(self.now))
 
     def test_duplicate_name_is_reported_until_the_reference_recognizes_the_server(self) -> None:
         begin = self.time
@@ -219,6 +219,6 @@ class BootstrapTests(SynchronousTestCase):
 
     def test_reference_counts_as_down_after_a_silence(self) -> None:
         self.answer(self.next_request(), RankReply(1, None))
-        self.assertTrue(self.bootstrap.reference_heard(self.now))
-        self.time += SILENCE
-        self.assertFalse(self.bootstrap.reference_heard(self.now))
+        self.assertTrue(self.bootstrap.is_reference_up(self.now))
+        self.time += HEARTBEAT_TIMEOUT_SECONDS
+        self.assertFalse(self.bootstrap.is_reference_up(self.now))

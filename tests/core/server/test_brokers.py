@@ -3,7 +3,15 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import BATCH_BYTES_MAX
 from bulletin.core.server.brokers import Brokers
-from bulletin.core.wire.broker import BEAT, SILENCE, SUCCESS, Replies, Reply, ServerHeartbeat, ToBroker
+from bulletin.core.wire.broker import (
+    HEARTBEAT_INTERVAL_SECONDS,
+    HEARTBEAT_TIMEOUT_SECONDS,
+    SUCCESS,
+    ForwardedReply,
+    Replies,
+    ServerHeartbeat,
+    ToBroker,
+)
 
 
 class BrokersTests(SynchronousTestCase):
@@ -27,7 +35,7 @@ class BrokersTests(SynchronousTestCase):
         beats = [(broker, ServerHeartbeat("alfa", 1, False, 0, broker + 1, 5.0)) for broker in (0, 1)]
         self.assertEqual(self.drain(), beats)
         self.assertEqual(self.drain(), [])
-        self.time += 1.01 * BEAT
+        self.time += 1.01 * HEARTBEAT_INTERVAL_SECONDS
         self.assertEqual(len(self.drain()), 2)
         self.brokers.advertise(True, 7)
         self.assertEqual(self.drain()[0][1], ServerHeartbeat("alfa", 1, True, 7, 5, 5.0))
@@ -39,10 +47,10 @@ class BrokersTests(SynchronousTestCase):
     def test_replies_of_one_turn_are_batched_into_one_message(self) -> None:
         self.drain()
         self.brokers.record_heartbeat(1, b"broker 2", self.now)
-        replies = tuple(Reply(b"broker 2" + bytes([n]) * 8, 1, SUCCESS, b"body") for n in range(3))
+        replies = tuple(ForwardedReply(b"broker 2" + bytes([n]) * 8, 1, SUCCESS, b"body") for n in range(3))
         for reply in replies:
             self.brokers.reply(reply)
-        self.brokers.reply(Reply(bytes(16), 1, SUCCESS, b"for a broker that was started again"))
+        self.brokers.reply(ForwardedReply(bytes(16), 1, SUCCESS, b"for a broker that was started again"))
         self.assertEqual(self.drain(), [(1, Replies(replies, 3, 5.0))])
         self.assertEqual(self.drain(), [])
 
@@ -51,13 +59,13 @@ class BrokersTests(SynchronousTestCase):
         self.brokers.record_heartbeat(1, bytes(8), self.now)
         big = b"x" * (BATCH_BYTES_MAX // 2)
         for body in (big, big, big, b"", big + big + big):
-            self.brokers.reply(Reply(bytes(16), 1, SUCCESS, body))
+            self.brokers.reply(ForwardedReply(bytes(16), 1, SUCCESS, body))
         messages = [message for _, message in self.drain() if isinstance(message, Replies)]
         self.assertEqual([len(message.replies) for message in messages], [2, 2, 1])
 
     def test_broker_counts_as_connected_until_its_heartbeats_stop(self) -> None:
-        self.assertEqual(self.brokers.connected(self.now), 0)
+        self.assertEqual(self.brokers.connected_count(self.now), 0)
         self.brokers.record_heartbeat(0, bytes(8), self.now)
-        self.assertEqual(self.brokers.connected(self.now), 1)
-        self.time += SILENCE
-        self.assertEqual(self.brokers.connected(self.now), 0)
+        self.assertEqual(self.brokers.connected_count(self.now), 1)
+        self.time += HEARTBEAT_TIMEOUT_SECONDS
+        self.assertEqual(self.brokers.connected_count(self.now), 0)

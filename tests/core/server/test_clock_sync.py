@@ -1,17 +1,17 @@
 import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.clocks import FREE_AFTER, CorrectedClock, Instant, State
-from bulletin.core.reference.rounds import GATHERING, ROUND_PATIENCE
+from bulletin.core.clocks import FREE_RUNNING_AFTER_SECONDS, CorrectedClock, Instant, SyncState
+from bulletin.core.reference.rounds import FIRST_ROUND_WAIT_SECONDS, ROUND_TIMEOUT_SECONDS
 from bulletin.core.server.clock_sync import (
     FIRST_ROUND_TIMEOUT_SECONDS,
     MESSAGES_PER_ROUND,
     NO_REFERENCE_TIMEOUT_SECONDS,
     ROUND_REQUEST_INTERVAL_SECONDS,
-    Timekeeping,
+    ClockSync,
 )
 from bulletin.core.server.notices import Notices
-from bulletin.core.wire.reference import INTERVAL, Adjustment, Probe, RoundRequest
+from bulletin.core.wire.reference import HEARTBEAT_INTERVAL_SECONDS, Adjustment, Probe, RoundRequest
 
 NEVER = float("-inf")
 
@@ -24,13 +24,13 @@ class ClockSyncTestCase(SynchronousTestCase):
     def setUp(self):
         self.clock = CorrectedClock(at(0.0), offset=5.0)
         self.notices = Notices()
-        self.clock_sync = Timekeeping("s1", self.clock, self.notices, at(0.0))
+        self.clock_sync = ClockSync("s1", self.clock, self.notices, at(0.0))
 
     def probe(self, seconds, round_=7, number=1):
-        return self.clock_sync.probed(Probe(round_, number), at(seconds))
+        return self.clock_sync.answer_probe(Probe(round_, number), at(seconds))
 
     def adjust(self, answer, seconds, difference, error=0.001, source=1):
-        self.clock_sync.adjusted(Adjustment(answer.time, difference, error, source), at(seconds))
+        self.clock_sync.apply_adjustment(Adjustment(answer.time, difference, error, source), at(seconds))
 
     def settle(self):
         answer = self.probe(1.0)
@@ -45,13 +45,13 @@ class AnswerTests(ClockSyncTestCase):
     def test_probe_answer_reports_the_time_error_bound_and_state_of_the_clock(self):
         answer = self.probe(1.0)
         self.assertEqual((answer.user, answer.round, answer.number), ("s1", 7, 1))
-        self.assertEqual((answer.time, answer.bound, answer.state), (1.7e9 + 6.0, None, State.NEVER))
+        self.assertEqual((answer.time, answer.bound, answer.state), (1.7e9 + 6.0, None, SyncState.NEVER))
         self.settle()
         self.adjust(self.probe(3.0, 8), 3.0, 0.5)
         answer = self.probe(3.0, 9)
         self.assertAlmostEqual(answer.left, 0.5, 5)
         self.assertAlmostEqual(answer.bound, 0.501, 3)
-        self.assertIs(answer.state, State.IN_STEP)
+        self.assertIs(answer.state, SyncState.IN_STEP)
 
 
 class AdjustmentTests(ClockSyncTestCase):
@@ -84,7 +84,7 @@ class AdjustmentTests(ClockSyncTestCase):
 
     def test_out_of_range_adjustment_is_dropped(self):
         self.adjust(self.probe(1.0), 1.0, 1e11)
-        self.assertEqual((self.clock_sync.counters.dropped, self.clock_sync.settled), (1, False))
+        self.assertEqual((self.clock_sync.counters.dropped, self.clock_sync.is_settled), (1, False))
 
     def test_large_adjustment_of_a_running_clock_is_logged(self):
         self.settle()
@@ -102,13 +102,13 @@ class AdjustmentTests(ClockSyncTestCase):
 
 class SettledTests(ClockSyncTestCase):
     def settled_at(self, seconds, heard_at):
-        self.clock_sync.tick(at(seconds), heard_at=heard_at, beats=True)
-        return self.clock_sync.settled
+        self.clock_sync.tick(at(seconds), heard_at=heard_at, is_recognized=True)
+        return self.clock_sync.is_settled
 
     def test_clock_settles_with_the_first_round(self):
         self.assertFalse(self.settled_at(1.0, 1.0))
         self.settle()
-        self.assertTrue(self.clock_sync.settled)
+        self.assertTrue(self.clock_sync.is_settled)
 
     def test_clock_settles_after_a_timeout_if_the_reference_never_answers(self):
         self.assertFalse(self.settled_at(NO_REFERENCE_TIMEOUT_SECONDS - 0.1, NEVER))
@@ -125,7 +125,12 @@ class SettledTests(ClockSyncTestCase):
         self.assertTrue(self.settled_at(FIRST_ROUND_TIMEOUT_SECONDS, FIRST_ROUND_TIMEOUT_SECONDS - 0.1))
 
     def test_server_waits_for_a_late_reference_whose_first_round_is_delayed_by_a_dead_server(self):
-        first_round = NO_REFERENCE_TIMEOUT_SECONDS + INTERVAL + GATHERING + ROUND_PATIENCE
+        first_round = (
+            NO_REFERENCE_TIMEOUT_SECONDS
+            + HEARTBEAT_INTERVAL_SECONDS
+            + FIRST_ROUND_WAIT_SECONDS
+            + ROUND_TIMEOUT_SECONDS
+        )
         self.assertFalse(self.settled_at(first_round, first_round - 0.5))
 
     def test_settling_timeout_restarts_when_the_server_joins_a_board(self):
@@ -136,7 +141,7 @@ class SettledTests(ClockSyncTestCase):
 
 class RoundRequestTests(ClockSyncTestCase):
     def ask(self, seconds, beats=True):
-        return self.clock_sync.tick(at(seconds), heard_at=seconds, beats=beats)
+        return self.clock_sync.tick(at(seconds), heard_at=seconds, is_recognized=beats)
 
     def test_first_round_is_requested_once_the_reference_knows_the_server(self):
         self.assertIsNone(self.ask(0.1, beats=False))
@@ -146,9 +151,9 @@ class RoundRequestTests(ClockSyncTestCase):
 
     def test_round_is_requested_after_enough_client_messages(self):
         self.settle()
-        self.clock_sync.exchanged(MESSAGES_PER_ROUND - 1)
+        self.clock_sync.count_messages(MESSAGES_PER_ROUND - 1)
         self.assertIsNone(self.ask(5.0))
-        self.clock_sync.exchanged(1)
+        self.clock_sync.count_messages(1)
         self.assertEqual(self.ask(5.1), RoundRequest("s1"))
         self.assertIsNone(self.ask(9.0))
 
@@ -156,7 +161,7 @@ class RoundRequestTests(ClockSyncTestCase):
         self.settle()
         requests = 0
         for tick in range(50, 550):
-            self.clock_sync.exchanged(100)
+            self.clock_sync.count_messages(100)
             requests += self.ask(tick / 50) is not None
         self.assertEqual(requests, 10)
         self.assertEqual(self.clock_sync.counters.asked, 10)
@@ -166,9 +171,9 @@ class StateTests(ClockSyncTestCase):
     def test_loss_and_recovery_of_synchronization_are_each_logged_once(self):
         self.settle()
         self.notice_texts()
-        for seconds in (2.0, FREE_AFTER + 1.0, FREE_AFTER + 2.0):
-            self.clock_sync.tick(at(seconds), heard_at=NEVER, beats=False)
+        for seconds in (2.0, FREE_RUNNING_AFTER_SECONDS + 1.0, FREE_RUNNING_AFTER_SECONDS + 2.0):
+            self.clock_sync.tick(at(seconds), heard_at=NEVER, is_recognized=False)
         self.assertEqual(len(self.notice_texts()), 1)
         self.adjust(self.probe(30.0, 9), 30.0, 0.0)
-        self.clock_sync.tick(at(30.1), heard_at=30.0, beats=True)
+        self.clock_sync.tick(at(30.1), heard_at=30.0, is_recognized=True)
         self.assertEqual(len(self.notice_texts()), 1)

@@ -14,21 +14,21 @@ from bulletin.core.wire.broker import (
     TO_BROKER,
     TO_SERVER,
     BrokerHeartbeat,
+    ForwardedRequest,
     Replies,
-    Request,
     Requests,
 )
 from bulletin.core.wire.envelope import Dialect
-from bulletin.core.wire.publications import HEADS_TOPIC, Changes, Election, Head, Heads, Published, read
+from bulletin.core.wire.publications import HEADS_TOPIC, ChangeNotice, Election, Head, Heads, Published, read
 from bulletin.core.wire.reference import (
-    Addressed,
     MemberRow,
     MembersReply,
     MembersRequest,
+    ReferenceMessage,
     decode_reply,
     encode,
 )
-from tests.support.memory_cluster import Asked, Cluster
+from tests.support.memory_cluster import ClientCall, MemoryCluster
 
 
 def seqs(page: dict[str, Any]) -> list[int]:
@@ -37,24 +37,24 @@ def seqs(page: dict[str, Any]) -> list[int]:
 
 class BootstrapTests(SynchronousTestCase):
     def test_three_empty_servers_bootstrap_one_board_and_elect_a_leader(self) -> None:
-        cluster = Cluster(1)
+        cluster = MemoryCluster(1)
         cluster.form()
-        documents = {server.core.formation.document for server in cluster.servers}
+        documents = {server.core.bootstrap.document for server in cluster.servers}
         self.assertEqual(len(documents), 1)
-        self.assertEqual(sum(server.leads for server in cluster.servers), 1)
+        self.assertEqual(sum(server.is_leader for server in cluster.servers), 1)
 
     def test_two_of_three_expected_servers_wait_and_log_why(self) -> None:
-        cluster = Cluster(2)
+        cluster = MemoryCluster(2)
         cluster.start(*cluster.servers[:2])
         cluster.run(8.0)
-        self.assertTrue(all(server.core.formation.document is None for server in cluster.alive))
+        self.assertTrue(all(server.core.bootstrap.document is None for server in cluster.alive))
         self.assertTrue(any("3" in text for server in cluster.alive for text in server.events))
         self.assertEqual(len(cluster.unready()), 2)
         cluster.start(cluster.servers[2])
         cluster.until(lambda: not cluster.unready())
 
     def test_servers_with_data_restart_without_the_reference(self) -> None:
-        cluster = Cluster(4)
+        cluster = MemoryCluster(4)
         cluster.form()
         cluster.ask("channel", canal="geral")
         cluster.reference_up = False
@@ -65,7 +65,7 @@ class BootstrapTests(SynchronousTestCase):
         self.assertEqual(cluster.ask("channels")["channels"], ["geral"])
 
     def test_board_recovers_when_all_servers_restart_with_different_addresses(self) -> None:
-        cluster = Cluster(6)
+        cluster = MemoryCluster(6)
         cluster.form()
         cluster.ask("channel", canal="geral")
         endpoints = [server.endpoint for server in cluster.servers]
@@ -88,7 +88,7 @@ class BootstrapTests(SynchronousTestCase):
         self.assertEqual(cluster.ask("channels")["channels"], ["geral"])
 
     def test_peer_that_restarts_at_a_new_address_is_found_again(self) -> None:
-        cluster = Cluster(7)
+        cluster = MemoryCluster(7)
         cluster.form()
         victim = cluster.servers[1]
         victim.kill()
@@ -102,7 +102,7 @@ class BootstrapTests(SynchronousTestCase):
         self.assertEqual(notified, [server for server in cluster.servers if server is not victim])
 
     def test_single_server_board_serves_requests(self) -> None:
-        cluster = Cluster(5, size=1)
+        cluster = MemoryCluster(5, size=1)
         cluster.form()
         self.assertEqual(cluster.ask("login", user="ana")["status"], "sucesso")
         self.assertEqual(cluster.ask("users")["users"], ["ana"])
@@ -110,7 +110,7 @@ class BootstrapTests(SynchronousTestCase):
 
 class RequestTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.cluster = Cluster(10)
+        self.cluster = MemoryCluster(10)
         self.cluster.form()
         self.cluster.ask("login", user="ana")
         self.cluster.ask("login", user="bia")
@@ -137,7 +137,7 @@ class RequestTests(SynchronousTestCase):
     def test_follower_relays_the_reply_to_a_broker_that_is_not_connected_to_the_leader(
         self,
     ) -> None:
-        follower = next(server for server in self.cluster.servers if not server.leads)
+        follower = next(server for server in self.cluster.servers if not server.is_leader)
         self.cluster.cut.add(frozenset((follower.name, "broker")))
         replies = []
 
@@ -149,7 +149,9 @@ class RequestTests(SynchronousTestCase):
         self.patch(self.cluster, "to_broker", note)
         prefix = b"another!"
         data = {"user": "ana", "channel": "geral", "message": "oi"}
-        request = Request(prefix + bytes(8), 1, 4000, msgpack.packb({"service": "publish", "data": data}))
+        request = ForwardedRequest(
+            prefix + bytes(8), 1, 4000, msgpack.packb({"service": "publish", "data": data})
+        )
         session = follower.core.brokers.session
         for message in (BrokerHeartbeat(prefix, 1, 1.0), Requests(session, (request,), 1, 1.0)):
             follower.input(follower.core.from_broker, 0, [TO_SERVER.encode(message)])
@@ -211,7 +213,7 @@ class RequestTests(SynchronousTestCase):
         answer = self.cluster.ask("history", canal="geral", leitura="local")
         self.assertEqual(answer["status"], "sucesso")
         self.assertEqual(self.cluster.ask("channels", leitura="local")["channels"], ["geral"])
-        self.assertIn("no leader", lonely.core.unready())
+        self.assertIn("no leader", lonely.core.not_ready_reason())
 
     def test_lamport_clocks_of_posts_increase_and_match_on_all_servers(self) -> None:
         posts = [
@@ -228,16 +230,16 @@ class RequestTests(SynchronousTestCase):
 
 
 class FailureTests(SynchronousTestCase):
-    def form(self, seed: int, **arguments: Any) -> Cluster:
-        cluster = Cluster(seed, **arguments)
+    def form(self, seed: int, **arguments: Any) -> MemoryCluster:
+        cluster = MemoryCluster(seed, **arguments)
         cluster.form()
         cluster.ask("login", user="ana")
         cluster.ask("channel", canal="geral")
         return cluster
 
-    def load(self, cluster: Cluster, seconds: float, *, answered: bool = True) -> list[Asked]:
+    def load(self, cluster: MemoryCluster, seconds: float, *, answered: bool = True) -> list[ClientCall]:
         """Send a post every 20 ms for the given time, and return the calls."""
-        calls: list[Asked] = []
+        calls: list[ClientCall] = []
         end = cluster.time + seconds
         while cluster.time < end:
             number = len(calls)
@@ -249,7 +251,7 @@ class FailureTests(SynchronousTestCase):
             cluster.until(lambda: all(call.answered_at is not None for call in calls), 6.0)
         return calls
 
-    def check_history(self, cluster: Cluster, calls: list[Asked]) -> None:
+    def check_history(self, cluster: MemoryCluster, calls: list[ClientCall]) -> None:
         """Check that every acknowledged post is stored once under its ``seq``, without gaps."""
         posts: list[dict[str, Any]] = []
         while True:
@@ -268,7 +270,7 @@ class FailureTests(SynchronousTestCase):
             if call.ok:
                 self.assertEqual(by_id[f"n{number}"], call.data["seq"])
 
-    def check_pause(self, calls: list[Asked], seconds: float) -> None:
+    def check_pause(self, calls: list[ClientCall], seconds: float) -> None:
         times = sorted(call.answered_at for call in calls if call.answered_at is not None)
         longest = max(later - earlier for earlier, later in pairwise(times))
         self.assertLess(longest, seconds)
@@ -309,8 +311,8 @@ class FailureTests(SynchronousTestCase):
             self.assertGreater(member.log.term, dead.log.term)
             self.assertGreater(member.log.commit, dead.log.last)
 
-    def members(self, cluster: Cluster) -> tuple[MemberRow, ...]:
-        frame = encode(Addressed(MembersRequest(), Dialect.SERVICE, None, None))
+    def members(self, cluster: MemoryCluster) -> tuple[MemberRow, ...]:
+        frame = encode(ReferenceMessage(MembersRequest(), Dialect.SERVICE, None, None))
         cluster.reference.receive((b"page",), [frame], cluster.now)
         replies = dict(cluster.reference.ready(cluster.now).replies)
         body = decode_reply(replies[(b"page",)]).body
@@ -319,7 +321,7 @@ class FailureTests(SynchronousTestCase):
 
     def test_no_request_fails_when_a_follower_is_killed(self) -> None:
         cluster = self.form(30)
-        victim = next(server for server in cluster.servers if not server.leads)
+        victim = next(server for server in cluster.servers if not server.is_leader)
         cluster.after(0.5, victim.kill)
         calls = self.load(cluster, 1.5)
         self.assertTrue(all(call.ok for call in calls))
@@ -373,13 +375,13 @@ class FailureTests(SynchronousTestCase):
     def test_server_with_a_hung_disk_steps_down_and_accepts_no_requests(self) -> None:
         for seed, leads in ((55, True), (56, False)):
             cluster = self.form(seed)
-            victim = next(server for server in cluster.servers if server.leads is leads)
+            victim = next(server for server in cluster.servers if server.is_leader is leads)
             cluster.after(0.4, victim.hang_disk)
             calls = self.load(cluster, 3.0)
             self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
             self.check_pause(calls, 2.5)
-            self.assertFalse(victim.leads)
-            self.assertIn("disk", victim.core.unready())
+            self.assertFalse(victim.is_leader)
+            self.assertIn("disk", victim.core.not_ready_reason())
             reads = [cluster.send("history", canal="geral") for _ in range(6)]
             cluster.until(lambda reads=reads: all(read.answered_at is not None for read in reads), 1.0)
             self.assertTrue(all(read.ok for read in reads))
@@ -405,23 +407,23 @@ class FailureTests(SynchronousTestCase):
         leader = cluster.leader
         assert leader is not None
         publications = [read(*frames) for frames in leader.published]
-        heads = [each.heads for each in publications if isinstance(each, Changes)]
+        heads = [each.heads for each in publications if isinstance(each, ChangeNotice)]
         self.assertEqual(heads, [(Head(StreamKind.CHANNEL, "geral", 1),)])
 
     def test_no_write_is_refused_when_the_disk_of_the_leader_fills_up(self) -> None:
         cluster = self.form(60)
         victim = cluster.leader
         assert victim is not None
-        cluster.after(0.5, victim.input, victim.core.measured, 0, 0)
+        cluster.after(0.5, victim.input, victim.core.update_disk_space, 0, 0)
         calls = self.load(cluster, 1.5)
         self.assertTrue(all(call.ok for call in calls), [call.data for call in calls if not call.ok][:3])
-        self.assertFalse(victim.leads)
+        self.assertFalse(victim.is_leader)
         self.check_history(cluster, calls)
 
     def test_requests_in_progress_on_a_server_with_a_hung_disk_are_answered_by_its_peers(self) -> None:
         for seed, leads in ((57, True), (58, False)):
             cluster = self.form(seed)
-            victim = next(server for server in cluster.servers if server.leads is leads)
+            victim = next(server for server in cluster.servers if server.is_leader is leads)
             victim.hang_disk()
             calls = [
                 cluster.send("publish", user="ana", canal="geral", message="x", id=f"h{n}") for n in range(9)
@@ -459,7 +461,7 @@ class FailureTests(SynchronousTestCase):
         self.assertTrue(call.ok, call.data)
 
     def test_forwarded_requests_are_split_to_fit_the_frame_size_limit(self) -> None:
-        cluster = Cluster(9)
+        cluster = MemoryCluster(9)
         cluster.form()
         sizes: list[int] = []
         to_peer = cluster.to_peer
@@ -469,11 +471,11 @@ class FailureTests(SynchronousTestCase):
             to_peer(sender, endpoint, frame)
 
         self.patch(cluster, "to_peer", count)
-        follower = next(server for server in cluster.servers if not server.leads)
+        follower = next(server for server in cluster.servers if not server.is_leader)
         ids = [bytes(8) + number.to_bytes(8, "big") for number in range(12)]
         body = msgpack.packb({"service": "login", "data": {"user": "bia"}, "other": bytes(MIB - 100)})
         for id_ in ids:
-            message = Requests(follower.core.brokers.session, (Request(id_, 1, 4000, body),), 1, 1.0)
+            message = Requests(follower.core.brokers.session, (ForwardedRequest(id_, 1, 4000, body),), 1, 1.0)
             follower.input(follower.core.from_broker, 0, [TO_SERVER.encode(message)])
         cluster.run(1.0)
         self.assertGreater(sum(sizes), 12 * (MIB - 100))
@@ -499,8 +501,8 @@ class FailureTests(SynchronousTestCase):
             self.assertTrue(all(call.ok for call in calls))
             self.check_pause(calls, 0.5)
             self.assertTrue(leaving.core.is_drained(cluster.now))
-            self.assertFalse(leaving.leads)
-            self.assertIn("stopping", leaving.core.unready())
+            self.assertFalse(leaving.is_leader)
+            self.assertIn("stopping", leaving.core.not_ready_reason())
             leaving.kill()
             self.check_history(cluster, calls)
 
@@ -510,7 +512,7 @@ class FailureTests(SynchronousTestCase):
         away.kill()
         calls = self.load(cluster, 4.0)
         away.start()
-        cluster.until(lambda: away.core.unready() is None)
+        cluster.until(lambda: away.core.not_ready_reason() is None)
         self.assertEqual(away.replica.applied, cluster.leader.replica.applied)
         page = cluster.through(away, "history", canal="geral", leitura="local", limite=1)
         self.assertEqual(seqs(page), [len(calls)])
@@ -518,7 +520,7 @@ class FailureTests(SynchronousTestCase):
     def test_server_stops_if_its_digest_differs_from_the_majority(self) -> None:
         self.patch(replica, "DIGEST_INTERVAL_ENTRIES", 16)
         cluster = self.form(110)
-        victim = next(server for server in cluster.servers if not server.leads)
+        victim = next(server for server in cluster.servers if not server.is_leader)
         victim.replica.board._digest = b"\1" * 32
         for _ in range(20):
             cluster.ask("login", user="ana")

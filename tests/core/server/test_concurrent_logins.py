@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.server.passwords import derive_at_once
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 ANSWERED_SECONDS = 5.0
 """The documented time within which every request is answered."""
@@ -60,7 +60,7 @@ class LoginClient:
 
 class LoginsTests(SynchronousTestCase):
     def setUp(self):
-        self.cluster = Cluster(7)
+        self.cluster = MemoryCluster(7)
         self.cluster.form()
 
     def log_in(self, people, seconds):
@@ -94,7 +94,7 @@ class LoginsTests(SynchronousTestCase):
         hasher = self.cluster.derive = Hasher(self.cluster, seconds=2.3)
         person = LoginClient(self.cluster, 1, user="ana", password="segredo")
         self.cluster.run(2.2)
-        followers = [server for server in self.cluster.servers if not server.leads]
+        followers = [server for server in self.cluster.servers if not server.is_leader]
         for server in followers:
             server.hang_disk()
         self.cluster.run(1.2)

@@ -2,20 +2,20 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.server.server import BROKEN
+from bulletin.core.server.server import INTERNAL_ERROR
 from bulletin.core.store.errors import StoreError
 from bulletin.core.wire.broker import TO_BROKER, Replies
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 
 class InputTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.cluster = Cluster(3, size=1)
+        self.cluster = MemoryCluster(3, size=1)
         self.cluster.form()
         (self.server,) = self.cluster.servers
         self.core = self.server.core
         self.reports: list[str] = []
-        self.patch(self.server, "malformed", self.reports.append)
+        self.patch(self.server, "log_malformed", self.reports.append)
 
     def test_malformed_messages_are_counted_and_dropped(self) -> None:
         before = self.server.replica.applied
@@ -30,7 +30,7 @@ class InputTests(SynchronousTestCase):
         for parts in ([], [b""], [b"{}"], [b"a", b"b"]):
             self.core.from_peer(parts)
             self.core.from_reference(parts)
-        self.core.unexpected([b"hello"])
+        self.core.report_unexpected_message([b"hello"])
         self.assertEqual(self.core.counters.malformed, {"brokers": 5, "peers": 5, "reference": 4})
         self.assertEqual(len(self.reports), 14)
         self.cluster.run(0.5)
@@ -43,11 +43,11 @@ class InputTests(SynchronousTestCase):
             raise AssertionError("an invariant")
 
         reasons: list[str] = []
-        self.patch(self.server, "broken", lambda: reasons.append("broken"))
+        self.patch(self.server, "log_exception", lambda: reasons.append("broken"))
         self.patch(owner, name, broken)
         call = self.cluster.send("login", user="ana")
         self.cluster.run(1.0)
-        self.assertEqual((reasons, self.server.fatal), (["broken"], BROKEN))
+        self.assertEqual((reasons, self.server.fatal), (["broken"], INTERNAL_ERROR))
         self.assertIsNone(call.answered_at)
         self.assertTrue(self.core.is_stopped)
 

@@ -7,12 +7,12 @@ dropped, or stop the server with an error message.
 from hypothesis import HealthCheck, Phase, given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.raft.journal import pack
+from bulletin.core.raft.journal import pack_record
 from bulletin.core.wire import peers
-from tests.support.memory_cluster import Cluster, Server
+from tests.support.memory_cluster import MemoryCluster, MemoryServer
 
 NUMBERS = st.integers(0, 40) | st.integers(0, peers.NUMBER_MAX)
-RECORDS = st.builds(pack, NUMBERS, NUMBERS, st.binary(max_size=40)) | st.binary(max_size=40)
+RECORDS = st.builds(pack_record, NUMBERS, NUMBERS, st.binary(max_size=40)) | st.binary(max_size=40)
 REQUESTS = st.tuples(st.binary(max_size=16), NUMBERS, NUMBERS, st.binary(max_size=40))
 FIELDS = {int: NUMBERS, bytes: st.binary(max_size=40)}
 
@@ -41,11 +41,11 @@ class ForgedPeerMessageTests(SynchronousTestCase):
     )
     @given(STEPS, st.integers(0, 5))
     def test_forged_peer_messages_never_stop_a_server_without_an_error_message(self, steps, seed) -> None:
-        self.patch(Server, "malformed", lambda server, sender: None)
-        cluster = Cluster(seed)
+        self.patch(MemoryServer, "log_malformed", lambda server, sender: None)
+        cluster = MemoryCluster(seed)
         cluster.form()
-        document = cluster.servers[0].core.formation.document
-        ids = {member.name: member.member for member in document.members}
+        document = cluster.servers[0].core.bootstrap.document
+        ids = {member.name: member.id for member in document.members}
         for number, messages, waits in steps:
             server, other = cluster.servers[number], cluster.servers[(number + 1) % 3]
             frame = peers.Frame(

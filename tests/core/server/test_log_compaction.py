@@ -1,9 +1,9 @@
 """Tests of what the log keeps for absent servers, and of how soon it drops deleted texts."""
 
-from bulletin.core.limits import MIB, RETAIN_SECONDS
+from bulletin.core.limits import LOG_RETENTION_SECONDS, MIB
 from bulletin.core.server import replica
 from tests.core.server.case import BoardTestCase, CatchUpCase
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 
 class RetentionTests(CatchUpCase):
@@ -13,9 +13,9 @@ class RetentionTests(CatchUpCase):
         self.post_and_delete(cluster)
         cluster.run(300.0)
         leader = cluster.leader
-        leader.input(leader.core.measured, 10 * MIB, 0)  # A full disk makes it transfer leadership.
+        leader.input(leader.core.update_disk_space, 10 * MIB, 0)  # A full disk makes it transfer leadership.
         cluster.until(lambda: cluster.leader not in {None, leader})
-        leader.input(leader.core.measured, 2**40, 0)
+        leader.input(leader.core.update_disk_space, 2**40, 0)
         cluster.run(300.0)
         absent.start()
         cluster.settle()
@@ -27,7 +27,7 @@ class RetentionTests(CatchUpCase):
         cluster = self.cluster()
         self.kill_follower(cluster)
         self.post_and_delete(cluster)
-        cluster.run(RETAIN_SECONDS + 45.0)
+        cluster.run(LOG_RETENTION_SECONDS + 45.0)
         self.assertFalse([server.name for server in cluster.alive if b"a mistake" in self.log_of(server)])
 
     def test_removed_learner_rejoins_without_a_snapshot(self):
@@ -83,11 +83,11 @@ class SlightlyBehindTests(BoardTestCase):
 
 
 class DeletedTextTests(BoardTestCase):
-    def delete_one(self, cluster: Cluster, text: str) -> None:
+    def delete_one(self, cluster: MemoryCluster, text: str) -> None:
         seq = cluster.ask("publish", user="ana", canal="geral", message=text, segredo="s")["seq"]
         self.assertEqual(cluster.ask("delete", user="ana", canal="geral", seq=seq, segredo="s")["seq"], seq)
 
-    def logs_with(self, cluster: Cluster, text: str) -> int:
+    def logs_with(self, cluster: MemoryCluster, text: str) -> int:
         disks = [server.disk.files for server in cluster.servers]
         return sum(any(text.encode() in disk.content(file) for file in disk.numbers()) for disk in disks)
 

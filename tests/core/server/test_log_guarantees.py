@@ -2,11 +2,11 @@
 
 from bulletin.core.raft.journal import JournalDamaged
 from tests.core.server.case import BoardTestCase
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 
 def followers_of(cluster):
-    return [server for server in cluster.servers if not server.leads]
+    return [server for server in cluster.servers if not server.is_leader]
 
 
 class LogGuaranteeTests(BoardTestCase):
@@ -27,14 +27,14 @@ class LogGuaranteeTests(BoardTestCase):
         self.assertEqual(len(cluster.ask("history", canal="geral")["messages"]), 6)
 
     def test_follower_votes_when_the_sender_of_its_snapshot_dies(self):
-        self.patch(Cluster, "retain_seconds", 5.0)
+        self.patch(MemoryCluster, "retain_seconds", 5.0)
         cluster = self.cluster(retained=1)
         leader, (receiver, _) = cluster.leader, followers_of(cluster)
         receiver.kill()
         self.publish(cluster, 30, "away")
         cluster.run(40.0)
         receiver.start()
-        cluster.until(lambda: receiver.replica.log.source)
+        cluster.until(lambda: receiver.replica.log.snapshot_source)
         leader.kill()
         cluster.until(lambda: cluster.leader and not cluster.unready())
         self.publish(cluster, 1, "after")
@@ -79,7 +79,7 @@ class LogGuaranteeTests(BoardTestCase):
         cluster.start(restored, lagging)
         cluster.run(8.0)
         self.assertIsNone(cluster.leader)
-        self.assertTrue(restored.replica.log.has_lost)
+        self.assertTrue(restored.replica.log.has_lost_entries)
 
 
 class FailoverTests(BoardTestCase):

@@ -1,26 +1,32 @@
 """Tests of servers that join and leave a running board."""
 
-from bulletin.core.server.membership import LEARNER_REMOVAL_SECONDS, ListServers, Outcome, Servers, SetVote
+from bulletin.core.server.membership import (
+    LEARNER_REMOVAL_SECONDS,
+    ListServers,
+    ServerList,
+    SetVote,
+    VoteOutcome,
+)
 from tests.core.server.case import BoardTestCase
-from tests.support.memory_cluster import Server
+from tests.support.memory_cluster import MemoryServer
 
 
 class MembershipChangeTests(BoardTestCase):
     def setUp(self) -> None:
         self.board = self.cluster(11)
 
-    def ask(self, server: Server, question):
+    def ask(self, server: MemoryServer, question):
         """Send an administrator's request to a server, and wait for the answer."""
         answers = []
         server.input(server.core.administer, question, answers.append)
         self.board.until(lambda: bool(answers))
         return answers[0]
 
-    def set_vote(self, by: Server, member: bytes, votes: bool) -> Outcome:
+    def set_vote(self, by: MemoryServer, member: bytes, votes: bool) -> VoteOutcome:
         """Repeat a vote change until it is done or permanently refused, and return the outcome."""
-        outcome = Outcome.WAIT
+        outcome = VoteOutcome.WAIT
         until = self.board.now.monotonic + 60
-        while outcome in {Outcome.WAIT, Outcome.BEHIND, Outcome.NO_LEADER}:
+        while outcome in {VoteOutcome.WAIT, VoteOutcome.BEHIND, VoteOutcome.NO_LEADER}:
             self.assertLess(self.board.now.monotonic, until, outcome)
             outcome = self.ask(by, SetVote(member, votes)).outcome
             self.board.run(0.05)
@@ -33,7 +39,7 @@ class MembershipChangeTests(BoardTestCase):
         }
         return set(names)
 
-    def join(self, name: str = "") -> Server:
+    def join(self, name: str = "") -> MemoryServer:
         server = self.board.add(name)
         self.board.until(lambda: not self.board.unready())
         return server
@@ -48,7 +54,7 @@ class MembershipChangeTests(BoardTestCase):
 
     def test_new_server_does_not_log_old_membership_changes(self) -> None:
         fourth = self.join()
-        self.assertEqual(self.set_vote(fourth, fourth.disk.member, True), Outcome.DONE)
+        self.assertEqual(self.set_vote(fourth, fourth.disk.member, True), VoteOutcome.DONE)
         fifth = self.join()
         self.board.run(1)
         self.assertEqual([event for event in fifth.events if fourth.name in event], [])
@@ -72,16 +78,16 @@ class MembershipChangeTests(BoardTestCase):
         leader = self.board.leader
         assert leader is not None
         self.board.until(lambda: leader.replica.roster.find(member) is not None)
-        self.assertEqual(self.set_vote(leader, member, True), Outcome.SILENT)
+        self.assertEqual(self.set_vote(leader, member, True), VoteOutcome.SILENT)
         self.board.blocked.clear()
         self.board.until(lambda: not self.board.unready())
-        self.assertEqual(self.set_vote(leader, member, True), Outcome.DONE)
+        self.assertEqual(self.set_vote(leader, member, True), VoteOutcome.DONE)
 
     def test_two_promoted_learners_let_the_board_survive_two_failures(self) -> None:
         """The promotion is requested through a server that is not the leader."""
         fourth, fifth = self.join(), self.join()
         for server in (fourth, fifth):
-            self.assertEqual(self.set_vote(fourth, server.disk.member, True), Outcome.DONE)
+            self.assertEqual(self.set_vote(fourth, server.disk.member, True), VoteOutcome.DONE)
         self.assertEqual(self.voters(), {"s1", "s2", "s3", "s4", "s5"})
         for server in self.board.servers[:2]:
             server.kill()
@@ -93,8 +99,8 @@ class MembershipChangeTests(BoardTestCase):
         for number in range(3):
             old = self.board.servers[number]
             new = self.join()
-            self.assertEqual(self.set_vote(old, new.disk.member, True), Outcome.DONE)
-            self.assertEqual(self.set_vote(new, old.disk.member, False), Outcome.DONE)
+            self.assertEqual(self.set_vote(old, new.disk.member, True), VoteOutcome.DONE)
+            self.assertEqual(self.set_vote(new, old.disk.member, False), VoteOutcome.DONE)
             old.kill()
             self.board.until(lambda: not self.board.unready())
             self.publish(self.board, 2, f"{number}")
@@ -118,11 +124,11 @@ class MembershipChangeTests(BoardTestCase):
         )
         for _ in range(5):  # The next server then receives the log in several messages.
             self.board.ask("publish", channel="geral", user="ana", message="a" * 60_000)
-        self.assertEqual(self.set_vote(new, new.disk.member, True), Outcome.DONE)
+        self.assertEqual(self.set_vote(new, new.disk.member, True), VoteOutcome.DONE)
         self.board.run(LEARNER_REMOVAL_SECONDS)
         self.ask(new, SetVote(lost.disk.member, False))
         self.board.run(0.5)  # The demoted server is removed before the administrator retries.
-        self.assertEqual(self.set_vote(new, lost.disk.member, False), Outcome.DONE)
+        self.assertEqual(self.set_vote(new, lost.disk.member, False), VoteOutcome.DONE)
         later = self.join()
         self.assertFalse(
             [text for text in later.events if text.endswith(" s2")], "s2 has its vote back by now"
@@ -136,16 +142,16 @@ class MembershipChangeTests(BoardTestCase):
         one, two, three = self.board.servers
         two.kill()
         self.board.run(3)
-        self.assertEqual(self.set_vote(one, three.disk.member, False), Outcome.MAJORITY)
-        self.assertEqual(self.set_vote(one, b"x" * 16, True), Outcome.UNKNOWN)
+        self.assertEqual(self.set_vote(one, three.disk.member, False), VoteOutcome.MAJORITY)
+        self.assertEqual(self.set_vote(one, b"x" * 16, True), VoteOutcome.UNKNOWN)
         fourth = self.join()
         fourth.kill()
         self.board.run(3)
-        self.assertEqual(self.set_vote(one, fourth.disk.member, True), Outcome.SILENT)
+        self.assertEqual(self.set_vote(one, fourth.disk.member, True), VoteOutcome.SILENT)
 
     def test_server_with_a_stale_data_directory_does_not_count_towards_the_quorum(self) -> None:
         """It answers, but its acknowledgements don't count, so the change would never commit."""
-        one, two, three = sorted(self.board.servers, key=lambda server: server.leads)
+        one, two, three = sorted(self.board.servers, key=lambda server: server.is_leader)
         two.kill()
         copy = two.disk.copy()
         two.start()
@@ -157,13 +163,13 @@ class MembershipChangeTests(BoardTestCase):
         two.start()
         self.board.run(5)
         self.assertEqual(len(self.board.unready()), 1)
-        self.assertEqual(self.set_vote(three, one.disk.member, False), Outcome.MAJORITY)
+        self.assertEqual(self.set_vote(three, one.disk.member, False), VoteOutcome.MAJORITY)
 
     def rows(self) -> list[tuple[str, bool]]:
         """Return the name of each member and whether it is a voter."""
         self.board.run(0.05)  # The leader answers instantly, so polling would never advance time.
         answer = self.ask(self.board.servers[0], ListServers())
-        assert isinstance(answer, Servers)
+        assert isinstance(answer, ServerList)
         return [(row.name, row.votes) for row in answer.rows]
 
     def test_dead_learner_is_removed_and_can_rejoin(self) -> None:
@@ -209,5 +215,5 @@ class MembershipChangeTests(BoardTestCase):
         leader = self.board.leader
         fourth.kill()
         next(server for server in self.board.alive if server is not leader).kill()
-        self.assertEqual(self.set_vote(leader, fourth.disk.member, True), Outcome.SILENT)
+        self.assertEqual(self.set_vote(leader, fourth.disk.member, True), VoteOutcome.SILENT)
         self.publish(self.board, 1, "a")

@@ -6,10 +6,10 @@ from typing import Any, NamedTuple
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import token_id
-from bulletin.core.board.settings import RULES, Level
-from bulletin.core.wire.requests import BY_NAME
+from bulletin.core.board.settings import RULES, PermissionLevel
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME
 from tests.core.server.case import AccountsTestCase
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 CHANNEL = "sala"
 TEXT, TITLE, TOPIC, FILE_NAME, LETTER = "cofre 4711", "Demissões", "Quem sai", "lista.txt", "só para você"
@@ -183,11 +183,11 @@ REFUSALS = {"nao_autorizado", "sem_permissao", "silenciado", "canal_inexistente"
 
 class TableTests(SynchronousTestCase):
     def test_permission_table_covers_every_operation(self):
-        operations = {operation.names[1] for operation in BY_NAME.values()}
+        operations = {operation.names[1] for operation in OPERATIONS_BY_NAME.values()}
         self.assertEqual({row.operation for row in TABLE}, operations)
 
     def test_permission_table_covers_every_setting(self):
-        settings = {name for name, rule in RULES.items() if rule.level is not Level.SERVER}
+        settings = {name for name, rule in RULES.items() if rule.level is not PermissionLevel.SERVER}
         self.assertEqual({row.fields["setting"] for row in TABLE if row.operation == "set"}, settings)
 
 
@@ -195,7 +195,7 @@ class PermissionTests(AccountsTestCase):
     """Checks the whole table, in one generated test for each caller and state."""
 
     def setUp(self):
-        self.cluster = Cluster(7, size=1)
+        self.cluster = MemoryCluster(7, size=1)
         self.cluster.form()
 
     def prepare(self, caller, state):

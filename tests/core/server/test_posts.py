@@ -2,7 +2,7 @@
 
 from bulletin.core.board import changes
 from bulletin.core.server import requests
-from bulletin.core.wire.publications import Changes, read
+from bulletin.core.wire.publications import ChangeNotice, read
 from tests.core.server.case import AccountsTestCase, AttachmentTestCase
 
 
@@ -94,7 +94,9 @@ class PostTests(AccountsTestCase):
         self.refused("sem_permissao", "set", user="caio", channel="geral", setting="privado", value=True)
         self.done("set", user="ana", setting="lido", which="geral", value=3, token=self.ana)
         publications = [read(*frames) for server in self.cluster.servers for frames in server.published]
-        changes = [(change.heads, change.settings) for change in publications if isinstance(change, Changes)]
+        changes = [
+            (change.heads, change.settings) for change in publications if isinstance(change, ChangeNotice)
+        ]
         self.assertEqual(changes, [((), ("geral",))])
 
     def test_topic_is_public_but_read_markers_are_private(self):

@@ -49,12 +49,12 @@ class PublisherTests(SynchronousTestCase):
         self.assertEqual([(head.stream, head.seq) for head in heads.heads], [("geral", 3)])
 
     def test_nothing_is_published_without_subscribers(self) -> None:
-        self.publisher.wanted = False
+        self.publisher.has_subscribers = False
         self.publisher.publish(POST, Instant(1.0, 1.0))
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.tick(Instant(10.0, 0.0), leads=True)
         self.assertEqual(self.drain(), [])
-        self.publisher.wanted = True
+        self.publisher.has_subscribers = True
         self.publisher.tick(Instant(10.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
         self.assertEqual([type(each) for each in self.drain()], [Heads])
 

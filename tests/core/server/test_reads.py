@@ -1,8 +1,8 @@
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import Page, PageQuery
+from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.model import StreamKind
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server import reads as module
 from bulletin.core.server.reads import READ_BATCH_MAX, Reads
@@ -13,7 +13,7 @@ from tests.core.board.scripts import Driver, create, login
 from tests.core.server.fakes import FakeLog, at, request
 
 FRESH, LOCAL = ReadLevel.LINEARIZABLE, ReadLevel.LOCAL
-PAGE = Page((), more=False)
+PAGE = HistoryPage((), more=False)
 
 
 def history(stream: str, partner: str | None = None, level: ReadLevel = FRESH) -> History:
@@ -24,8 +24,8 @@ def history(stream: str, partner: str | None = None, level: ReadLevel = FRESH) -
 class ReadsTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.log = FakeLog()
-        board = Board.empty(9, 9)
-        Driver(board).entry(login("1", "ana"), login("2", "bia"), create("3", "#geral"))
+        board = StateMachine.empty(9, 9)
+        Driver(board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "#geral"))
         self.finished: list[tuple[Request, Result | Refusal]] = []
         self.reads = Reads(self.log, board, self.finished)
 

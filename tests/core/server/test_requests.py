@@ -7,8 +7,8 @@ import msgpack
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.commands import Command, Kind, OperationId, Scope, decode
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.commands import Command, CommandKind, IdScope, OperationId, decode
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant, LamportClock
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server.passwords import derive_at_once
@@ -35,12 +35,12 @@ class RequestsTests(SynchronousTestCase):
         self.requests = Requests(
             self.lamport, clock, lambda: NOW, Random(1).randbytes, Publisher(self.lamport)
         )
-        self.requests.board = Board.empty(9, 9)
-        Driver(self.requests.board).entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
+        self.requests.board = StateMachine.empty(9, 9)
+        Driver(self.requests.board).apply_entry(login("1", "ana"), login("2", "bia"), create("3", "geral"))
 
     def open(self, service: str, /, left: int = 4000, attempt: int = 1, **data: Any) -> Request:
         body = msgpack.packb({"service": service, "data": data})
-        return self.requests.open(broker.Request(BROKER_ID, attempt, left, body), NOW)
+        return self.requests.open(broker.ForwardedRequest(BROKER_ID, attempt, left, body), NOW)
 
     def first(self, service: str, /, **data: Any) -> object:
         return self.requests.begin(self.open(service, **data), NOW)
@@ -53,16 +53,19 @@ class RequestsTests(SynchronousTestCase):
     def test_each_plain_write_becomes_one_command(self) -> None:
         logged_in = self.command("login", user="ana")
         self.assertEqual(
-            (logged_in.kind, logged_in.user, logged_in.target, logged_in.message), (Kind.LOGIN, "ana", "", "")
+            (logged_in.kind, logged_in.user, logged_in.target, logged_in.message),
+            (CommandKind.LOGIN, "ana", "", ""),
         )
         channel = self.command("channel", canal="turma", user="ana")
-        self.assertEqual((channel.kind, channel.user, channel.target), (Kind.CREATE_CHANNEL, "ana", "turma"))
+        self.assertEqual(
+            (channel.kind, channel.user, channel.target), (CommandKind.CREATE_CHANNEL, "ana", "turma")
+        )
         post = self.command("publish", user="ana", canal="geral", message="oi")
         self.assertEqual(
-            (post.kind, post.user, post.target, post.message), (Kind.PUBLISH, "ana", "geral", "oi")
+            (post.kind, post.user, post.target, post.message), (CommandKind.PUBLISH, "ana", "geral", "oi")
         )
         private = self.command("message", src="ana", dst="bia", message="psst")
-        self.assertEqual((private.kind, private.user, private.target), (Kind.SEND, "ana", "bia"))
+        self.assertEqual((private.kind, private.user, private.target), (CommandKind.SEND, "ana", "bia"))
 
     def test_queries_become_read_steps(self) -> None:
         for service, data, kind in (("users", {}, ListUsers), ("history", {"canal": "geral"}, History)):
@@ -78,16 +81,16 @@ class RequestsTests(SynchronousTestCase):
         derive_at_once(derive.password.encode(), derive.salt, keys.append)
         propose = self.requests.resume(request, keys[0])
         assert isinstance(propose, Propose)
-        self.assertEqual(decode(propose.command).kind, Kind.LOGIN)
+        self.assertEqual(decode(propose.command).kind, CommandKind.LOGIN)
         result = self.requests.resume(request, LoggedIn(existing=True))
         assert isinstance(result, LoggedIn)
         self.assertTrue(result.token)
 
     def test_operation_id_is_scoped_to_the_user_or_falls_back_to_the_broker_id(self) -> None:
         own = self.command("publish", user="ana", canal="geral", message="oi", id="x")
-        self.assertEqual(own.operation, OperationId(Scope.USER, "ana", "x"))
+        self.assertEqual(own.operation, OperationId(IdScope.USER, "ana", "x"))
         other = self.command("publish", user="ana", canal="geral", message="oi")
-        self.assertEqual(other.operation, OperationId(Scope.BROKER, "", BROKER_ID.hex()))
+        self.assertEqual(other.operation, OperationId(IdScope.BROKER, "", BROKER_ID.hex()))
 
     def test_command_is_stamped_with_the_lamport_clock_and_the_synchronized_time(self) -> None:
         first = self.command("publish", user="ana", canal="geral", message="oi", clock=200)

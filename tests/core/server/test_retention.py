@@ -36,7 +36,7 @@ class RetentionTests(AccountsTestCase):
         self.cluster.run(6)
         self.assertEqual(len(self.texts(channel="geral")), 12)
         self.patch(retention, "DAY", 20.0)
-        self.patch(retention, "TRUSTED_AFTER", 10.0)
+        self.patch(retention, "CLOCK_STABLE_SECONDS", 10.0)
         self.cluster.run(20)
         self.done("publish", user="caio", channel="geral", message="12")
         self.cluster.until(lambda: self.texts(channel="geral") == ["12"])
@@ -69,7 +69,7 @@ class RetentionTests(AccountsTestCase):
 
     def test_temporary_clock_jump_of_a_month_removes_no_posts(self):
         """All processes run on one machine, so no other clock contradicts it."""
-        self.patch(retention, "TRUSTED_AFTER", 20.0)
+        self.patch(retention, "CLOCK_STABLE_SECONDS", 20.0)
         self.keep("guardar_dias", 1)
         self.cluster.run(15)
         self.cluster.ahead = 30 * retention.DAY

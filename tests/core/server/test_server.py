@@ -6,24 +6,24 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS
 from bulletin.core.server.replica import BACKLOG_BYTES_MAX
 from bulletin.core.wire.broker import (
-    LATER,
     REFUSAL,
+    RETRY_ELSEWHERE,
     SUCCESS,
     TO_BROKER,
     TO_SERVER,
+    ForwardedReply,
+    ForwardedRequest,
     Replies,
-    Reply,
-    Request,
     Requests,
     ServerHeartbeat,
     ToBroker,
 )
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 
 class ServerTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.cluster = Cluster(7, size=1)
+        self.cluster = MemoryCluster(7, size=1)
         self.cluster.form()
         (self.server,) = self.cluster.servers
         self.core = self.server.core
@@ -31,12 +31,14 @@ class ServerTests(SynchronousTestCase):
         self.patch(self.cluster, "to_broker", lambda server, frame: self.sent.append(TO_BROKER.decode(frame)))
         self.number = 0
 
-    def request(self, service: str = "login", attempt: int = 1, left: int = 4000, **data: object) -> Request:
+    def request(
+        self, service: str = "login", attempt: int = 1, left: int = 4000, **data: object
+    ) -> ForwardedRequest:
         self.number += 1
         body = msgpack.packb({"service": service, "data": data or {"user": "ana"}})
-        return Request(self.cluster.prefix + self.number.to_bytes(8, "big"), attempt, left, body)
+        return ForwardedRequest(self.cluster.prefix + self.number.to_bytes(8, "big"), attempt, left, body)
 
-    def deliver(self, *requests: Request, session: int | None = None) -> None:
+    def deliver(self, *requests: ForwardedRequest, session: int | None = None) -> None:
         message = Requests(session or self.core.brokers.session, requests, 1, 1.0)
         self.server.input(self.core.from_broker, 0, [TO_SERVER.encode(message)])
 
@@ -44,20 +46,20 @@ class ServerTests(SynchronousTestCase):
         """Set the number of bytes that are waiting to be written to disk."""
         self.server.store.backlog = waiting
 
-    def replies(self) -> list[Reply]:
+    def replies(self) -> list[ForwardedReply]:
         return [reply for message in self.sent if isinstance(message, Replies) for reply in message.replies]
 
     def accepts(self) -> list[bool]:
         """Return for each heartbeat whether the server accepted requests."""
         return [message.accepts for message in self.sent if isinstance(message, ServerHeartbeat)]
 
-    def code(self, reply: Reply) -> tuple[str, bool]:
+    def code(self, reply: ForwardedReply) -> tuple[str, bool]:
         data = msgpack.unpackb(reply.body)["data"]
         return data["erro"], data["definitivo"]
 
     def test_disk_full_refusal_is_definite_only_on_the_first_attempt(self) -> None:
         """An earlier attempt may have reached the log through another server."""
-        self.core.measured(0, 0)
+        self.core.update_disk_space(0, 0)
         self.deliver(self.request(attempt=1), self.request(attempt=2))
         self.cluster.run(0.1)
         self.assertEqual([*map(self.code, self.replies())], [("disco_cheio", True), ("disco_cheio", False)])
@@ -86,7 +88,7 @@ class ServerTests(SynchronousTestCase):
 
     def test_request_with_the_replicado_field_is_logged(self) -> None:
         body = msgpack.packb({"service": "login", "data": {"user": "ana"}, "replicado": True})
-        self.deliver(Request(self.cluster.prefix + bytes(8), 1, 4000, body))
+        self.deliver(ForwardedRequest(self.cluster.prefix + bytes(8), 1, 4000, body))
         self.cluster.run(0.1)
         self.assertIn("replicado", self.server.events[-1])
 
@@ -123,7 +125,7 @@ class ServerTests(SynchronousTestCase):
         self.server.input(self.core.tick)
         self.deliver(self.request(), session=session)
         self.server.resume()
-        self.assertTrue(self.core.brokers.accepting)
+        self.assertTrue(self.core.brokers.is_accepting)
         self.cluster.run(0.5)
         self.assertEqual((self.replies(), self.core.counters.dropped["requests"]), ([], 1))
 
@@ -132,7 +134,7 @@ class ServerTests(SynchronousTestCase):
         replies: list[bytes] = []
         for service, data in (("users", {}), ("set", {"setting": "politica", "value": "aberto"})):
             body = msgpack.packb({"service": service, "data": data})
-            self.server.input(self.core.ask, body, replies.append)
+            self.server.input(self.core.admin_request, body, replies.append)
         self.server.pause()
         self.cluster.run(PAUSE_TIMEOUT_SECONDS + 0.1)
         self.server.resume()
@@ -154,9 +156,9 @@ class ServerTests(SynchronousTestCase):
         self.deliver(self.request(), self.request(attempt=2))
         self.cluster.run(0.3)
         first, second = self.replies()
-        self.assertEqual((first.result, self.code(first)), (LATER, ("sem_servidores", True)))
-        self.assertEqual((second.result, self.code(second)), (LATER, ("sem_servidores", False)))
-        self.assertIn("disk", self.core.unready() or "")
+        self.assertEqual((first.result, self.code(first)), (RETRY_ELSEWHERE, ("sem_servidores", True)))
+        self.assertEqual((second.result, self.code(second)), (RETRY_ELSEWHERE, ("sem_servidores", False)))
+        self.assertIn("disk", self.core.not_ready_reason() or "")
         self.congest(0)
         self.sent.clear()
         self.cluster.run(0.3)
@@ -168,7 +170,7 @@ class ServerTests(SynchronousTestCase):
         self.assertFalse(self.core.is_drained(self.cluster.now))
         self.deliver(self.request())
         self.cluster.run(0.5)
-        self.assertEqual([reply.result for reply in self.replies()], [LATER, SUCCESS])
+        self.assertEqual([reply.result for reply in self.replies()], [RETRY_ELSEWHERE, SUCCESS])
         self.assertFalse(self.accepts()[0])
         self.assertTrue(self.core.is_drained(self.cluster.now))
 
@@ -177,7 +179,7 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.2)
         self.assertEqual(
             [(reply.result, self.code(reply)) for reply in self.replies()],
-            [(LATER, ("tempo_esgotado", True))] * 2,
+            [(RETRY_ELSEWHERE, ("tempo_esgotado", True))] * 2,
         )
 
     def test_invalid_request_gets_a_definite_refusal_on_any_attempt(self) -> None:

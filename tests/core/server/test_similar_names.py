@@ -3,17 +3,17 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.settings import MUTED, TOPIC
-from bulletin.core.board.state_machine import Board
+from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.similar_names import check_new_names
-from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send, Set
+from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send, SetSetting
 from tests.core.board.scripts import Driver, create, login
 
 
 class SimilarNameTests(SynchronousTestCase):
     def setUp(self):
-        self.board = Board.empty(9, 9)
-        Driver(self.board).entry(login("1", "josé"), login("2", "maria"), create("3", "geral"))
+        self.board = StateMachine.empty(9, 9)
+        Driver(self.board).apply_entry(login("1", "josé"), login("2", "maria"), create("3", "geral"))
 
     def refused(self, request):
         return check_new_names(self.board, request)
@@ -57,9 +57,15 @@ class SimilarNameTests(SynchronousTestCase):
             (Publish("maria", "GERAL", "oi"), None),
             (Publish("maria", "redes", "oi", True), None),
             (Send("maria", "josé", "oi", True), None),
-            (Set("maria", MUTED, "geral", "José", 9), Refusal(Code.NO_SUCH_USER, "qual", similar="josé")),
-            (Set("maria", TOPIC, "GERAL", "", "x"), Refusal(Code.NO_SUCH_CHANNEL, "canal", similar="geral")),
-            (Set("maria", MUTED, "geral", "ana", 9), None),
-            (Set("maria", MUTED, "geral", "josé", 9), None),
+            (
+                SetSetting("maria", MUTED, "geral", "José", 9),
+                Refusal(Code.NO_SUCH_USER, "qual", similar="josé"),
+            ),
+            (
+                SetSetting("maria", TOPIC, "GERAL", "", "x"),
+                Refusal(Code.NO_SUCH_CHANNEL, "canal", similar="geral"),
+            ),
+            (SetSetting("maria", MUTED, "geral", "ana", 9), None),
+            (SetSetting("maria", MUTED, "geral", "josé", 9), None),
         ):
             self.assertEqual(self.refused(request), refusal)

@@ -5,28 +5,28 @@ from bulletin.core.server import replica, snapshot_transfer
 from bulletin.core.server.membership import Answer, ListServers
 from bulletin.simulation import store
 from tests.core.server.case import BoardTestCase, CatchUpCase
-from tests.support.memory_cluster import Cluster, Server
+from tests.support.memory_cluster import MemoryCluster, MemoryServer
 
 
 class SnapshotRecoveryTests(BoardTestCase):
     retained = 8
 
     def setUp(self) -> None:
-        self.patch(Cluster, "retain_seconds", 0.6)
+        self.patch(MemoryCluster, "retain_seconds", 0.6)
         self.patch(replica, "TRIM_SECONDS", 0.5)
 
-    def publish(self, cluster: Cluster, count: int, tag: str) -> None:
+    def publish(self, cluster: MemoryCluster, count: int, tag: str) -> None:
         super().publish(cluster, count, tag)
         for number in range(count):
             cluster.ask("message", src="ana", dst="ana", message=f"{tag} {number}", id=f"m{tag}{number}")
 
-    def kill_follower(self, cluster: Cluster) -> Server:
+    def kill_follower(self, cluster: MemoryCluster) -> MemoryServer:
         """Kill a follower and return it."""
-        victim = next(server for server in cluster.servers if not server.leads)
+        victim = next(server for server in cluster.servers if not server.is_leader)
         victim.kill()
         return victim
 
-    def restart_with_snapshot(self, cluster: Cluster, victim: Server) -> None:
+    def restart_with_snapshot(self, cluster: MemoryCluster, victim: MemoryServer) -> None:
         """Restart a server, and check that it catches up by installing a snapshot."""
         before = victim.installs
         victim.start()
@@ -53,7 +53,7 @@ class SnapshotRecoveryTests(BoardTestCase):
 
     def test_snapshot_transfer_completes_while_posts_are_being_deleted(self) -> None:
         """Deleted texts are trimmed from the log early, but not the entries that follow a snapshot in transfer."""
-        self.patch(store, "PIECE_BYTES", 200)
+        self.patch(store, "CHUNK_BYTES", 200)
         cluster = self.cluster()
         victim = self.kill_follower(cluster)
         self.publish(cluster, 60, "away")
@@ -63,7 +63,7 @@ class SnapshotRecoveryTests(BoardTestCase):
             cluster.ask("publish", user="ana", canal="geral", message="x", segredo="s", id=f"x{seq}")
             cluster.ask("delete", user="ana", canal="geral", seq=60 + seq, segredo="s")
             cluster.run(0.2)
-        self.assertIsNone(victim.core.unready())
+        self.assertIsNone(victim.core.not_ready_reason())
         self.assertEqual(victim.installs, 1)
 
     def test_administrators_get_answers_during_a_snapshot_transfer(self) -> None:
@@ -149,14 +149,14 @@ class SnapshotRecoveryTests(BoardTestCase):
 
 class TransferTests(CatchUpCase):
     def setUp(self):
-        self.patch(Cluster, "retain_seconds", 5.0)
+        self.patch(MemoryCluster, "retain_seconds", 5.0)
         self.board = self.cluster()
         self.receiver = self.kill_follower(self.board)
         self.post_and_delete(self.board)
         self.board.run(40.0)
 
     def test_slow_receiver_needs_only_one_snapshot_and_reports_its_progress(self):
-        self.patch(store, "PIECE_BYTES", 1000)
+        self.patch(store, "CHUNK_BYTES", 1000)
         board, receiver, reasons = self.board, self.receiver, []
         receiver.start()
         begun = board.time
@@ -167,7 +167,7 @@ class TransferTests(CatchUpCase):
             board.run(2.0)
             receiver.free_disk()
             board.run(0.005)
-            reasons.append(receiver.core.unready() or "")
+            reasons.append(receiver.core.not_ready_reason() or "")
         self.assertGreater(board.time, begun + 90)
         board.settle()
         self.assertEqual(receiver.installs, 1)
@@ -177,13 +177,13 @@ class TransferTests(CatchUpCase):
     def test_snapshot_receiver_without_disk_space_reports_it_and_does_not_block_compaction(self):
         board, receiver = self.board, self.receiver
         receiver.start()
-        receiver.core.measured(16 * MIB, 0)
+        receiver.core.update_disk_space(16 * MIB, 0)
         board.run(2.0)
         self.post_and_delete(board, "a second mistake")
         board.run(45.0)
-        self.assertStartsWith(receiver.core.unready(), snapshot_transfer.NO_ROOM)
+        self.assertStartsWith(receiver.core.not_ready_reason(), snapshot_transfer.NO_ROOM)
         self.assertNotIn(b"a second mistake", self.log_of(board.leader))
-        receiver.core.measured(2**40, 0)
+        receiver.core.update_disk_space(2**40, 0)
         board.settle()
         self.assertEqual(len(board.digests()), 1)
 
@@ -206,7 +206,7 @@ class TransferTests(CatchUpCase):
         self.board.settle()
 
     def test_leader_stays_in_office_while_its_only_follower_receives_a_snapshot(self):
-        self.patch(store, "PIECE_BYTES", 50)
+        self.patch(store, "CHUNK_BYTES", 50)
         board, leader = self.board, self.board.leader
         term = leader.replica.log.term
         self.kill_follower(board)

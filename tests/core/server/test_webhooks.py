@@ -1,7 +1,7 @@
 """Tests of the lifecycle of webhooks and legacy webhook tokens. Their permissions are tested in ``test_permissions``."""
 
 from bulletin.core.board import changes
-from bulletin.core.board.commands import Proof, token_id
+from bulletin.core.board.commands import AuthMethod, token_id
 from bulletin.core.server import queries
 from bulletin.core.store.records import post_key
 from bulletin.storage.tables import read_posts
@@ -61,7 +61,7 @@ class WebhookTests(WebhookTestCase):
         server = self.cluster.leader
         (number,) = (head.number for head in server.replica.board.heads() if head.name == "obras")
         ((_, post),) = read_posts(server.disk.database, [post_key(number, 1)])
-        self.assertIs(post.proof, Proof.WEBHOOK)
+        self.assertIs(post.auth, AuthMethod.WEBHOOK)
 
     def test_webhook_key_is_valid_only_for_its_name_and_channel(self):
         self.create()

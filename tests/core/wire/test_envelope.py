@@ -11,11 +11,11 @@ from bulletin.core.wire.envelope import (
     Dialect,
     Encoding,
     Envelope,
-    Heading,
+    Header,
+    decode_envelope,
     echoable_name,
     encode_envelope,
     fallback_header,
-    open_envelope,
     parse_clock,
 )
 
@@ -26,7 +26,7 @@ ENCODERS = {Encoding.MSGPACK: msgpack.packb, Encoding.JSON: lambda outer: json.d
 class DecodingTests(SynchronousTestCase):
     def decode_both(self, outer):
         """Decode an outer map from both encodings, check that the results agree, and return one."""
-        packed, text = (open_envelope(encode(outer)) for encode in ENCODERS.values())
+        packed, text = (decode_envelope(encode(outer)) for encode in ENCODERS.values())
         self.assertEqual((packed.encoding, text.encoding), (Encoding.MSGPACK, Encoding.JSON))
         self.assertEqual(
             (packed.dialect, packed.name, packed.inner, packed.outer),
@@ -39,7 +39,7 @@ class DecodingTests(SynchronousTestCase):
             name_key, inner_key = dialect.value
             outer = {name_key: "login", inner_key: {"user": "ana"}}
             self.assertEqual(
-                open_envelope(ENCODERS[encoding](outer)),
+                decode_envelope(ENCODERS[encoding](outer)),
                 Envelope(dialect, encoding, "login", {"user": "ana"}, outer),
             )
 
@@ -89,16 +89,16 @@ class DecodingTests(SynchronousTestCase):
 
     def test_whitespace_and_bom_before_json_are_ignored(self):
         for before in (b" ", b"\n\t\r ", b"\xef\xbb\xbf", b"\xef\xbb\xbf\r\n"):
-            envelope = open_envelope(before + b'{"opcao":"login"}')
+            envelope = decode_envelope(before + b'{"opcao":"login"}')
             self.assertEqual((envelope.encoding, envelope.name), (Encoding.JSON, "login"))
 
     def test_body_that_is_not_a_map_is_refused(self):
         for value in (None, 1, "login", [], ["opcao", "login"], True):
-            refusal = self.assertRaises(Refusal, open_envelope, msgpack.packb(value))
+            refusal = self.assertRaises(Refusal, decode_envelope, msgpack.packb(value))
             self.assertEqual((refusal.code, refusal.reason), (Code.MALFORMED, Reason.NOT_A_MAP))
 
     def test_oversized_body_is_refused(self):
-        refusal = self.assertRaises(Refusal, open_envelope, b"{" + b" " * REQUEST_BYTES_MAX)
+        refusal = self.assertRaises(Refusal, decode_envelope, b"{" + b" " * REQUEST_BYTES_MAX)
         self.assertEqual((refusal.code, refusal.reason), (Code.TOO_LARGE, Reason.TOO_MANY_BYTES))
 
     def test_an_unreadable_body_is_answered_in_json_if_it_begins_with_a_brace(self):
@@ -109,13 +109,13 @@ class DecodingTests(SynchronousTestCase):
             (b" {", Encoding.MSGPACK),
             (b"[1]", Encoding.MSGPACK),
         ):
-            self.assertEqual(fallback_header(body), Heading(Dialect.SERVICE, encoding, "error"))
+            self.assertEqual(fallback_header(body), Header(Dialect.SERVICE, encoding, "error"))
 
 
 class EncodingTests(SynchronousTestCase):
     def test_clock_and_timestamp_are_in_both_inner_and_outer_map(self):
         for dialect, encoding in COMBINATIONS:
-            body = encode_envelope(Heading(dialect, encoding, "login"), {"user": "ana"}, 7, 1.5)
+            body = encode_envelope(Header(dialect, encoding, "login"), {"user": "ana"}, 7, 1.5)
             name_key, inner_key = dialect.value
             outer = {
                 name_key: "login",
@@ -125,11 +125,11 @@ class EncodingTests(SynchronousTestCase):
             }
             self.assertEqual(body[:1] == b"{", encoding is Encoding.JSON)
             self.assertEqual(
-                open_envelope(body), Envelope(dialect, encoding, "login", outer[inner_key], outer)
+                decode_envelope(body), Envelope(dialect, encoding, "login", outer[inner_key], outer)
             )
 
     def test_timestamp_is_encoded_as_float64(self):
-        body = encode_envelope(Heading(Dialect.NATIVE, Encoding.MSGPACK, "login"), {}, 7, 2.0)
+        body = encode_envelope(Header(Dialect.NATIVE, Encoding.MSGPACK, "login"), {}, 7, 2.0)
         self.assertEqual(body.count(b"\xa9timestamp\xcb\x40\x00\x00\x00\x00\x00\x00\x00"), 2)
 
 

@@ -9,10 +9,10 @@ from bulletin.core import codec
 from bulletin.core.errors import Refusal
 from bulletin.core.server import membership
 from bulletin.core.wire import broker
-from bulletin.core.wire.fields import Protocol, fields_of
+from bulletin.core.wire.fields import MessageCodec, fields_of
 from tests.core.wire.declared import messages
 
-PROTOCOLS: dict[str, Protocol[Any]] = {
+PROTOCOLS: dict[str, MessageCodec[Any]] = {
     "administration, questions": membership.QUESTIONS,
     "administration, answers": membership.ANSWERS,
     "to a broker": broker.TO_BROKER,

@@ -6,7 +6,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.wire.envelope import echoable_name
-from bulletin.core.wire.requests import BY_NAME
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME
 
 PROTOCOL = Path(__file__).parents[3] / "docs/reference/protocol.md"
 
@@ -16,10 +16,10 @@ class OperationTableTests(SynchronousTestCase):
         _, _, table = PROTOCOL.read_text("utf-8").partition("| operation | native; service; other names |")
         rows = [line.split("|")[2] for line in table.partition("\n\n")[0].splitlines()[2:]]
         documented = {tuple(re.findall("`(.+?)`", names)) for names in rows}
-        self.assertEqual({operation.names for operation in BY_NAME.values()}, documented)
+        self.assertEqual({operation.names for operation in OPERATIONS_BY_NAME.values()}, documented)
 
     def test_operation_names_are_safe_to_echo(self):
-        for name in BY_NAME:
+        for name in OPERATIONS_BY_NAME:
             self.assertEqual(echoable_name(name), name)
             for word in ("erro", "OK", "sucesso"):
                 self.assertNotIn(word, name)

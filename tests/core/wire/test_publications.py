@@ -14,9 +14,9 @@ from bulletin.core.wire.publications import (
     Head,
     Heads,
     Published,
-    flat,
     read,
     read_flat,
+    to_flat_fields,
     write,
     write_heads,
     write_post,
@@ -126,7 +126,7 @@ class PostTests(SynchronousTestCase):
             fields = msgpack.unpackb(write_post(post(kind))[1])
             del fields["service"], fields["data"]
             self.assertEqual(msgpack.unpackb(write_post(post(kind), flat_only=True)[1]), fields)
-            self.assertEqual(flat(post(kind)), fields)
+            self.assertEqual(to_flat_fields(post(kind)), fields)
 
     def test_timestamp_is_a_float_and_its_original_form_is_included(self):
         for sent in (1_700_000_000, 1_700_000_000_250, 1_700_000_000_250.0, "2023-11-14T22:13:20Z"):
@@ -214,7 +214,7 @@ class DecodingTests(SynchronousTestCase):
         self.assertEqual((refusal.code, refusal.field, refusal.reason), (code, field, reason))
 
     def test_unknown_fields_are_ignored(self):
-        self.assertEqual(read_flat({**flat(post()), "edita": 3, "x": []}), published(post()))
+        self.assertEqual(read_flat({**to_flat_fields(post()), "edita": 3, "x": []}), published(post()))
 
     def test_a_post_under_another_topic_is_refused(self):
         _, body = write_post(post())
@@ -243,9 +243,13 @@ class DecodingTests(SynchronousTestCase):
             ("recebido", None, Reason.MISSING),
             ("incerteza", float("inf"), Reason.OUT_OF_RANGE),
         ):
-            self.assert_refused(b"geral", {**flat(post()), field: value}, field, reason)
+            self.assert_refused(b"geral", {**to_flat_fields(post()), field: value}, field, reason)
         self.assert_refused(
-            b"geral", {**flat(post()), "clock": -1}, "clock", Reason.OUT_OF_RANGE, Code.INVALID_CLOCK
+            b"geral",
+            {**to_flat_fields(post()), "clock": -1},
+            "clock",
+            Reason.OUT_OF_RANGE,
+            Code.INVALID_CLOCK,
         )
 
     def test_publication_that_is_not_a_map_is_refused(self):

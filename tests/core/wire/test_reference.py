@@ -5,18 +5,16 @@ from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import codec
-from bulletin.core.clocks import Standing, State
+from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.wire.envelope import Dialect, Encoding
 from bulletin.core.wire.reference import (
-    Addressed,
     Adjustment,
     ClockReply,
     ClockRequest,
     ClockRow,
     ClocksReply,
     ClocksRequest,
-    Condition,
     HeartbeatReply,
     HeartbeatRequest,
     ListedServer,
@@ -30,8 +28,10 @@ from bulletin.core.wire.reference import (
     ProbeAnswer,
     RankReply,
     RankRequest,
+    ReferenceMessage,
     RoundReply,
     RoundRequest,
+    ServerHealth,
     decode_reply,
     encode,
     read_request,
@@ -48,11 +48,11 @@ REQUESTS = [
     HeartbeatRequest("server1", None, None),
     HeartbeatRequest("server1", MEMBER, CLUSTER, LogState(3, 120, 119, "server2")),
     HeartbeatRequest("server1", MEMBER, CLUSTER, LogState(3, 120, 119)),
-    HeartbeatRequest("server1", MEMBER, CLUSTER, None, Condition("0.2", "The disk is full.", 0, 2**40)),
+    HeartbeatRequest("server1", MEMBER, CLUSTER, None, ServerHealth("0.2", "The disk is full.", 0, 2**40)),
     MembersRequest(),
     ClockRequest(),
-    ProbeAnswer("server1", 2**50, 64, 1.7e9, 0.001, -0.25, -200.0, State.IN_STEP),
-    ProbeAnswer("server1", 0, 1, 1.7e9, None, 0.0, 0.0, State.NEVER),
+    ProbeAnswer("server1", 2**50, 64, 1.7e9, 0.001, -0.25, -200.0, SyncState.IN_STEP),
+    ProbeAnswer("server1", 0, 1, 1.7e9, None, 0.0, 0.0, SyncState.NEVER),
     RoundRequest("server1"),
     ClocksRequest(),
 ]
@@ -70,7 +70,7 @@ REPLIES = [
     Adjustment(1.7e9 + 0.25, -3600.0, 0.0005, 2**48),
     MembersReply(()),
     MembersReply((MemberRow("a", 1, True, 0.25, 9, LogState(3, 120, 119, "a")), MemberRow("b", 2, False))),
-    MembersReply((MemberRow("a", 1, True, 0.25, 9, condition=Condition("0.2")),)),
+    MembersReply((MemberRow("a", 1, True, 0.25, 9, condition=ServerHealth("0.2")),)),
     RoundReply(known=True),
     RoundReply(known=False),
     ClocksReply(1.7e9, 0, ()),
@@ -78,17 +78,19 @@ REPLIES = [
         1.7e9,
         12,
         (
-            ClockRow("reference", 0, 0.0, 0.0, 0.0, 0.0, state=State.IN_STEP),
-            ClockRow("a", 1, 0.001, 0.0002, 0.003, -0.01, 31.5, 0.0004, 1.2, State.FREE, Standing.SLOW),
+            ClockRow("reference", 0, 0.0, 0.0, 0.0, 0.0, state=SyncState.IN_STEP),
+            ClockRow(
+                "a", 1, 0.001, 0.0002, 0.003, -0.01, 31.5, 0.0004, 1.2, SyncState.FREE, RoundResult.SLOW
+            ),
             ClockRow("b", 2),
         ),
     ),
 ]
-FOUR = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
+COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
 
 
-def addressed(body, dialect=Dialect.SERVICE, encoding=Encoding.MSGPACK, nonce=3, name=""):
-    return Addressed(body, dialect, 12, 1.25, nonce, encoding, name)
+def reference_message(body, dialect=Dialect.SERVICE, encoding=Encoding.MSGPACK, nonce=3, name=""):
+    return ReferenceMessage(body, dialect, 12, 1.25, nonce, encoding, name)
 
 
 def request(**inner):
@@ -103,15 +105,18 @@ def refusal_fields(refusal):
 class RoundTripTests(SynchronousTestCase):
     def test_refusal_survives_a_round_trip(self):
         refusal = Refusal(Code.INVALID_FIELD, field="documento", reason=Reason.UNKNOWN_VALUE)
-        for dialect, encoding in FOUR:
-            sent = addressed(refusal, dialect, encoding, name="rank")
+        for dialect, encoding in COMBINATIONS:
+            sent = reference_message(refusal, dialect, encoding, name="rank")
             read = decode_reply(encode(sent))
             self.assertEqual(refusal_fields(read.body), refusal_fields(refusal))
             self.assertEqual(attrs.evolve(read, body=refusal), sent)
 
     def test_reply_has_clock_and_timestamp_in_the_outer_map_too(self):
         reply = codec.unpack(
-            encode(addressed(RankReply(2, None), Dialect.NATIVE)), bytes_max=999, nesting_max=9, items_max=99
+            encode(reference_message(RankReply(2, None), Dialect.NATIVE)),
+            bytes_max=999,
+            nesting_max=9,
+            items_max=99,
         )
         self.assertEqual(
             reply,
@@ -124,21 +129,21 @@ class RoundTripTests(SynchronousTestCase):
         )
 
     def test_json_encodes_bytes_as_hex(self):
-        frame = encode(addressed(HeartbeatRequest("s", MEMBER, CLUSTER), encoding=Encoding.JSON))
+        frame = encode(reference_message(HeartbeatRequest("s", MEMBER, CLUSTER), encoding=Encoding.JSON))
         self.assertIn(MEMBER.hex().encode(), frame)
         self.assertIn(CLUSTER.hex().encode(), frame)
 
     def test_list_and_heartbeat_replies_keep_the_format_of_old_clients(self):
-        listed = addressed(ListReply((ListedServer("a", 1, "tcp://a:1"),)), encoding=Encoding.JSON)
+        listed = reference_message(ListReply((ListedServer("a", 1, "tcp://a:1"),)), encoding=Encoding.JSON)
         self.assertIn(b'"list":[{"name":"a","rank":1,"endereco":"tcp://a:1"}]', encode(listed))
-        alive = addressed(HeartbeatReply(known=True, document=None), encoding=Encoding.JSON)
+        alive = reference_message(HeartbeatReply(known=True, document=None), encoding=Encoding.JSON)
         self.assertIn(b'{"status":"OK","pedido"', encode(alive))
 
     def test_success_and_error_replies_avoid_each_others_keywords(self):
         for body in REPLIES:
-            self.assertNotIn(b"erro", encode(addressed(body, encoding=Encoding.JSON)))
+            self.assertNotIn(b"erro", encode(reference_message(body, encoding=Encoding.JSON)))
         for code in Code:
-            frame = encode(addressed(Refusal(code, field="user", reason=Reason.EMPTY), name="rank"))
+            frame = encode(reference_message(Refusal(code, field="user", reason=Reason.EMPTY), name="rank"))
             self.assertNotIn(b"OK", frame)
             self.assertNotIn(b"sucesso", frame)
 
@@ -225,8 +230,10 @@ class RefusalTests(SynchronousTestCase):
         self.assert_refused(b"\xa0" * 200_000, Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES)
 
     def test_refused_request_keeps_its_dialect_encoding_nonce_and_name(self):
-        for dialect, encoding in FOUR:
-            frame = encode(addressed(RankRequest("", "", None, None, None), dialect, encoding, nonce=9))
+        for dialect, encoding in COMBINATIONS:
+            frame = encode(
+                reference_message(RankRequest("", "", None, None, None), dialect, encoding, nonce=9)
+            )
             read = read_request(frame)
             self.assertEqual((read.dialect, read.encoding, read.nonce), (dialect, encoding, 9))
             self.assertEqual(read.name, "rank")
@@ -272,10 +279,12 @@ class FuzzTests(SynchronousTestCase):
         self.assert_decodes_safely(codec.pack({operation: name, data: inner}))
 
     @settings(deadline=None, max_examples=150, derandomize=True)
-    @given(st.binary(max_size=64), st.sampled_from(REQUESTS + REPLIES), st.sampled_from(FOUR), st.data())
+    @given(
+        st.binary(max_size=64), st.sampled_from(REQUESTS + REPLIES), st.sampled_from(COMBINATIONS), st.data()
+    )
     def test_arbitrary_bytes_raise_only_refusals(self, junk, body, form, data):
         self.assert_decodes_safely(junk)
-        frame = bytearray(encode(addressed(body, *form)))
+        frame = bytearray(encode(reference_message(body, *form)))
         place = data.draw(st.integers(0, len(frame) - 1))
         frame[place] ^= data.draw(st.integers(1, 255))
         self.assert_decodes_safely(bytes(frame))

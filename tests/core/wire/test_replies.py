@@ -7,13 +7,13 @@ import msgpack
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.history import Page
+from bulletin.core.board.history import HistoryPage
 from bulletin.core.board.outcome import Answer
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.wire import replies, requests
-from bulletin.core.wire.envelope import Dialect, Encoding, Heading, fallback_header
-from bulletin.core.wire.publications import flat
+from bulletin.core.wire.envelope import Dialect, Encoding, Header, fallback_header
+from bulletin.core.wire.publications import to_flat_fields
 from bulletin.core.wire.replies import (
     Amended,
     ChannelCreated,
@@ -35,7 +35,7 @@ from bulletin.core.wire.replies import (
     refuse,
     write,
 )
-from bulletin.core.wire.requests import BY_NAME, result_of
+from bulletin.core.wire.requests import OPERATIONS_BY_NAME, result_of
 from tests.core.wire.test_publications import INBOX, NAMES, POSTS, post, published
 
 COMBINATIONS = [(dialect, encoding) for dialect in Dialect for encoding in Encoding]
@@ -47,7 +47,7 @@ EXAMPLES = {
     ChannelCreated: ChannelCreated(False),
     ChannelNames: ChannelNames(("geral", "segredo"), more=True, seqs=(7, None)),
     Posted: Posted("k:1", 5, RECEIPT),
-    PublishedPage: Page((post(), post(INBOX)), more=True),
+    PublishedPage: HistoryPage((post(), post(INBOX)), more=True),
     Amended: Amended(5),
     PieceStored: PieceStored(2),
     FileRead: FileRead("plano.pdf", "application/pdf", 3, ("AAAA",), more=False),
@@ -68,7 +68,7 @@ def decode(body):
 class RepliesCase(SynchronousTestCase):
     def inner(self, name, result, dialect, encoding=Encoding.MSGPACK):
         """Encode a reply, check its common fields, and return the inner map without them."""
-        header = Heading(dialect, encoding, name)
+        header = Header(dialect, encoding, name)
         encode = refuse if isinstance(result, Refusal) else write
         body = encode(header, result, 9, 1.5)
         self.assertEqual(body[:1] == b"{", encoding is Encoding.JSON)
@@ -89,7 +89,7 @@ class RepliesCase(SynchronousTestCase):
 class SuccessTests(RepliesCase):
     def expect(self, operation, fields):
         """Assert the reply's fields for every name of an operation, in both dialects and both encodings."""
-        for name, (dialect, encoding) in itertools.product(BY_NAME[operation].names, COMBINATIONS):
+        for name, (dialect, encoding) in itertools.product(OPERATIONS_BY_NAME[operation].names, COMBINATIONS):
             inner = self.inner(name, RESULTS[operation], dialect, encoding)
             status = inner.pop("status")
             short = {"publish", "message", "listar", "listarCanal", "cadastrarCanal"}
@@ -123,7 +123,7 @@ class SuccessTests(RepliesCase):
         self.expect("message", lambda name: fields)
 
     def test_history_reply_adds_publications_for_legacy_names(self):
-        items = [flat(post()), flat(post(INBOX))]
+        items = [to_flat_fields(post()), to_flat_fields(post(INBOX))]
 
         def fields(name):
             also = {"publications": items} if name in ("history_channel", "history_messages") else {}
@@ -132,39 +132,39 @@ class SuccessTests(RepliesCase):
         self.expect("history", fields)
 
     def test_history_items_have_only_the_flat_form(self):
-        inner = self.inner("history", Page((post(),), more=False), Dialect.SERVICE)
+        inner = self.inner("history", HistoryPage((post(),), more=False), Dialect.SERVICE)
         self.assertNotIn("service", inner["messages"][0])
         self.assertNotIn("data", inner["messages"][0])
 
     def test_success_reply_echoes_the_request_id(self):
         for (name, result), (dialect, encoding) in itertools.product(RESULTS.items(), COMBINATIONS):
-            body = write(Heading(dialect, encoding, name, "k:1"), result, 9, 1.5)
+            body = write(Header(dialect, encoding, name, "k:1"), result, 9, 1.5)
             self.assertEqual(decode(body)[dialect.value[1]]["id"], "k:1")
 
     def test_only_short_lists_are_repeated_in_the_outer_map(self):
         """An old client reads them there, but repeating long lists would be too costly for the others."""
-        page = Page((post(),) * 100, more=False)
-        longer = Page((post(),) * 101, more=False)
+        page = HistoryPage((post(),) * 100, more=False)
+        longer = HistoryPage((post(),) * 101, more=False)
         for name, key, short, long in (
             ("users", "users", UserNames(("ana",) * 100), UserNames(("ana",) * 101)),
             ("channels", "channels", ChannelNames(("geral",)), ChannelNames(("geral",) * 101)),
             ("history_channel", "messages", page, longer),
         ):
-            outer = decode(write(Heading(Dialect.SERVICE, Encoding.JSON, name), short, 9, 1.5))
+            outer = decode(write(Header(Dialect.SERVICE, Encoding.JSON, name), short, 9, 1.5))
             self.assertEqual((outer["success"], outer[key]), (True, outer["data"][key]))
-            outer = decode(write(Heading(Dialect.SERVICE, Encoding.JSON, name), long, 9, 1.5))
+            outer = decode(write(Header(Dialect.SERVICE, Encoding.JSON, name), long, 9, 1.5))
             self.assertNotIn(key, outer)
 
     def test_json_history_contains_each_post_only_once(self):
         """Clients without a JSON library extract posts from the raw text."""
-        page = Page((post(),), more=False)
+        page = HistoryPage((post(),), more=False)
         self.assertEqual(
-            write(Heading(Dialect.SERVICE, Encoding.JSON, "history"), page, 9, 1.5).count(b'"seq":'), 1
+            write(Header(Dialect.SERVICE, Encoding.JSON, "history"), page, 9, 1.5).count(b'"seq":'), 1
         )
 
     def test_success_reply_never_contains_the_error_keyword(self):
         for (name, result), (dialect, encoding) in itertools.product(RESULTS.items(), COMBINATIONS):
-            self.assertNotIn(b"erro", write(Heading(dialect, encoding, name), result, 9, 1.5))
+            self.assertNotIn(b"erro", write(Header(dialect, encoding, name), result, 9, 1.5))
 
 
 class ErrorTests(RepliesCase):
@@ -196,25 +196,25 @@ class ErrorTests(RepliesCase):
         """In JSON, the suggestion is omitted if it contains a keyword that clients search for."""
         for name, (dialect, encoding) in itertools.product(("geral", "eBOOK", "o sucesso"), COMBINATIONS):
             refusal = Refusal(Code.NO_SUCH_CHANNEL, "canal", similar=name)
-            body = refuse(Heading(dialect, encoding, "publish"), refusal, 9, 1.5)
+            body = refuse(Header(dialect, encoding, "publish"), refusal, 9, 1.5)
             shown = encoding is Encoding.MSGPACK or name == "geral"
             self.assertEqual(decode(body)[dialect.value[1]].get("parecido"), name if shown else None)
             self.assertEqual(read(body).result.similar, name if shown else None)
 
     def test_error_reply_echoes_the_request_id(self):
         for dialect, encoding in COMBINATIONS:
-            body = refuse(Heading(dialect, encoding, "login", "k:1"), Refusal(Code.FULL), 9, 1.5)
+            body = refuse(Header(dialect, encoding, "login", "k:1"), Refusal(Code.FULL), 9, 1.5)
             self.assertEqual(decode(body)[dialect.value[1]]["id"], "k:1")
 
     def test_error_reply_never_contains_a_success_keyword(self):
-        names = (*BY_NAME, "error", "apagar")
+        names = (*OPERATIONS_BY_NAME, "error", "apagar")
         refusals = [Refusal(code, "canal", reason) for code in Code for reason in (None, *Reason)]
         for refusal, (dialect, encoding) in itertools.product(refusals, COMBINATIONS):
-            body = refuse(Heading(dialect, encoding, "login"), refusal, 9, 1.5)
+            body = refuse(Header(dialect, encoding, "login"), refusal, 9, 1.5)
             self.assertNotIn(b"OK", body)
             self.assertNotIn(b"sucesso", body)
         for name, (dialect, encoding) in itertools.product(names, COMBINATIONS):
-            body = refuse(Heading(dialect, encoding, name), Refusal(Code.FULL), 9, 1.5)
+            body = refuse(Header(dialect, encoding, name), Refusal(Code.FULL), 9, 1.5)
             self.assertNotIn(b"OK", body)
             self.assertNotIn(b"sucesso", body)
 
@@ -239,19 +239,19 @@ class EchoTests(SynchronousTestCase):
             incoming = requests.read(body)
             request = incoming.request
             if isinstance(request, Refusal):
-                yield refuse(incoming.heading, request, 9, 1.5)
+                yield refuse(incoming.header, request, 9, 1.5)
             else:
                 for refusal in (Refusal(code, "canal") for code in Code):
-                    yield refuse(incoming.heading, refusal, 9, 1.5)
-                name = incoming.heading.name
-                if not isinstance(RESULTS[name], UserNames | ChannelNames | Page):
-                    yield write(incoming.heading, RESULTS[name], 9, 1.5)
+                    yield refuse(incoming.header, refusal, 9, 1.5)
+                name = incoming.header.name
+                if not isinstance(RESULTS[name], UserNames | ChannelNames | HistoryPage):
+                    yield write(incoming.header, RESULTS[name], 9, 1.5)
 
     def test_reply_echoes_no_field_value_of_the_request(self):
         mark = self.MARK
         fields = dict.fromkeys(("user", "canal", "receptor", "message", "com", "leitura", "x"), mark)
         for name_key, inner_key in (dialect.value for dialect in Dialect):
-            for name in (*BY_NAME, mark):
+            for name in (*OPERATIONS_BY_NAME, mark):
                 for outer in (
                     {name_key: name, inner_key: fields},
                     {name_key: name, inner_key: {**fields, "timestamp": mark, "clock": mark}},
@@ -303,14 +303,14 @@ class DecodingTests(SynchronousTestCase):
     def test_refusal_is_decoded_with_its_message(self):
         refusal = Refusal(Code.INVALID_FIELD, "user", Reason.EMPTY)
         for dialect, encoding in COMBINATIONS:
-            header = Heading(dialect, encoding, "login", "k:1")
+            header = Header(dialect, encoding, "login", "k:1")
             received = read(refuse(header, refusal, 9, 1.5))
             self.assertEqual(received, DecodedReply(header, 9, 1.5, refusal, refusal.sentence()))
 
     def test_definite_flag_is_taken_from_the_reply(self):
         for definite in (False, True):
             refusal = Refusal(Code.NO_LEADER, definite=definite)
-            header = Heading(Dialect.NATIVE, Encoding.MSGPACK, "login")
+            header = Header(Dialect.NATIVE, Encoding.MSGPACK, "login")
             self.assertEqual(read(refuse(header, refusal, 9, 1.5)).result, refusal)
 
     def test_unknown_error_code_is_decoded_as_unspecified(self):
@@ -323,7 +323,7 @@ class DecodingTests(SynchronousTestCase):
         }
         received = read(msgpack.packb({"opcao": "login", "dados": inner}))
         self.assertEqual(received.result, Refusal(Code.UNSPECIFIED, definite=True))
-        self.assertEqual(received.sentence, "Novo.")
+        self.assertEqual(received.message, "Novo.")
         self.assertEqual((received.clock, received.timestamp), (None, None))
 
     def test_error_text_with_control_characters_is_dropped(self):
@@ -336,10 +336,10 @@ class DecodingTests(SynchronousTestCase):
                 "campo": text,
             }
             received = read(msgpack.packb({"opcao": "login", "dados": inner}))
-            self.assertEqual((received.sentence, received.result), ("", Refusal(Code.FULL)))
+            self.assertEqual((received.message, received.result), ("", Refusal(Code.FULL)))
 
     def test_malformed_reply_is_refused(self):
-        good = decode(write(Heading(Dialect.NATIVE, Encoding.MSGPACK, "publish"), RESULTS["publish"], 9, 1.5))
+        good = decode(write(Header(Dialect.NATIVE, Encoding.MSGPACK, "publish"), RESULTS["publish"], 9, 1.5))
         for changes in (
             {"status": None},
             {"status": "talvez"},
@@ -375,19 +375,19 @@ class DecodingTests(SynchronousTestCase):
             self.assertRaises(Refusal, read, (body % value).encode())
 
     def test_file_name_with_invalid_utf_8_is_refused(self):
-        body = write(Heading(Dialect.SERVICE, Encoding.MSGPACK, "download"), EXAMPLES[FileRead], 9, 1.5)
+        body = write(Header(Dialect.SERVICE, Encoding.MSGPACK, "download"), EXAMPLES[FileRead], 9, 1.5)
         read(body)
         self.assertRaises(Refusal, read, body.replace(b"plano.pdf", b"plan\xd7.pdf"))
 
     def test_decoded_page_has_no_internal_fields(self):
-        header = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar historico")
-        received = read(write(header, Page((post(), post(INBOX)), more=True), 9, 1.5))
+        header = Header(Dialect.NATIVE, Encoding.MSGPACK, "listar historico")
+        received = read(write(header, HistoryPage((post(), post(INBOX)), more=True), 9, 1.5))
         self.assertEqual(
             received.result, PublishedPage((published(post()), published(post(INBOX))), more=True)
         )
 
     def test_list_of_100000_users_can_be_decoded(self):
-        header = Heading(Dialect.NATIVE, Encoding.MSGPACK, "listar usuarios")
+        header = Header(Dialect.NATIVE, Encoding.MSGPACK, "listar usuarios")
         names = UserNames(tuple(f"{n:020}" for n in range(100_000)))
         self.assertEqual(read(write(header, names, 9, 1.5)).result, names)
 
@@ -426,8 +426,8 @@ class PropertyTests(SynchronousTestCase):
     @DETERMINISTIC
     def test_reply_survives_a_round_trip(self, case, combination, which, clock, timestamp):
         operation, result = case
-        names = BY_NAME[operation].names
-        header = Heading(*combination, names[which % len(names)], "k:1")
+        names = OPERATIONS_BY_NAME[operation].names
+        header = Header(*combination, names[which % len(names)], "k:1")
         self.assertEqual(
             read(write(header, result, clock, timestamp)), DecodedReply(header, clock, timestamp, result)
         )
@@ -441,7 +441,7 @@ class PropertyTests(SynchronousTestCase):
     @DETERMINISTIC
     def test_corrupted_reply_raises_only_refusals(self, junk, case, combination, edits):
         operation, result = case
-        body = write(Heading(*combination, operation, "k:1"), result, 9, 1.5)
+        body = write(Header(*combination, operation, "k:1"), result, 9, 1.5)
         mutated = bytearray(body)
         for place, byte in edits:
             mutated[place % len(mutated)] = byte

@@ -11,10 +11,10 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.wire.envelope import Dialect, Encoding, Heading, encode_envelope
-from bulletin.core.wire.publications import flat, read_flat
+from bulletin.core.wire.envelope import Dialect, Encoding, Header, encode_envelope
+from bulletin.core.wire.publications import read_flat, to_flat_fields
 from bulletin.core.wire.requests import (
-    BY_NAME,
+    OPERATIONS_BY_NAME,
     CreateChannel,
     History,
     ListChannels,
@@ -24,7 +24,7 @@ from bulletin.core.wire.requests import (
     ReadLevel,
     Search,
     Send,
-    Set,
+    SetSetting,
     may_be_query,
     read,
 )
@@ -51,14 +51,14 @@ class RequestsCase(SynchronousTestCase):
             name_key, inner_key = dialect.value
             outer = {name_key: name, inner_key: fields, **(outer_fields or {})}
             one = read(encode(encoding, outer))
-            self.assertEqual((one.heading.dialect, one.heading.encoding), (dialect, encoding))
-            self.assertEqual(one.heading.name, name)
+            self.assertEqual((one.header.dialect, one.header.encoding), (dialect, encoding))
+            self.assertEqual(one.header.name, name)
             incoming.append(one)
         first = incoming[0]
         for one in incoming[1:]:
             self.assertEqual(
-                (one.request, one.clock, one.timestamp, one.sent, one.heading.id),
-                (first.request, first.clock, first.timestamp, first.sent, first.heading.id),
+                (one.request, one.clock, one.timestamp, one.sent, one.header.id),
+                (first.request, first.clock, first.timestamp, first.sent, first.header.id),
             )
         return first
 
@@ -115,7 +115,7 @@ class OperationTests(RequestsCase):
             fields = {"user": "ana", "canal": "geral", "message": text}
             self.assert_invalid("publish", fields, "message", Reason.EMPTY)
             stored = published(post(message=text))
-            self.assertEqual(read_flat(flat(stored)), stored)
+            self.assertEqual(read_flat(to_flat_fields(stored)), stored)
 
     def test_private_message_is_accepted_under_all_its_names(self):
         for name, sender, receiver, message in itertools.product(
@@ -135,7 +135,7 @@ class OperationTests(RequestsCase):
     def test_unsafe_operation_name_is_replaced_with_error(self):
         for name in ("tudo OK", "x" * 65, 5, ["login"], {"login": 1}, True):
             incoming = read(msgpack.packb({"opcao": name, "dados": {"id": "7"}}))
-            self.assertEqual(incoming.heading, Heading(Dialect.NATIVE, Encoding.MSGPACK, "error", "7"))
+            self.assertEqual(incoming.header, Header(Dialect.NATIVE, Encoding.MSGPACK, "error", "7"))
             self.assertEqual(incoming.request, Refusal(Code.UNKNOWN_OPERATION))
 
     def test_a_request_without_an_operation_is_refused(self):
@@ -148,7 +148,7 @@ class OperationTests(RequestsCase):
         ):
             for encoding in Encoding:
                 incoming = read(encode(encoding, outer))
-                self.assertEqual(incoming.heading, Heading(dialect, encoding, "error"))
+                self.assertEqual(incoming.header, Header(dialect, encoding, "error"))
                 self.assertEqual(incoming.request, Refusal(Code.INVALID_FIELD, field, reason))
 
     def test_inner_value_that_is_not_a_map_is_refused(self):
@@ -157,14 +157,14 @@ class OperationTests(RequestsCase):
             for inner in (1, [], "x", True):
                 incoming = read(msgpack.packb({name_key: "login", inner_key: inner}))
                 self.assertEqual(incoming.request, Refusal(Code.INVALID_FIELD, inner_key, Reason.WRONG_TYPE))
-                self.assertEqual(incoming.heading.name, "login")
+                self.assertEqual(incoming.header.name, "login")
 
 
 class QueryDetectionTests(SynchronousTestCase):
     def test_queries_are_told_from_writes_without_decoding(self):
-        for dialect, encoding, name in itertools.product(Dialect, Encoding, BY_NAME):
-            body = encode_envelope(Heading(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
-            is_query = BY_NAME[name].safe or name in {"presente", "present"}
+        for dialect, encoding, name in itertools.product(Dialect, Encoding, OPERATIONS_BY_NAME):
+            body = encode_envelope(Header(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
+            is_query = OPERATIONS_BY_NAME[name].safe or name in {"presente", "present"}
             with self.subTest(name=name):
                 self.assertEqual(may_be_query(body), is_query)
 
@@ -229,7 +229,7 @@ class FieldTests(RequestsCase):
         for body in (packed, text, escaped):
             incoming = read(body)
             self.assertEqual(incoming.request, Refusal(Code.INVALID_FIELD, "user", Reason.NOT_UNICODE))
-            self.assertEqual((incoming.heading.name, incoming.heading.id), ("login", "7"))
+            self.assertEqual((incoming.header.name, incoming.header.id), ("login", "7"))
 
     def test_invalid_unicode_in_an_unknown_field_is_ignored(self):
         body = b"\x82\xa5opcao\xa5login\xa5dados\x82\xa4user\xa3ana\xa1x\xa1\xff"
@@ -263,7 +263,7 @@ class FieldTests(RequestsCase):
         self.assert_accepted(
             "set",
             {**topic, "valor": "Aula 1\v\r\nRedes\n"},
-            Set("ana", "topico", "geral", "", "Aula 1 Redes"),
+            SetSetting("ana", "topico", "geral", "", "Aula 1 Redes"),
         )
 
     def test_error_message_locates_the_invalid_character(self):
@@ -453,12 +453,12 @@ class TimestampTests(RequestsCase):
 class IdTests(RequestsCase):
     def test_every_request_may_carry_an_id(self):
         for name in ("login", "users", "history", "apagar"):
-            self.assertEqual(self.decode(name, {"id": "a" * 64}).heading.id, "a" * 64)
+            self.assertEqual(self.decode(name, {"id": "a" * 64}).header.id, "a" * 64)
 
     def test_null_or_empty_id_counts_as_missing(self):
         for nothing in (None, ""):
             incoming = self.decode("login", {"user": "ana", "id": nothing})
-            self.assertEqual((incoming.heading.id, incoming.request), (None, Login("ana")))
+            self.assertEqual((incoming.header.id, incoming.request), (None, Login("ana")))
 
     def test_refused_request_keeps_its_id(self):
         for fields, outer_fields in (
@@ -468,7 +468,7 @@ class IdTests(RequestsCase):
         ):
             incoming = self.decode("login", fields, outer_fields)
             self.assertIsInstance(incoming.request, Refusal)
-            self.assertEqual(incoming.heading.id, "7")
+            self.assertEqual(incoming.header.id, "7")
 
     def test_invalid_id_is_refused_and_not_echoed(self):
         for value, reason in (
@@ -482,10 +482,10 @@ class IdTests(RequestsCase):
             incoming = self.assert_refused(
                 "login", {"user": "ana", "id": value}, Code.INVALID_FIELD, "id", reason
             )
-            self.assertIsNone(incoming.heading.id)
+            self.assertIsNone(incoming.header.id)
 
     def test_id_in_the_outer_map_is_ignored(self):
-        self.assertIsNone(self.decode("login", {"user": "ana"}, {"id": "7"}).heading.id)
+        self.assertIsNone(self.decode("login", {"user": "ana"}, {"id": "7"}).header.id)
 
 
 class TokenTests(RequestsCase):

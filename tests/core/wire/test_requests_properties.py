@@ -10,11 +10,11 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX, REQUEST_BYTES_MAX
-from bulletin.core.wire.envelope import Dialect, Encoding, Heading
+from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.requests import (
     CreateChannel,
+    DecodedRequest,
     History,
-    Incoming,
     ListChannels,
     ListUsers,
     Login,
@@ -118,8 +118,8 @@ class ArbitraryInputTests(SynchronousTestCase):
     def assert_decodes_safely(self, body):
         """Assert the guarantees that ``read`` gives for any body."""
         incoming = read(body)
-        self.assertIsInstance(incoming, Incoming)
-        header = incoming.heading
+        self.assertIsInstance(incoming, DecodedRequest)
+        header = incoming.header
         for text in (header.name, header.id or ""):
             self.assertTrue(text.isprintable() or text == header.id)
             self.assertLessEqual(len(text.encode("utf-8")), 256)
@@ -174,7 +174,7 @@ class ArbitraryInputTests(SynchronousTestCase):
     def test_oversized_body_is_refused_without_being_decoded(self):
         body = msgpack.packb({"opcao": "login", "dados": {"user": "x" * REQUEST_BYTES_MAX, "id": "7"}})
         incoming = read(body)
-        self.assertEqual(incoming.heading, Heading(Dialect.SERVICE, Encoding.MSGPACK, "error"))
+        self.assertEqual(incoming.header, Header(Dialect.SERVICE, Encoding.MSGPACK, "error"))
         self.assertEqual(incoming.request, Refusal(Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES))
 
     def test_refusal_leaves_no_reference_cycle(self):
@@ -207,8 +207,8 @@ class RoundTripTests(SynchronousTestCase):
         dialect, encoding = combination
         body = write(request, clock=clock, timestamp=timestamp, id=id_, dialect=dialect, encoding=encoding)
         name = operation_of(request).name_in(dialect)
-        header = Heading(dialect, encoding, name, id_)
-        self.assertEqual(read(body), Incoming(header, clock, timestamp, None, request))
+        header = Header(dialect, encoding, name, id_)
+        self.assertEqual(read(body), DecodedRequest(header, clock, timestamp, None, request))
 
     def test_post_requests_encode_to_the_expected_json(self):
         body = write(Publish("ana", "geral", "olá"), clock=7, timestamp=1.5, encoding=Encoding.JSON)

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from hypothesis import given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.wire.timestamps import parse_first_timestamp, seconds_of
+from bulletin.core.wire.timestamps import parse_first_timestamp, parse_timestamp
 
 NOON = 1_704_110_400.0
 """The timestamp of 2024-01-01 12:00 UTC."""
@@ -14,12 +14,12 @@ NOON = 1_704_110_400.0
 class ParseTimestampTests(SynchronousTestCase):
     def test_number_up_to_1e11_is_read_as_seconds(self):
         for value in (0, 0.0, -1.5, 1_700_000_000, 1_700_000_000.25, 1e11):
-            self.assertEqual(seconds_of(value), value)
-            self.assertIs(type(seconds_of(value)), float)
+            self.assertEqual(parse_timestamp(value), value)
+            self.assertIs(type(parse_timestamp(value)), float)
 
     def test_number_above_1e11_is_read_as_milliseconds(self):
-        self.assertEqual(seconds_of(1_700_000_000_250), 1_700_000_000.25)
-        self.assertEqual(seconds_of(1_700_000_000_250.0), 1_700_000_000.25)
+        self.assertEqual(parse_timestamp(1_700_000_000_250), 1_700_000_000.25)
+        self.assertEqual(parse_timestamp(1_700_000_000_250.0), 1_700_000_000.25)
 
     def test_iso_8601_variants_are_parsed(self):
         for text in (
@@ -31,10 +31,10 @@ class ParseTimestampTests(SynchronousTestCase):
             "2024-01-01T09:00:00.000000-0300",
             "20240101T120000Z",
         ):
-            self.assertEqual(seconds_of(text), NOON, text)
-        self.assertEqual(seconds_of("2024-01-01"), NOON - 43_200)
-        self.assertEqual(seconds_of("2024-01-01T12:00:00.250Z"), NOON + 0.25)
-        self.assertIs(type(seconds_of("2024-01-01")), float)
+            self.assertEqual(parse_timestamp(text), NOON, text)
+        self.assertEqual(parse_timestamp("2024-01-01"), NOON - 43_200)
+        self.assertEqual(parse_timestamp("2024-01-01T12:00:00.250Z"), NOON + 0.25)
+        self.assertIs(type(parse_timestamp("2024-01-01")), float)
 
     def test_invalid_timestamp_is_read_as_none(self):
         for value in (
@@ -42,13 +42,13 @@ class ParseTimestampTests(SynchronousTestCase):
             *(float("nan"), float("inf"), -float("inf"), 1e300, -1e300, 2**64, -(2**63), 10**64, 1e15),
             *([], {}, [1.5], b"2024-01-01", "2024-01-01\ud80012:00:00", "2024-01-01\x0012:00:00", "9" * 100),
         ):
-            self.assertIsNone(seconds_of(value), repr(value))
+            self.assertIsNone(parse_timestamp(value), repr(value))
 
 
 class FirstTimestampTests(SynchronousTestCase):
     def test_only_years_1_to_9999_are_valid(self):
         for inside in ("0001-01-01", "9999-12-31T23:59:59", "9999-12-31T23:59:59-00:00", 253_402_300_799_000):
-            self.assertIsNotNone(datetime.fromtimestamp(seconds_of(inside), UTC))
+            self.assertIsNotNone(datetime.fromtimestamp(parse_timestamp(inside), UTC))
         for outside in (
             "9999-12-31T23:59:59.999999",  # rounds up to year 10000 as a float
             "9999-12-31T23:59:59-01:00",
@@ -56,7 +56,7 @@ class FirstTimestampTests(SynchronousTestCase):
             253_402_300_800_000,
             253_402_300_799_999.99999,
         ):
-            self.assertIsNone(seconds_of(outside), outside)
+            self.assertIsNone(parse_timestamp(outside), outside)
 
     def test_first_valid_timestamp_is_used(self):
         self.assertEqual(parse_first_timestamp(None, "agora", 1.5, 2.5), (1.5, None))
@@ -65,7 +65,7 @@ class FirstTimestampTests(SynchronousTestCase):
 
     def test_original_form_is_kept_unless_it_is_float_seconds(self):
         for value in (1_700_000_000, 1_700_000_000_250, 1_700_000_000_250.0, "2024-01-01T12:00:00Z"):
-            self.assertEqual(parse_first_timestamp(value), (seconds_of(value), value))
+            self.assertEqual(parse_first_timestamp(value), (parse_timestamp(value), value))
             self.assertIs(parse_first_timestamp(value)[1], value)
 
     @given(
@@ -90,5 +90,5 @@ class FirstTimestampTests(SynchronousTestCase):
     @settings(deadline=None, max_examples=100, derandomize=True, database=None)
     def test_iso_8601_timestamp_survives_a_round_trip(self, moment):
         self.assertEqual(
-            seconds_of(moment.isoformat()), (moment - datetime(1970, 1, 1, tzinfo=UTC)).total_seconds()
+            parse_timestamp(moment.isoformat()), (moment - datetime(1970, 1, 1, tzinfo=UTC)).total_seconds()
         )

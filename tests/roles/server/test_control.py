@@ -10,17 +10,24 @@ from types import SimpleNamespace
 from twisted.internet import reactor
 from twisted.trial.unittest import TestCase
 
-from bulletin.cli.admin.control_client import ask, set_vote, states_here
-from bulletin.cli.admin.program import NoAnswer
+from bulletin.cli.admin.control_client import fetch_local_states, send_request, set_vote
+from bulletin.cli.admin.program import UnavailableError
 from bulletin.core.board.settings import TOPIC
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal
-from bulletin.core.log.membership import Roster, Seat
-from bulletin.core.server.membership import ListServers, Outcome, ServerRow, Servers, SetVote, VoteSet
+from bulletin.core.log.membership import Member, Membership
+from bulletin.core.server.membership import (
+    ListServers,
+    ServerList,
+    ServerRow,
+    SetVote,
+    VoteOutcome,
+    VoteReply,
+)
 from bulletin.core.wire.replies import Noted, refuse, write
-from bulletin.core.wire.requests import Set, read
-from bulletin.language import Complaint, Language
-from bulletin.monitoring.control_socket import SOCKET
+from bulletin.core.wire.requests import SetSetting, read
+from bulletin.language import Language, UserError
+from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.monitoring.health import Health
 from bulletin.roles.server.control import ControlService
 
@@ -33,24 +40,24 @@ def fake_server(name, *, has_leader=True, refusal=None):
     :param has_leader: whether a leader answers its membership requests.
     :param refusal: the refusal for client requests, or None if they succeed.
     """
-    (peer,) = members = (Seat(b"m" * 16, name, "", 1),)
+    (peer,) = members = (Member(b"m" * 16, name, "", 1),)
     core = SimpleNamespace(
-        replica=SimpleNamespace(roster=Roster(members)),
-        addresses=SimpleNamespace(endpoint={peer.member: "tcp://10.0.0.1:5561"}.get),
+        replica=SimpleNamespace(membership=Membership(members)),
+        addresses=SimpleNamespace(endpoint={peer.id: "tcp://10.0.0.1:5561"}.get),
     )
-    rows = Servers((ServerRow(b"m" * 16, name, "tcp://10.0.0.1:5561", True, True, 0, 0.0),))
+    rows = ServerList((ServerRow(b"m" * 16, name, "tcp://10.0.0.1:5561", True, True, 0, 0.0),))
 
     def administer(request, done):
         match request:
             case ListServers() if has_leader:
                 done(rows)
             case SetVote(member, votes) if has_leader:
-                done(VoteSet(Outcome.DONE if member == b"m" * 16 and votes else Outcome.UNKNOWN))
+                done(VoteReply(VoteOutcome.DONE if member == b"m" * 16 and votes else VoteOutcome.UNKNOWN))
             case _:
-                done(VoteSet(Outcome.NO_LEADER))
+                done(VoteReply(VoteOutcome.NO_LEADER))
 
     def handle_request(body, done):
-        heading = read(body).heading
+        heading = read(body).header
         done(write(heading, Noted(), 0, 0.0) if refusal is None else refuse(heading, refusal, 0, 0.0))
 
     return SimpleNamespace(
@@ -79,7 +86,7 @@ class ControlTests(TestCase):
 
     async def names(self, data=None, seconds=30.0):
         admin = SimpleNamespace(reactor=reactor, options={"data": data or self.data, "timeout": seconds})
-        return [state["name"] for state in await states_here(admin)]
+        return [state["name"] for state in await fetch_local_states(admin)]
 
     async def assert_lookup_fails(self, error, **arguments):
         try:
@@ -90,11 +97,11 @@ class ControlTests(TestCase):
 
     async def test_running_server_is_found_by_its_data_directory(self):
         control = self.listen(self.data, fake_server("alfa"))
-        self.assertEqual(stat.S_IMODE((self.data / SOCKET).stat().st_mode), 0o600)
+        self.assertEqual(stat.S_IMODE((self.data / CONTROL_SOCKET_NAME).stat().st_mode), 0o600)
         self.assertEqual(await self.names(), ["alfa"])
         await control.stopService()
         self.assertEqual(list(self.data.iterdir()), [])
-        await self.assert_lookup_fails(Complaint)
+        await self.assert_lookup_fails(UserError)
 
     async def test_server_that_knows_the_leader_is_listed_first(self):
         for name in ("alfa", "beta", "caio"):
@@ -104,8 +111,8 @@ class ControlTests(TestCase):
     async def test_vote_change_returns_the_outcome(self):
         admin = SimpleNamespace(reactor=reactor, options={"data": self.data, "timeout": 30.0})
         self.listen(self.data, fake_server("alfa"))
-        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=True), Outcome.DONE)
-        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=False), Outcome.UNKNOWN)
+        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=True), VoteOutcome.DONE)
+        self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=False), VoteOutcome.UNKNOWN)
 
     async def test_request_moves_to_the_next_server_only_after_a_temporary_refusal(self):
         admin = SimpleNamespace(
@@ -117,17 +124,17 @@ class ControlTests(TestCase):
 
         async def outcome_type():
             try:
-                return type(await ask(admin, Set("", TOPIC, "geral", "", "x" * 500)))
-            except Complaint as error:
+                return type(await send_request(admin, SetSetting("", TOPIC, "geral", "", "x" * 500)))
+            except UserError as error:
                 return type(error)
 
-        self.assertIs(await outcome_type(), Complaint)
+        self.assertIs(await outcome_type(), UserError)
         self.listen(self.data / "beta", fake_server("beta", refusal=Refusal(Code.NO_LEADER)))
-        self.assertIs(await outcome_type(), NoAnswer)
+        self.assertIs(await outcome_type(), UnavailableError)
         self.listen(self.data / "caio", fake_server("caio"))
         self.assertIs(await outcome_type(), Noted)
         self.listen(self.data / "alfa", fake_server("alfa", refusal=Refusal(Code.FULL)))
-        self.assertIs(await outcome_type(), Complaint)
+        self.assertIs(await outcome_type(), UserError)
 
     async def test_socket_works_in_a_directory_whose_path_exceeds_the_unix_limit(self):
         directory = self.data / ("x" * UNIX_PATH_MAX)
@@ -136,8 +143,8 @@ class ControlTests(TestCase):
 
     async def test_stale_socket_of_a_killed_server_is_ignored_and_replaced(self):
         with socket.socket(socket.AF_UNIX) as killed:
-            killed.bind(str(self.data / SOCKET))
-        await self.assert_lookup_fails(Complaint)
+            killed.bind(str(self.data / CONTROL_SOCKET_NAME))
+        await self.assert_lookup_fails(UserError)
         self.listen(self.data, fake_server("alfa"))
         self.assertEqual(await self.names(), ["alfa"])
 
@@ -145,13 +152,13 @@ class ControlTests(TestCase):
         control = self.listen(self.data, fake_server("alfa"))
         shutil.rmtree(self.data)
         await control.stopService()
-        await self.assert_lookup_fails(Complaint)
+        await self.assert_lookup_fails(UserError)
 
     async def test_hung_server_does_not_hide_the_others(self):
         (self.data / "hangs").mkdir()
         with socket.socket(socket.AF_UNIX) as hung:
-            hung.bind(str(self.data / "hangs" / SOCKET))
+            hung.bind(str(self.data / "hangs" / CONTROL_SOCKET_NAME))
             hung.listen()
-            await self.assert_lookup_fails(NoAnswer, seconds=0.1)
+            await self.assert_lookup_fails(UnavailableError, seconds=0.1)
             self.listen(self.data / "alfa", fake_server("alfa"))
             self.assertEqual(await self.names(seconds=1.0), ["alfa"])

@@ -11,17 +11,17 @@ from twisted.internet import reactor
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import TestCase
 
-from bulletin.core.etcd.keys import TXN, Keys
-from bulletin.core.etcd.requests import Ask
+from bulletin.core.etcd.keys import TXN_PATH, EtcdKeys
+from bulletin.core.etcd.requests import EtcdRequest
 from bulletin.roles.server.etcd_client import EtcdClient
 from bulletin.roles.server.options import LOG, tls_options
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 from bulletin.torture.cluster import free_base_port
-from bulletin.torture.etcd import WITHOUT, installed
+from bulletin.torture.etcd import ETCD_MISSING, is_etcd_installed
 from bulletin.torture.waiting import until
 
-if not installed():
-    skip = WITHOUT
+if not is_etcd_installed():
+    skip = ETCD_MISSING
 else:
     try:
         import OpenSSL  # noqa: F401 - only checks that it is installed
@@ -107,7 +107,7 @@ class EtcdTlsTests(TestCase):
         client = EtcdClient(reactor, address, tls_options(address))
         response = Deferred()
         client.answered = lambda ask, answer: response.callback(answer)
-        client.send(Ask(0, TXN, Keys(name).barrier(), None))
+        client.send(EtcdRequest(0, TXN_PATH, EtcdKeys(name).barrier(), None))
         try:
             return await response
         finally:
@@ -124,7 +124,7 @@ class EtcdTlsTests(TestCase):
     def test_missing_invalid_or_mismatched_pem_files_are_usage_errors(self):
         for files in ("ca=names", "cert=names&key=names", "ca=missing", "cert=board.crt&key=etcd.key"):
             address = LOG.parse(f"etcds://db?{files.replace('=', f'={self.folder}/')}")
-            self.assertRaises(Mistake, tls_options, address)
+            self.assertRaises(UsageError, tls_options, address)
 
 
 FILES = (("ca", "ca.crt"), ("cert", "board.crt"), ("key", "board.key"))

@@ -1,12 +1,12 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles.server.metrics import server_samples
-from tests.support.memory_cluster import Cluster
+from tests.support.memory_cluster import MemoryCluster
 
 
 class FollowerTests(SynchronousTestCase):
     def test_only_the_leader_exports_a_series_for_each_follower(self):
-        cluster = Cluster(3)
+        cluster = MemoryCluster(3)
         cluster.form()
         cluster.run(1)
         for server in cluster.servers:
@@ -25,7 +25,7 @@ class FollowerTests(SynchronousTestCase):
 
 class EventTests(SynchronousTestCase):
     def test_event_counters_start_at_zero_and_count_elections(self):
-        cluster = Cluster(3)
+        cluster = MemoryCluster(3)
         cluster.form()
         for server in cluster.servers:
             samples = server_samples(server.core, server.store)
@@ -34,5 +34,5 @@ class EventTests(SynchronousTestCase):
                 for sample in samples
                 if sample.name == "log_events_total"
             }
-            self.assertEqual((events["elected"], events["snapshots_installed"]), (server.leads, 0))
+            self.assertEqual((events["elected"], events["snapshots_installed"]), (server.is_leader, 0))
             self.assertGreaterEqual(events["campaigns"], events["elected"])

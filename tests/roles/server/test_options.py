@@ -7,10 +7,10 @@ from unittest import mock
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.language import Complaint
+from bulletin.language import UserError
 from bulletin.roles.server import Options, options as server_options
 from bulletin.roles.server.options import LOG, EtcdAddress, detect_advertised_endpoint
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 
 
 class OptionsTests(SynchronousTestCase):
@@ -119,7 +119,9 @@ class AdvertiseAutoTests(SynchronousTestCase):
     def test_loopback_or_unresolvable_host_name_is_a_usage_error(self):
         for resolver in (mock.Mock(return_value="127.0.1.1"), mock.Mock(side_effect=socket.gaierror)):
             self.patch(socket, "gethostbyname", resolver)
-            self.assertIn("'caixa'", str(self.assertRaises(Mistake, detect_advertised_endpoint, "tcp://*:1")))
+            self.assertIn(
+                "'caixa'", str(self.assertRaises(UsageError, detect_advertised_endpoint, "tcp://*:1"))
+            )
 
 
 class EtcdUrlTests(SynchronousTestCase):
@@ -143,12 +145,12 @@ class EtcdUrlTests(SynchronousTestCase):
             *("db:2379", "http://db:2379", "etcd://", "etcd://db:x", "etcd://db/a b", "etcd://db?ca=/ca"),
             *("etcds://db?cart=/ca", "etcds://db?cert=/c"),
         ):
-            self.assertRaises(Complaint, LOG.parse, text)
+            self.assertRaises(UserError, LOG.parse, text)
 
     def test_etcd_password_is_hidden_in_errors_and_repr(self):
         texts = ("https://ana:secret@db", "etcd://ana:secret@db:99999")
         for text in (*texts, "etcd://a:secret/1@db", "etcd://a:secret#1@db", "etcd://a:secret?1@db"):
-            with self.assertRaises(Complaint) as caught:
+            with self.assertRaises(UserError) as caught:
                 LOG.parse(text)
             self.assertNotIn("secret", str(caught.exception))
         self.assertNotIn("secret", repr(LOG.parse("etcd://ana:secret@db")))

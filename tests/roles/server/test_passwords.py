@@ -1,6 +1,6 @@
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.server.passwords import fits, token_of
+from bulletin.core.server.passwords import matches_verifier, token_of
 from bulletin.roles.server.service import derive_key
 
 SALT = bytes(range(16))
@@ -12,7 +12,7 @@ STORED = bytes.fromhex(
 
 class PasswordsTests(SynchronousTestCase):
     def test_hash_stored_by_an_earlier_version_still_verifies(self):
-        self.assertTrue(fits(STORED, derive_key(b"segredo", SALT)))
+        self.assertTrue(matches_verifier(STORED, derive_key(b"segredo", SALT)))
 
     def test_token_cannot_be_derived_from_the_stored_hash(self):
         stored = STORED[1 + len(SALT) :]

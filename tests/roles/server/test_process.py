@@ -13,19 +13,19 @@ import msgpack
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.wire import publications, reference as reference_wire
 from bulletin.core.wire.broker import (
     TO_BROKER,
     TO_SERVER,
     BrokerHeartbeat,
+    ForwardedRequest,
     Replies,
-    Request,
     Requests,
     ServerHeartbeat,
 )
 from bulletin.core.wire.envelope import Dialect
-from bulletin.core.wire.reference import Addressed, RankReply, RankRequest
+from bulletin.core.wire.reference import RankReply, RankRequest, ReferenceMessage
 
 TIMEOUT_MS = 20_000
 
@@ -89,9 +89,9 @@ class ProcessTests(SynchronousTestCase):
         assert isinstance(request.body, RankRequest)
         document = request.body.document
         if document is None:
-            member = Seat(request.body.member, "alfa", request.body.endpoint, 1)
-            document = FoundingDocument(b"k" * 16, (member,)).encode()
-        reply = Addressed(RankReply(1, document), Dialect.SERVICE, 1, 1.0, request.nonce)
+            member = Member(request.body.member, "alfa", request.body.endpoint, 1)
+            document = BootstrapDocument(b"k" * 16, (member,)).encode()
+        reply = ReferenceMessage(RankReply(1, document), Dialect.SERVICE, 1, 1.0, request.nonce)
         self.reference.send_multipart([route, reference_wire.encode(reply)])
 
     def receive_at_broker(self, kind):
@@ -119,7 +119,7 @@ class ProcessTests(SynchronousTestCase):
     def request(self, service, **data):
         self.number += 1
         body = msgpack.packb({"service": service, "data": data})
-        request = Request(self.number.to_bytes(16, "big"), 1, 4000, body)
+        request = ForwardedRequest(self.number.to_bytes(16, "big"), 1, 4000, body)
         frame = TO_SERVER.encode(Requests(self.session, (request,), 1, 1.0))
         self.broker.send_multipart([self.route, frame])
         (reply,) = self.receive_at_broker(Replies).replies

@@ -8,30 +8,30 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import Instant
 from bulletin.core.limits import MIB
-from bulletin.core.log.membership import FoundingDocument, Seat
+from bulletin.core.log.membership import BootstrapDocument, Member
 from bulletin.core.raft.node import TICK_SECONDS
-from bulletin.core.server.server import BROKEN
+from bulletin.core.server.server import INTERNAL_ERROR
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.core.wire import peers as peer_wire, publications, reference as reference_wire
 from bulletin.core.wire.broker import (
-    BEAT,
+    HEARTBEAT_INTERVAL_SECONDS,
     SUCCESS,
     TO_BROKER,
     TO_SERVER,
     BrokerHeartbeat,
+    ForwardedRequest,
     Replies,
-    Request,
     Requests,
     ServerHeartbeat,
 )
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import (
-    Addressed,
     HeartbeatReply,
     HeartbeatRequest,
     ListedServer,
     RankReply,
     RankRequest,
+    ReferenceMessage,
 )
 from bulletin.monitoring.health import Health
 from bulletin.roles.server import Options, service
@@ -47,8 +47,9 @@ ME, PEER = b"m" * 16, b"f" * 16
 
 
 def document(*members):
-    return FoundingDocument(
-        b"k" * 16, tuple(Seat(member, name, end, rank) for rank, (member, name, end) in enumerate(members, 1))
+    return BootstrapDocument(
+        b"k" * 16,
+        tuple(Member(member, name, end, rank) for rank, (member, name, end) in enumerate(members, 1)),
     )
 
 
@@ -79,7 +80,7 @@ class ServiceTests(SynchronousTestCase):
             0, function, *arguments
         )
         self.stderr, self.failed = [], []
-        self.patch(shutdown, "say", self.stderr.append)
+        self.patch(shutdown, "print_error", self.stderr.append)
         self.patch(shutdown, "fail", lambda reactor, message: self.failed.append(message))
         self.number = 0
 
@@ -121,7 +122,9 @@ class ServiceTests(SynchronousTestCase):
         self.pass_time(TICK_SECONDS)
         (frame,) = self.reference.take()[-1]
         request = reference_wire.read_request(frame)
-        reply = Addressed(RankReply(1, bootstrap_document.encode()), Dialect.SERVICE, 1, 1.0, request.nonce)
+        reply = ReferenceMessage(
+            RankReply(1, bootstrap_document.encode()), Dialect.SERVICE, 1, 1.0, request.nonce
+        )
         self.reference.deliver(reference_wire.encode(reply))
 
     def become_ready(self):
@@ -150,7 +153,7 @@ class ServiceTests(SynchronousTestCase):
     def request(self, service, **data):
         self.number += 1
         body = msgpack.packb({"service": service, "data": data})
-        request = Request(b"broker 1" + self.number.to_bytes(8, "big"), 1, 4000, body)
+        request = ForwardedRequest(b"broker 1" + self.number.to_bytes(8, "big"), 1, 4000, body)
         self.broker.take()
         self.broker.deliver(TO_SERVER.encode(Requests(self.session, (request,), 1, 1.0)))
         self.pass_time(0.2)
@@ -202,10 +205,10 @@ class ServiceTests(SynchronousTestCase):
 
     def test_bootstrapped_single_server_becomes_leader_and_ready(self):
         self.become_ready()
-        self.pass_time(BEAT)
+        self.pass_time(HEARTBEAT_INTERVAL_SECONDS)
         self.assertTrue(self.current_session())
         health = self.server.health()
-        self.assertEqual(health, Health(True, "Ready; alfa leads.", leads=True))
+        self.assertEqual(health, Health(True, "Ready; alfa leads.", is_leader=True))
         self.stop()
 
     def test_requests_are_answered_and_posts_are_published(self):
@@ -292,7 +295,7 @@ class ServiceTests(SynchronousTestCase):
         nonce = reference_wire.read_request(frame).nonce
         for moved in ("nowhere", "tcp://servidor:5561"):
             listed = (ListedServer("beta", 2, moved, PEER),)
-            reply = Addressed(HeartbeatReply(True, None, listed), Dialect.SERVICE, 1, 1.0, nonce)
+            reply = ReferenceMessage(HeartbeatReply(True, None, listed), Dialect.SERVICE, 1, 1.0, nonce)
             self.reference.deliver(reference_wire.encode(reply))
             self.pass_time(TICK_SECONDS)
             self.assertEqual(before.open, moved == "nowhere")
@@ -304,7 +307,7 @@ class ServiceTests(SynchronousTestCase):
         self.start()
         self.bootstrap(document((ME, "alfa", OWN), (PEER, "beta", "nowhere")))
         self.pass_time(1)
-        self.assertIsNotNone(self.server.core.formation.document)
+        self.assertIsNotNone(self.server.core.bootstrap.document)
         self.assertEqual(self.failed, [])
         self.stop()
 
@@ -352,15 +355,15 @@ class ServiceTests(SynchronousTestCase):
 
     def test_writes_are_refused_until_the_disk_has_enough_free_space(self):
         self.become_ready()
-        self.server.core.measured(free=60 * MIB, used=0)
+        self.server.core.update_disk_space(free=60 * MIB, used=0)
         self.assertEqual(self.request("login", user="ana")[1]["erro"], "disco_cheio")
         self.assertEqual(self.request("users")[0], SUCCESS)
         full = [sample.value for sample in self.server.samples() if sample.name == "server_disk_full"]
         self.assertEqual(full, [1.0])
         self.assertIn("nearly full", self.server.health().reason)
-        self.server.core.measured(free=100 * MIB, used=0)
+        self.server.core.update_disk_space(free=100 * MIB, used=0)
         self.assertEqual(self.request("login", user="ana")[1]["erro"], "disco_cheio")
-        self.server.core.measured(free=130 * MIB, used=0)
+        self.server.core.update_disk_space(free=130 * MIB, used=0)
         self.assertEqual(self.request("login", user="ana")[0], SUCCESS)
         self.stop()
 
@@ -390,7 +393,7 @@ class ServiceTests(SynchronousTestCase):
         self.patch(SimulatedStore, "open", broken)
         self.reactor.advance(DISK_CHECK_INTERVAL_SECONDS)
         self.assertEqual(len(self.flushLoggedErrors(ZeroDivisionError)), 1)
-        self.assertEqual(self.failed, [f"server: {BROKEN}"])
+        self.assertEqual(self.failed, [f"server: {INTERNAL_ERROR}"])
         self.stop()
 
     def test_server_can_be_stopped_while_waiting_for_disk_space(self):

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.cli.main import Options, parted
+from bulletin.cli.main import Options, split_at_command
 from bulletin.core import invocation
 from bulletin.roles.supervisor import banner
 from tests.roles.supervisor.test_layout import KEYS, board_options
@@ -28,7 +28,7 @@ class NextStepsTests(SynchronousTestCase):
         return banner.next_steps(board_options(**changed), LINK, addresses)
 
     def test_suggested_commands_are_valid_and_shell_quoted(self):
-        self.patch(invocation, "here", lambda name: f"/my board/{name}")
+        self.patch(invocation, "installed_program", lambda name: f"/my board/{name}")
         for port, address in ((5555, "127.0.0.1"), (7000, "127.0.0.1:7000")):
             lines = [line for line in self.steps(base_port=port, keys=KEYS).splitlines() if line[:2] == "  "]
             words = [shlex.split(line) for line in lines]
@@ -36,10 +36,10 @@ class NextStepsTests(SynchronousTestCase):
                 words[0][:5], ["/my board/bulletin", "connect", address, "--board-key", "public"]
             )
             for line in words:
-                self.assertTrue(Options.has(parted(line[1:])[1]))
+                self.assertTrue(Options.has_command(split_at_command(line[1:])[1]))
 
     def test_qr_code_link_and_commands_fit_in_24_lines(self):
-        self.patch(invocation, "here", lambda name: f"/home/ana/board/.venv/bin/{name}")
+        self.patch(invocation, "installed_program", lambda name: f"/home/ana/board/.venv/bin/{name}")
         text = self.steps(("192.168.100.105", "10.8.0.2"))
         rows = [line[start : start + 80] for line in text.splitlines() for start in range(0, len(line), 80)]
         self.assertLessEqual(15 + len(rows), 23)  # the cursor takes the last line

@@ -2,11 +2,11 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.roles.supervisor.layout import REMEMBERED, plan_roles, recall, remember, required_ports
-from bulletin.runtime.errors import Mistake
-from bulletin.transport.curve import Keys
+from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, plan_roles, required_ports, save_layout
+from bulletin.runtime.errors import UsageError
+from bulletin.transport.curve import CurveKeys
 
-KEYS = Keys(b"public", b"secret", Path("/data/keys"))
+KEYS = CurveKeys(b"public", b"secret", Path("/data/keys"))
 
 
 def board_options(servers=3, **overrides):
@@ -79,9 +79,9 @@ class StoredLayoutTests(SynchronousTestCase):
         self.directory.mkdir()
 
     def test_saved_layout_is_loaded_again(self):
-        self.assertIsNone(recall(self.directory))
-        remember(self.directory, (5, 7000))
-        self.assertEqual(recall(self.directory), (5, 7000))
+        self.assertIsNone(load_layout(self.directory))
+        save_layout(self.directory, (5, 7000))
+        self.assertEqual(load_layout(self.directory), (5, 7000))
 
     def test_invalid_layout_file_is_named_in_the_error(self):
         for text in (
@@ -89,5 +89,5 @@ class StoredLayoutTests(SynchronousTestCase):
             *('{"servers": 0, "base_port": 5555}', '{"servers": 16, "base_port": 5555}'),
             *('{"servers": 3, "base_port": -5}', '{"servers": 3, "base_port": 65536}'),
         ):
-            (self.directory / REMEMBERED).write_text(text)
-            self.assertIn(REMEMBERED, str(self.assertRaises(Mistake, recall, self.directory)))
+            (self.directory / LAYOUT_FILE).write_text(text)
+            self.assertIn(LAYOUT_FILE, str(self.assertRaises(UsageError, load_layout, self.directory)))

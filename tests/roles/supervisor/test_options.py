@@ -12,10 +12,10 @@ from twisted.scripts.twistd import ServerOptions
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.roles.supervisor import logs
-from bulletin.roles.supervisor.layout import REMEMBERED, recall, remember
+from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
 from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
-from bulletin.runtime.key_options import create
+from bulletin.runtime.key_options import create_key_file
 from bulletin.storage import filesystem
 from bulletin.storage.directory import lock_file
 from bulletin.torture.cluster import free_base_port
@@ -28,7 +28,7 @@ class OptionsTests(SynchronousTestCase):
         self.directory = Path(self.mktemp()).absolute()
         self.base = free_base_port()
         self.stderr = []
-        self.patch(shutdown, "say", self.stderr.append)
+        self.patch(shutdown, "print_error", self.stderr.append)
 
     def parse(self, *arguments, parent=None):
         options = Options({})
@@ -53,7 +53,7 @@ class OptionsTests(SynchronousTestCase):
 
     def test_number_of_servers_and_base_port_are_stored_and_cannot_change(self):
         self.parse_with_base_port("--servers", 2).release()
-        self.assertEqual(recall(self.directory), (2, self.base))
+        self.assertEqual(load_layout(self.directory), (2, self.base))
         self.assertIn(f"--servers 2 --base-port {self.base}", self.usage_error("--servers", 3))
         # An existing board must start without writing, since the disk may be full.
         self.patch(filesystem.SystemFiles, "open", lambda *_: self.fail("it writes"))
@@ -63,7 +63,7 @@ class OptionsTests(SynchronousTestCase):
     def test_key_file_in_the_data_directory_is_used(self):
         self.assertIn(" keys", self.usage_error("--base-port", self.base, "--encrypted-only"))
         self.directory.mkdir(exist_ok=True)
-        keys = create(self.directory / "keys")
+        keys = create_key_file(self.directory / "keys")
         self.assertEqual(self.parse_with_base_port("--encrypted-only")["keys"], keys)
 
     def test_clock_offsets_are_parsed_and_validated_per_server(self):
@@ -89,7 +89,7 @@ class OptionsTests(SynchronousTestCase):
         self.assertIn(str(self.base + 6), message)
         self.assertIn("--base-port", message)
         self.directory.mkdir()
-        remember(self.directory, (3, self.base))
+        save_layout(self.directory, (3, self.base))
         self.assertNotIn("--base-port", self.usage_error())
 
     def test_ports_are_reserved_while_a_board_is_starting(self):
@@ -106,14 +106,14 @@ class OptionsTests(SynchronousTestCase):
     def test_startup_waits_for_the_roles_of_a_killed_supervisor(self):
         """The old roles hold the ports and an inherited lock until they exit."""
         self.parse_with_base_port().release()
-        lock = lock_file(self.directory / REMEMBERED)
+        lock = lock_file(self.directory / LAYOUT_FILE)
         os.set_inheritable(lock, True)
         role = subprocess.Popen(
             [sys.executable, "-S", "-E", "-c", "import sys; sys.stdin.read()"], stdin=PIPE, close_fds=False
         )
         self.addCleanup(role.communicate)
         os.close(lock)
-        self.patch(shutdown, "say", lambda _: role.stdin.close())
+        self.patch(shutdown, "print_error", lambda _: role.stdin.close())
         self.parse()
         self.assertEqual(role.wait(TIMEOUT_SECONDS), 0)
 

@@ -10,9 +10,9 @@ from twisted.internet.error import ConnectionRefusedError as Refused
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board.settings import PAGE
+from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.wire.replies import Noted, SettingsShown, write
-from bulletin.core.wire.requests import Set, read
+from bulletin.core.wire.requests import SetSetting, read
 from bulletin.monitoring import http_client
 from bulletin.roles.supervisor.service import (
     BANNER_TIMEOUT_SECONDS,
@@ -84,7 +84,7 @@ class SupervisorTests(SynchronousTestCase):
         self.lines = []
         self.healths = {}
         self.page = ""
-        self.patch(http_client, "ask", self.ask)
+        self.patch(http_client, "send_request", self.ask)
         options = board_options(servers=2) | {"data": self.directory, "http-base-port": HTTP}
         self.supervisor = Supervisor(options, self.machine.process, self.machine, self.lines.append)
         self.supervisor.startService()
@@ -102,10 +102,10 @@ class SupervisorTests(SynchronousTestCase):
         """Answer a request as a server's control socket would."""
         self.assertEqual(server, self.directory / "server2")
         incoming = read(body)
-        result = SettingsShown({PAGE: self.page})
-        if isinstance(incoming.request, Set):
+        result = SettingsShown({PAGE_URL: self.page})
+        if isinstance(incoming.request, SetSetting):
             self.page, result = incoming.request.value, Noted()
-        return succeed(http_client.Response(200, (), write(incoming.heading, result, 0, 0.0).decode()))
+        return succeed(http_client.Response(200, (), write(incoming.header, result, 0, 0.0).decode()))
 
     def stop(self):
         if self.supervisor.running:

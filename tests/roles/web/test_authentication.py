@@ -5,7 +5,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import requests
 from bulletin.core.wire.publications import (
-    Changes,
+    ChangeNotice,
     Head,
     Presence,
     write,
@@ -13,7 +13,7 @@ from bulletin.core.wire.publications import (
 )
 from bulletin.core.wire.replies import LoggedIn, Noted
 from bulletin.roles.web.events import PRESENCE_TIMEOUT_SECONDS
-from tests.support.fake_board import WALL, FakeBoard
+from tests.support.fake_board import WALL_TIME, FakeBoard
 from tests.support.fake_browser import HOST, WebTestCase
 
 GERAL = Stream(StreamKind.CHANNEL, "geral")
@@ -36,10 +36,10 @@ class AuthenticatingBoard(FakeBoard):
     def apply(self, request, id_):
         is_authenticated = self.seen[-1].token in self.tokens.values()
         match request:
-            case requests.Enter(user):
+            case requests.PasswordLogin(user):
                 self.tokens[user] = f"bib_{user}"
                 return LoggedIn(self.register(self.users, user), self.tokens[user])
-            case requests.Present() | requests.Set():
+            case requests.Present() | requests.SetSetting():
                 return Noted()
             case requests.History(_, query) if (
                 Stream(query.kind, query.stream) in self.secret and not is_authenticated
@@ -141,7 +141,7 @@ class TokenTests(AuthenticationTestCase):
 
 class EventTests(AuthenticationTestCase):
     def publish_heads(self, *heads):
-        self.sockets.publish(*write_heads([Head(*head) for head in heads], 9, WALL))
+        self.sockets.publish(*write_heads([Head(*head) for head in heads], 9, WALL_TIME))
 
     def test_private_streams_send_fetch_events_instead_of_posts(self):
         self.board.write("geral", "um")
@@ -163,13 +163,14 @@ class EventTests(AuthenticationTestCase):
         self.pass_time(3)
         listener = self.listen()
         self.sockets.publish(
-            write(Changes((), 9, WALL, ("geral",))), write(Changes((), 9, WALL, ("segredo",)))
+            write(ChangeNotice((), 9, WALL_TIME, ("geral",))),
+            write(ChangeNotice((), 9, WALL_TIME, ("segredo",))),
         )
         self.pass_time(3)
         expected = [("settings", {"channel": name}) for name in ("geral", "segredo")]
         self.assertEqual(listener.events[1:], expected)
         self.board.secret.clear()
-        self.sockets.publish(write(Changes((), 9, WALL, ("segredo",))))
+        self.sockets.publish(write(ChangeNotice((), 9, WALL_TIME, ("segredo",))))
         self.pass_time(3)
         self.assertEqual(listener.events[3:], [expected[1], ("channel", {"channel": "segredo", "seq": 1})])
         self.sockets.publish(*self.board.write("segredo", "Oi"))
@@ -179,7 +180,7 @@ class EventTests(AuthenticationTestCase):
         self.board.write("geral", "um", "dois")
         self.pass_time(3)
         listener = self.listen()
-        self.sockets.publish(write(Changes((Head(StreamKind.CHANNEL, "geral", 1),), 9, WALL)))
+        self.sockets.publish(write(ChangeNotice((Head(StreamKind.CHANNEL, "geral", 1),), 9, WALL_TIME)))
         self.pass_time(0.1)
         ((name, post),) = listener.events[1:]
         self.assertEqual((name, post["seq"], post["message"]), ("changed", 1, "um"))
@@ -188,7 +189,7 @@ class EventTests(AuthenticationTestCase):
         self.board.write("geral", "um")
         self.pass_time(3)
         first = self.listen()
-        self.sockets.publish(write(Presence("ana", 9, WALL)))
+        self.sockets.publish(write(Presence("ana", 9, WALL_TIME)))
         self.pass_time(1)
         second = self.listen()
         here = ("present", {"here": ["ana"], "gone": []})

@@ -1,6 +1,6 @@
 """Tests that request bodies are refused from their headers where possible, and never read past the limit."""
 
-from bulletin.core.board.settings import ACCOUNTS, ADMINISTRATOR, FILE_MAX, OPEN_SPACE, POLICY
+from bulletin.core.board.settings import ACCOUNTS, ADMINISTRATOR, FILE_SIZE_LIMIT, POLICY, SHARED_QUOTA
 from bulletin.core.limits import MIB, PIECE_BYTES
 from bulletin.monitoring.site import IDLE_TIMEOUT_SECONDS
 from bulletin.roles.web.body import BUFFER_BYTES
@@ -71,7 +71,7 @@ class BodyTests(WebTestCase):
         self.assertEqual(self.request("/api/files/a?user=ana", "PUT", b"x", Authorization=bearer).status, 200)
 
     def test_chunked_body_is_refused_once_it_exceeds_the_limit(self):
-        self.board.configure(FILE_MAX, MIB)
+        self.board.configure(FILE_SIZE_LIMIT, MIB)
         for path, method in (("/api/login", "POST"), (UPLOAD, "PUT")):
             connection = self.send_headers(path, method)
             self.send(connection, chunk(bytes(MIB)))
@@ -119,7 +119,7 @@ class BodyTests(WebTestCase):
         self.assertLess(connection.send(bytes(5 * MIB)), 2 * BUFFER_BYTES)
 
     def test_upload_that_exceeds_the_free_space_fails_at_its_first_piece(self):
-        self.board.configure(OPEN_SPACE, MIB)
+        self.board.configure(SHARED_QUOTA, MIB)
         connection = self.send_headers(UPLOAD, length=50 * MIB)
         self.send(connection, bytes(PIECE_BYTES))
         self.assertEqual(connection.status, 507)

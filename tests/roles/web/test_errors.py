@@ -2,7 +2,7 @@
 
 import json
 
-from bulletin.client.cluster_status import Cluster
+from bulletin.client.cluster_status import ClusterStatus
 from bulletin.core.errors import ENGLISH, PORTUGUESE
 from bulletin.roles.web.origins import OriginCheck
 from tests.support.fake_browser import HOST, Connection, WebTestCase
@@ -57,7 +57,7 @@ class ErrorResponseTests(WebTestCase):
             self.assertEqual(status == 405, "\r\nallow: " in response.head.lower(), path)
 
     def test_internal_error_returns_500_with_a_description(self):
-        self.patch(Cluster, "state", None)
+        self.patch(ClusterStatus, "state", None)
         response = self.request("/api/cluster")
         self.assertEqual((response.status, response.json["erro"]), (500, "recusado"))
         self.assertTrue(response.json["description"])

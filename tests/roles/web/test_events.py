@@ -1,7 +1,7 @@
 """Tests for the server-sent events that browsers receive."""
 
 from bulletin.core.board.model import StreamKind
-from bulletin.core.client.reader import QUIET
+from bulletin.core.client.reader import IDLE_POLL_SECONDS
 from bulletin.core.client.streams import Stream
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.publications import write_post
@@ -109,7 +109,7 @@ class EventStreamTests(WebTestCase):
     def test_listeners_are_disconnected_when_the_board_is_replaced(self):
         listener = self.listen()
         self.board.posts.clear()
-        self.board.first.clear()
+        self.board.results_by_id.clear()
         self.board.channels[:] = ["outro"]
         self.pass_time(15)
         self.assertIs(listener.closed, True)
@@ -132,7 +132,7 @@ class EventStreamTests(WebTestCase):
         listener = self.listen(user="bia")
         self.request("/api/publish", body={"user": "ana", "channel": "geral", "message": "três"})
         self.request("/api/message", body={"user": "ana", "dst": "bia", "message": "psiu"})
-        self.pass_time(QUIET + 1)
+        self.pass_time(IDLE_POLL_SECONDS + 1)
         self.assertEqual(set(texts(listener)), {"três", "psiu"})
 
     def test_heads_are_resent_after_the_proxy_reconnects(self):
@@ -144,7 +144,7 @@ class EventStreamTests(WebTestCase):
         self.store_private_message("bia", "psiu")
         self.web.events.proxy_connection_changed(True)
         self.board.page = page
-        self.board.first.clear()
+        self.board.results_by_id.clear()
         self.pass_time(10)
         self.assertEqual([data["user"] for name, data in listener.events if name == "heads"], [0, 1])
         for other in others:

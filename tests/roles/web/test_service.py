@@ -6,7 +6,7 @@ from pathlib import Path
 from twisted.internet import reactor
 from twisted.trial.unittest import SkipTest, TestCase
 
-from bulletin.client.connection import Reach
+from bulletin.client.connection import ConnectionSettings
 from bulletin.roles.web.origins import OriginCheck
 from bulletin.roles.web.routes import static_routes
 from bulletin.roles.web.service import REQUEST_TIMEOUT_SECONDS, TCP_USER_TIMEOUT_SECONDS, Web
@@ -20,7 +20,7 @@ class ListeningSocketTests(TestCase):
         if not hasattr(socket, "TCP_USER_TIMEOUT"):
             raise SkipTest("this system has no such option")
         web = Web(
-            Reach(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), REQUEST_TIMEOUT_SECONDS),
+            ConnectionSettings(("tcp://127.0.0.1:5555",), ("tcp://127.0.0.1:5558",), REQUEST_TIMEOUT_SECONDS),
             HostPort("127.0.0.1", 0),
             OriginCheck(()),
             sockets=MemorySockets(FakeBoard()),

@@ -9,7 +9,7 @@ from twisted.protocols.policies import WrappingFactory
 from twisted.trial.unittest import TestCase
 
 from bulletin.roles.web.tls import context_factory
-from bulletin.runtime.errors import Mistake
+from bulletin.runtime.errors import UsageError
 
 try:
     from cryptography import x509
@@ -81,4 +81,4 @@ class TlsTests(TestCase):
         (certificate, key), (_, other) = self.make_pair(), self.make_pair()
         missing = certificate.parent / "missing.pem"
         for files in ((certificate, other), (key, key), (certificate, certificate), (certificate, missing)):
-            self.assertRaises(Mistake, context_factory, *files)
+            self.assertRaises(UsageError, context_factory, *files)

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.faults import disks
 from bulletin.torture.faults.disks import Full, SyncFails, reports_full_disk
-from bulletin.torture.waiting import InVainError
+from bulletin.torture.waiting import WaitTimeoutError
 from tests.torture.fake_role import FakeRole
 
 FULL = "The disk is full: free 18 MiB there."
@@ -33,7 +33,7 @@ class FullTests(SynchronousTestCase):
     def until(self, condition, what, timeout):
         self.waited.append(timeout)
         if not condition():
-            raise InVainError(what)
+            raise WaitTimeoutError(what)
 
     def inject(self, *, restarts):
         fault = Full(self.context, Random(1), (self.server,))

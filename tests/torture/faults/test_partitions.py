@@ -18,7 +18,7 @@ class FakeNetwork:
     def cut(self, links):
         self.links |= set(links)
 
-    def mend(self, links):
+    def heal(self, links):
         self.links -= set(links)
 
 

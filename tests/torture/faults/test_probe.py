@@ -25,7 +25,7 @@ class ProbeTests(SynchronousTestCase):
             self.clock.advance(seconds)
             return reply
 
-        with mock.patch.object(probe.Caller, "call", call), Probe(self.context) as one:
+        with mock.patch.object(probe.RawClient, "call", call), Probe(self.context) as one:
             return ask(one)
 
     def test_timely_replies_are_not_recorded(self):
