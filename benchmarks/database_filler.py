@@ -10,7 +10,7 @@ from bulletin.core.board.commands import AuthMethod, Command, CommandKind, IdSco
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
-from bulletin.core.raft.journal import pack_record
+from bulletin.core.raft.write_ahead_log import pack_record
 from bulletin.storage import database
 from bulletin.storage.log_files import LOG_FILE_PREFIX as LOG
 from bulletin.storage.server_directory import DATABASE_FILE

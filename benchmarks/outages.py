@@ -18,9 +18,9 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import ProcessCluster, RoleProcess
 from bulletin.torture.etcd import EtcdCluster
+from bulletin.torture.raw_client import RawClient
 
 CLIENTS = 4
 REQUEST_TIMEOUT_SECONDS = 60.0

@@ -4,7 +4,7 @@ import base64
 from pathlib import Path
 
 from bulletin.roles import web
-from tests.browser.people import Person
+from tests.browser.driver import Person
 
 PAGE = Path(web.__file__).parent / "page"
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from bulletin.core.board.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
 from bulletin.torture.cluster import ProcessCluster
-from tests.browser.people import Person, WebRole
+from tests.browser.driver import Person, WebRole
 
 ENGLISH = (
     "general",

@@ -8,7 +8,7 @@ from typing import Any, Final
 import wcwidth
 from twisted.internet.defer import Deferred, TimeoutError as DeferredTimeoutError
 
-from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.output import Printer, format_time
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_OK
 from bulletin.client.cluster_status import ReferenceConnection

@@ -8,15 +8,15 @@ from typing import Any, ClassVar, Final
 
 import attrs
 
+from bulletin import invocation
 from bulletin.cli import login, parser as table, webhooks
-from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.moderation import describe_channel, parse_subcommand, subcommand_help
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import BOARD_RESET_NOTICE, CommandContext, Printer
 from bulletin.cli.parser import JSON, YES, Argument, Command, CommandParser
 from bulletin.client.connection import NoAnswer, Refused, as_definite
 from bulletin.client.options import CONNECTION_OPTIONS, EXACT, LANG, TEXT, complete_connection_options
-from bulletin.core import invocation
 from bulletin.core.board.settings import REMOVED
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name

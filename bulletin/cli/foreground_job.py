@@ -11,9 +11,9 @@ from twisted.application.service import Service
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.logger import Logger
 
+from bulletin import invocation
 from bulletin.cli.output import Console, Printer, crash_message
 from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_OK, EXIT_REFUSED, EXIT_USAGE
-from bulletin.core import invocation
 from bulletin.core.errors import N_
 from bulletin.language import Language, UserError
 from bulletin.runtime import shutdown

@@ -18,7 +18,7 @@ from bulletin.runtime.options import read_variable
 from bulletin.runtime.text_input import can_prompt, read_standard_input
 
 if TYPE_CHECKING:
-    from bulletin.cli.foreground import CommandRunner
+    from bulletin.cli.command_runner import CommandRunner
 
 PASSWORD_CHARACTERS_MIN: Final = 8
 """The minimum length of a password that is chosen at a prompt. Scripts may set shorter ones."""

@@ -15,14 +15,14 @@ from typing import ClassVar, Final
 
 from twisted.logger import globalLogBeginner, textFileLogObserver
 
+from bulletin import invocation
 from bulletin.cli import parser as table
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import COMMANDS, Options as ClientOptions
-from bulletin.cli.foreground import CommandRunner
 from bulletin.cli.login import LoginPrompt, TerminalPrompter
 from bulletin.cli.parser import Argument, Command, CommandParser
 from bulletin.client.config import SAVED_OPTIONS, Config
 from bulletin.client.connection import Refused
-from bulletin.core import invocation
 from bulletin.core.errors import N_, Code
 from bulletin.roles.supervisor.layout import WEB_PORT_OFFSET
 from bulletin.runtime.help_text import format_columns, wrap_paragraph

@@ -10,9 +10,9 @@ from typing import IO, Any, Final, Protocol
 
 import attrs
 
+from bulletin import invocation
 from bulletin.client.api import Board
 from bulletin.client.attachments import text_with_attachments
-from bulletin.core import invocation
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.publications import Published, to_flat_fields

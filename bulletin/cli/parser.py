@@ -10,9 +10,9 @@ from typing import Any, ClassVar, Final
 
 import attrs
 
+from bulletin import invocation
 from bulletin.client.options import TEXT, decode_argument, requested_language
 from bulletin.client.suggestions import closest_match
-from bulletin.core import invocation
 from bulletin.core.errors import N_
 from bulletin.language import Language
 from bulletin.runtime.errors import UsageError

@@ -6,8 +6,8 @@ The commands are defined in `bulletin.cli.commands`. Unlike a role, the client s
 
 import attrs
 
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import INTERACTIVE, Options
-from bulletin.cli.foreground import CommandRunner
 from bulletin.cli.foreground_job import ForegroundService, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_USAGE

@@ -3,9 +3,9 @@
 import shlex
 from typing import TYPE_CHECKING, Any
 
+from bulletin import invocation
 from bulletin.cli.output import format_time
 from bulletin.client.connection import Refused
-from bulletin.core import invocation
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_, Code
 from bulletin.language import UserError
@@ -13,7 +13,7 @@ from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 
 if TYPE_CHECKING:
-    from bulletin.cli.foreground import CommandRunner
+    from bulletin.cli.command_runner import CommandRunner
 
 
 async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, **options: Any) -> None:

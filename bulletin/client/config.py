@@ -14,7 +14,7 @@ from pathlib import Path
 from secrets import token_hex
 from typing import Any, Final
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.errors import N_
 from bulletin.language import UserError
 from bulletin.runtime.option_types import Option

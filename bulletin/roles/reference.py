@@ -20,7 +20,7 @@ from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.service import Role, StartError
 from bulletin.storage.reference_state import ReferenceStore
 from bulletin.transport.bounds import INTERNAL_BOUNDS
-from bulletin.transport.rate_limit import RateLimitedLog
+from bulletin.transport.rate_limited_log import RateLimitedLog
 
 if TYPE_CHECKING:
     from bulletin.transport.sockets import Router

@@ -2,7 +2,7 @@
 
 from twisted.python import usage
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.language import UserError
 
 

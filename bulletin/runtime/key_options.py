@@ -11,7 +11,7 @@ import zmq
 from zmq.auth import load_certificate
 from zmq.utils import z85
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.errors import N_
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import FILE, FLAG, Option, OptionType

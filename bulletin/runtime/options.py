@@ -19,7 +19,7 @@ from importlib import metadata
 from pathlib import Path
 from typing import Any, ClassVar, Final, NoReturn
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.errors import ENGLISH, N_
 from bulletin.language import Language, UserError
 from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence

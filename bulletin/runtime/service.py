@@ -23,7 +23,7 @@ from bulletin.runtime.clock import system_instant
 from bulletin.runtime.option_types import HostPort
 from bulletin.runtime.version import version
 from bulletin.transport.endpoints import EndpointError
-from bulletin.transport.rate_limit import RateLimitedLog
+from bulletin.transport.rate_limited_log import RateLimitedLog
 
 if TYPE_CHECKING:
     from bulletin.transport.connection import Connection, Transport

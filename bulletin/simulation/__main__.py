@@ -2,7 +2,7 @@
 
 import sys
 
-from bulletin.simulation.command_line import run_main
+from bulletin.simulation.cli_support import run_main
 
 
 def main() -> int:

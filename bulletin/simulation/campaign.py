@@ -13,7 +13,7 @@ from typing import Any
 
 import attrs
 
-from bulletin.simulation.command_line import init_worker, sigint_blocked
+from bulletin.simulation.cli_support import init_worker, sigint_blocked
 from bulletin.simulation.fault_scheduler import RunOptions
 from bulletin.simulation.run import Run
 from bulletin.simulation.tiers import Tier

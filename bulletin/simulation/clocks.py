@@ -26,7 +26,7 @@ from bulletin.core.server.notices import Notices
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.envelope import Dialect
 from bulletin.core.wire.reference import Adjustment, Probe, ProbeAnswer, ReferenceMessage, ReferenceRequest
-from bulletin.simulation.command_line import Parser, integer, run_main, seed_range
+from bulletin.simulation.cli_support import Parser, integer, run_main, seed_range
 from bulletin.simulation.time import SimulatedTime
 
 PROGRAM = "python -m bulletin.simulation.clocks"

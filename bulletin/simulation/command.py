@@ -12,7 +12,7 @@ import attrs
 
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.simulation.campaign import Outcome, Plan, run
-from bulletin.simulation.command_line import INTERRUPTED, Parser, integer, positive_number
+from bulletin.simulation.cli_support import INTERRUPTED, Parser, integer, positive_number
 from bulletin.simulation.shrinker import Shrinker
 from bulletin.simulation.tiers import TIERS, Tier
 

@@ -26,7 +26,7 @@ class _Write:
 
 
 class SimulatedFiles:
-    """An in-memory implementation of :class:`bulletin.core.raft.journal.LogFiles`.
+    """An in-memory implementation of :class:`bulletin.core.raft.write_ahead_log.LogFiles`.
 
     :param later: schedules a callback for when the disk has finished its work.
     """

@@ -19,16 +19,16 @@ from bulletin.core.board.dedup import DedupWindow
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.holds import Holds
-from bulletin.core.raft import journal as journals
+from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.election import Elector
-from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.state import RaftState
+from bulletin.core.raft.write_ahead_log import Journal
 from bulletin.core.server.reads import Reads
 from bulletin.core.server.steps import Read, Request
 from bulletin.simulation.campaign import process_pool, run_seed
-from bulletin.simulation.command_line import Parser, integer, run_main, sigint_blocked
+from bulletin.simulation.cli_support import Parser, integer, run_main, sigint_blocked
 from bulletin.simulation.tiers import TIERS, Tier
 
 DEFAULT_SEEDS: Final = 300

@@ -15,7 +15,7 @@ from bulletin.core.board.rows import StreamRow, WriteBatch
 from bulletin.core.board.search import SearchQuery, is_in_search_scope, parse_phrases, text_matches
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.membership import BootstrapDocument
-from bulletin.core.raft.journal import Journal
+from bulletin.core.raft.write_ahead_log import Journal
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.store.snapshots import CHUNK_BYTES, ID_BYTES, SnapshotAssembler, SnapshotChunk

@@ -14,7 +14,7 @@ from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.records import RowDamaged
 from bulletin.language import UserError
 from bulletin.storage import database
-from bulletin.storage.directory import (
+from bulletin.storage.directory_lock import (
     lock_file,
     sync,
     sync_parent,

@@ -29,7 +29,7 @@ import attrs
 
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.storage.database import DAMAGE_ERRORS, open_reader
-from bulletin.storage.directory import (
+from bulletin.storage.directory_lock import (
     LOCK_FILE,
     DirectoryLock,
     lock_file,

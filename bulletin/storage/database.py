@@ -14,7 +14,7 @@ from typing import Final
 import apsw
 
 from bulletin.core.limits import MIB
-from bulletin.core.raft.journal import JournalDamaged
+from bulletin.core.raft.write_ahead_log import JournalDamaged
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import (
     RowDamaged,

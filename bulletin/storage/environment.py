@@ -12,7 +12,7 @@ from typing import Protocol
 
 import attrs
 
-from bulletin.core.raft.journal import LogFiles
+from bulletin.core.raft.write_ahead_log import LogFiles
 from bulletin.core.store.errors import StoreError
 from bulletin.storage.filesystem import SYSTEM_FILES, Files
 from bulletin.storage.log_files import SystemLogFiles

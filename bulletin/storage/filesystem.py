@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Protocol
 
-from bulletin.storage.directory import DirectoryLock, sync
+from bulletin.storage.directory_lock import DirectoryLock, sync
 
 
 class OpenFile(Protocol):
@@ -40,7 +40,7 @@ class OpenFile(Protocol):
 
 
 class Lock(Protocol):
-    """Reserves a directory for one process; see :class:`bulletin.storage.directory.DirectoryLock`."""
+    """Reserves a directory for one process; see :class:`bulletin.storage.directory_lock.DirectoryLock`."""
 
     def acquire(self) -> None:
         """Acquire the lock, creating the directory if necessary.

@@ -10,7 +10,7 @@ from typing import Final
 
 from bulletin.core.limits import MIB
 from bulletin.core.store.errors import StoreError
-from bulletin.storage.directory import sync
+from bulletin.storage.directory_lock import sync
 from bulletin.storage.server_directory import ServerDirectory
 
 LOG_FILE_PREFIX: Final = "log."
@@ -23,7 +23,7 @@ def log_paths(directory: Path) -> dict[int, Path]:
 
 
 class SystemLogFiles:
-    """Implements :class:`bulletin.core.raft.journal.LogFiles` on real files.
+    """Implements :class:`bulletin.core.raft.write_ahead_log.LogFiles` on real files.
 
     :param call_from_thread: calls a function in the reactor thread.
     :param failed: called in the reactor thread if an fsync fails. The state of the disk is then unknown, so

@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import Final, cast
 
 from bulletin.core.log.interface import Entry, EntryKind
-from bulletin.core.raft.journal import Journal, LogFiles
+from bulletin.core.raft.write_ahead_log import Journal, LogFiles
 from bulletin.storage.log_files import log_paths
 
 
@@ -23,7 +23,7 @@ def decode_entry(index: int, term: int, data: bytes) -> Entry:
 
 
 class _ReadOnlyFiles:
-    """Implements only the read methods of :class:`bulletin.core.raft.journal.LogFiles`."""
+    """Implements only the read methods of :class:`bulletin.core.raft.write_ahead_log.LogFiles`."""
 
     def __init__(self, directory: Path) -> None:
         self._paths: Final = log_paths(directory)

@@ -27,7 +27,7 @@ from bulletin.core.board.rows import SettingRow
 from bulletin.core.board.settings import FILE, PURGED
 from bulletin.core.limits import MIB
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM
-from bulletin.core.raft.journal import Journal, pack_record
+from bulletin.core.raft.write_ahead_log import Journal, pack_record
 from bulletin.core.store.records import (
     RowDamaged,
     decode_applied_state,

@@ -24,7 +24,7 @@ from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.language import UserError
 from bulletin.storage import database
-from bulletin.storage.directory import DirectoryLock
+from bulletin.storage.directory_lock import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.legacy_log import LegacyLog
 from bulletin.storage.log_reader import decode_entry, read_entry, read_log

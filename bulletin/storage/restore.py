@@ -19,7 +19,7 @@ from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Member
 from bulletin.core.store.records import RowDamaged, encode_applied_state, encode_bootstrap
 from bulletin.language import UserError
 from bulletin.storage import database
-from bulletin.storage.directory import (
+from bulletin.storage.directory_lock import (
     LOCK_FILE,
     missing_directories,
 )

@@ -21,10 +21,10 @@ from typing import Final
 
 import apsw
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.limits import MIB
 from bulletin.core.store.errors import StoreError, StoreFull
-from bulletin.storage.directory import LOCK_FILE, sync_parent
+from bulletin.storage.directory_lock import LOCK_FILE, sync_parent
 from bulletin.storage.filesystem import Files, replace_durably
 
 DATABASE_FILE: Final = "board.sqlite"

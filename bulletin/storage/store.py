@@ -21,13 +21,13 @@ from typing import Any, Final
 import apsw
 import attrs
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.board.history import HistoryPage, PageQuery, conversation_sides
 from bulletin.core.board.rows import PostRow, StreamRow, WriteBatch
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import BALLAST_BYTES, DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Membership
-from bulletin.core.raft.journal import Journal
+from bulletin.core.raft.write_ahead_log import Journal
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.store.records import RowDamaged

@@ -53,7 +53,7 @@ from bulletin.core.board.rows import (
 from bulletin.core.board.search import searchable_text
 from bulletin.core.board.settings import FILE
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, BootstrapDocument
-from bulletin.core.raft.journal import Journal
+from bulletin.core.raft.write_ahead_log import Journal
 from bulletin.core.store.records import (
     SEQ_BITS,
     SEQ_MAX,

@@ -13,7 +13,7 @@ import attrs
 from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import final_checks, registrar
-from bulletin.torture.abilities import Capabilities, compile_library, mount, unmount
+from bulletin.torture.capabilities import Capabilities, compile_library, mount, unmount
 from bulletin.torture.cluster import NotReadyError, ProcessCluster
 from bulletin.torture.etcd import EtcdCluster
 from bulletin.torture.faults import KINDS
@@ -21,14 +21,14 @@ from bulletin.torture.faults.base import FaultContext, copy_directory
 from bulletin.torture.faults.processes import SHORT_RETAIN_SECONDS
 from bulletin.torture.faults.reconfiguration import CLOCK_DRIFTS_PPM, CLOCK_OFFSETS_SECONDS, set_option
 from bulletin.torture.final_checks import Spans
-from bulletin.torture.load import JOIN_TIMEOUT_SECONDS, Workload, WorkloadError
 from bulletin.torture.machine_lag import StallDetector
+from bulletin.torture.monitor import Monitor, check_logs
 from bulletin.torture.nemesis import Nemesis
 from bulletin.torture.network import NamespaceNetwork
 from bulletin.torture.reader import UnreadableError, read_full_history, read_full_listing
 from bulletin.torture.recording import Recording
 from bulletin.torture.waiting import WaitTimeoutError, until
-from bulletin.torture.watch import Monitor, check_logs
+from bulletin.torture.workload import JOIN_TIMEOUT_SECONDS, Workload, WorkloadError
 
 STEP_SECONDS: Final = 0.1
 

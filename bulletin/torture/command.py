@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from bulletin.simulation.command_line import Parser, integer, new_directory, positive_number
-from bulletin.torture.abilities import detect_capabilities, enter_namespaces, has_netem
+from bulletin.simulation.cli_support import Parser, integer, new_directory, positive_number
 from bulletin.torture.campaign import Campaign, Outcome, Plan
+from bulletin.torture.capabilities import detect_capabilities, enter_namespaces, has_netem
 from bulletin.torture.etcd import ETCD_MISSING, is_etcd_installed
 from bulletin.torture.faults import KINDS
 from bulletin.torture.faults.base import Conditions

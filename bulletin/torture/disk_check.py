@@ -13,7 +13,7 @@ from bulletin.core.board.model import StreamHead
 from bulletin.core.board.rows import SettingRow
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import EntryKind, decode_batch, index_of, position_of
-from bulletin.core.raft.journal import Journal
+from bulletin.core.raft.write_ahead_log import Journal
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.records import (
     SEQ_MAX,

@@ -1,6 +1,6 @@
 """A network in which each role has its own namespace, with a router that can cut or slow links.
 
-The router is this process's namespace (see :mod:`bulletin.torture.abilities`), so this process always reaches
+The router is this process's namespace (see :mod:`bulletin.torture.capabilities`), so this process always reaches
 every role. A cut silently drops packets in one direction: ``(a, b)`` is the traffic from ``a`` to ``b``. A
 slow link is routed through a device of :mod:`bulletin.torture.slow_link`.
 

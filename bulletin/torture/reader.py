@@ -7,7 +7,7 @@ from typing import Any, Final
 from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost, StreamRead
-from bulletin.torture.calls import RawClient, Reply
+from bulletin.torture.raw_client import RawClient, Reply
 from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import NameOperations
 from bulletin.torture.workload_client import CallResult, WorkloadClient

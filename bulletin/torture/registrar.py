@@ -7,7 +7,7 @@ import attrs
 
 from bulletin.core.board.model import StreamKind
 from bulletin.linearizability.names import Listing, Observation, Registration
-from bulletin.torture.calls import RawClient, Reply
+from bulletin.torture.raw_client import RawClient, Reply
 from bulletin.torture.recording import Recording
 from bulletin.torture.workload_client import WorkloadClient
 

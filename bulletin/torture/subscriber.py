@@ -13,7 +13,7 @@ from bulletin.core.client.reader import Delivered, Event, Reader, WasReset
 from bulletin.core.client.streams import Stream
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import HEADS_TOPIC, topic_of
-from bulletin.torture.calls import reconnecting_socket
+from bulletin.torture.raw_client import reconnecting_socket
 from bulletin.torture.recording import Recording
 
 CALL_TIMEOUT_SECONDS: Final = 5.0

@@ -8,7 +8,7 @@ from typing import Any
 
 import attrs
 
-from bulletin.torture.calls import RawClient, Reply
+from bulletin.torture.raw_client import RawClient, Reply
 from bulletin.torture.recording import UNANSWERED, Failure, Recording
 
 

@@ -7,7 +7,7 @@ from random import Random
 from typing import Any, Final
 
 from bulletin.linearizability.streams import PostCall
-from bulletin.torture.calls import RawClient, Reply
+from bulletin.torture.raw_client import RawClient, Reply
 from bulletin.torture.recording import Change, Receipt, Recording
 from bulletin.torture.workload_client import WorkloadClient
 

@@ -23,7 +23,7 @@ from bulletin.transport.binding import bind
 from bulletin.transport.bounds import INTERNAL_BOUNDS, QueueFull, SocketBounds, SocketCounters
 from bulletin.transport.curve import ENCRYPTION_OVERHEAD_BYTES, CurveKeys, SocketOptions
 from bulletin.transport.endpoints import EndpointError, has_host_name
-from bulletin.transport.rate_limit import RateLimitedLog
+from bulletin.transport.rate_limited_log import RateLimitedLog
 
 NOBLOCK: Final = int(zmq.NOBLOCK)
 MORE: Final = int(zmq.NOBLOCK) | int(zmq.SNDMORE)

@@ -6,7 +6,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.torture.cluster import ProcessCluster
-from tests.browser.people import MISSING, Person, WebRole
+from tests.browser.driver import MISSING, Person, WebRole
 
 MANUAL_TIMER = """
     const every = setInterval;

@@ -13,7 +13,7 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import MANUAL_TIMER, BrowserCase
-from tests.browser.people import AXE
+from tests.browser.driver import AXE
 
 PICTURE = """
     const canvas = document.createElement('canvas');

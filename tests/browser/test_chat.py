@@ -8,7 +8,7 @@ from selenium.webdriver.common.keys import Keys
 from bulletin.torture.cluster import parse_metrics
 from bulletin.torture.forked import run
 from tests.browser.base import BrowserCase
-from tests.browser.people import AXE
+from tests.browser.driver import AXE
 
 
 class FaultTests(BrowserCase):

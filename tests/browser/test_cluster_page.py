@@ -3,7 +3,7 @@
 from unittest import SkipTest
 
 from tests.browser.base import BrowserCase
-from tests.browser.people import AXE
+from tests.browser.driver import AXE
 
 
 class ClusterTests(BrowserCase):

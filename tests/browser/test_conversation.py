@@ -10,7 +10,7 @@ from pathlib import Path
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import BrowserCase
-from tests.browser.people import AXE
+from tests.browser.driver import AXE
 
 PHOTO = """
     const canvas = document.createElement('canvas');

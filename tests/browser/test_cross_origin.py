@@ -9,7 +9,7 @@ from threading import Event, Thread
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import BrowserCase
-from tests.browser.people import WAIT_TIMEOUT_SECONDS
+from tests.browser.driver import WAIT_TIMEOUT_SECONDS
 
 MANUAL = Path(__file__).parents[2] / "docs/reference/http.md"
 

@@ -10,7 +10,7 @@ from selenium.webdriver.webkitgtk.options import Options as WebKitOptions
 from selenium.webdriver.webkitgtk.service import Service as WebKitService
 
 from tests.browser.base import BrowserCase
-from tests.browser.people import Person
+from tests.browser.driver import Person
 
 PROGRAMS = ("firefox-esr", "geckodriver", "WebKitWebDriver", "Xvfb")
 MISSING = ", ".join(name for name in PROGRAMS if not shutil.which(name))

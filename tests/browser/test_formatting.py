@@ -8,7 +8,7 @@ from threading import Thread
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.roles import web
-from tests.browser.people import MISSING, Person
+from tests.browser.driver import MISSING, Person
 from tests.support.mention_cases import MENTIONS, USERS
 
 

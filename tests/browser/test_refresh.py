@@ -5,7 +5,7 @@ from contextlib import contextmanager
 from selenium.webdriver.common.keys import Keys
 
 from tests.browser.base import MANUAL_TIMER, BrowserCase
-from tests.browser.people import Person
+from tests.browser.driver import Person
 from tests.browser.relay import Relay
 
 

@@ -5,7 +5,7 @@ import sys
 from bulletin.torture import cluster
 from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
-from tests.browser.people import WAIT_TIMEOUT_SECONDS
+from tests.browser.driver import WAIT_TIMEOUT_SECONDS
 
 SHORT_DAYS = """
 from bulletin.core.server import retention

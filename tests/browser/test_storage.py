@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.waiting import until
 from tests.browser.base import BrowserCase
-from tests.browser.people import MISSING, Person, WebRole
+from tests.browser.driver import MISSING, Person, WebRole
 
 NGINX = shutil.which("nginx")
 

@@ -3,7 +3,7 @@
 from urllib.request import Request, urlopen
 
 from tests.browser.base import BrowserCase
-from tests.browser.people import WAIT_TIMEOUT_SECONDS
+from tests.browser.driver import WAIT_TIMEOUT_SECONDS
 
 BREAK_ELEMENT = """
     const [broken] = arguments;

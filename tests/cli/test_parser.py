@@ -9,8 +9,8 @@ import sys
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.command_runner import command_with_id
 from bulletin.cli.commands import COMMANDS, Options
-from bulletin.cli.foreground import command_with_id
 from bulletin.cli.output import unknown_outcome_advice
 from bulletin.cli.parser import stay_in_foreground
 from bulletin.language import Language

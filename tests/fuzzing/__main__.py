@@ -17,7 +17,7 @@ import traceback
 from collections.abc import Iterable
 from pathlib import Path
 
-from bulletin.simulation.command_line import Parser, integer, run_main
+from bulletin.simulation.cli_support import Parser, integer, run_main
 from tests.fuzzing.guided import ATHERIS_MISSING, TOGETHER, feed_function, fuzz, has_atheris, select_target
 from tests.fuzzing.seeds import CORPUS, corpus, file_name, write_seeds
 from tests.fuzzing.targets import TARGETS

@@ -17,7 +17,7 @@ from bulletin.core.board.outcome import Answer
 from bulletin.core.board.rows import AppliedState, OperationRow, SessionsRow
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.log.membership import BootstrapDocument, Member
-from bulletin.core.raft.journal import Journal, pack_record
+from bulletin.core.raft.write_ahead_log import Journal, pack_record
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.store import records
 from bulletin.core.store.snapshots import SnapshotChunk
@@ -27,7 +27,7 @@ from bulletin.core.wire.publications import Head
 from bulletin.core.wire.requests import ReadLevel
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.reference_state import _MAGIC
-from tests.core.board.scripts import create, login, publish, send
+from tests.core.board.command_builders import create, login, publish, send
 from tests.core.board.test_commands import DETAILS, POST
 from tests.core.wire.test_publications import post, published
 from tests.core.wire.test_reference import COMBINATIONS, REPLIES, REQUESTS, reference_message

@@ -26,7 +26,7 @@ from bulletin.core.store.snapshots import SnapshotAssembler, SnapshotChunk
 from bulletin.core.wire import broker as broker_wire, reference as reference_wire, replies
 from bulletin.core.wire.reference import ProbeAnswer
 from bulletin.core.wire.replies import PublishedPage
-from tests.core.board.scripts import MemoryTables
+from tests.core.board.command_builders import MemoryTables
 
 STEPS_MAX = 64
 TIME_STEPS_SECONDS = (0.0, 0.05, 0.7, 5.0, 70.0)

@@ -14,7 +14,7 @@ from bulletin.core.store.snapshots import SnapshotChunk
 from bulletin.core.wire import peers, reference
 from bulletin.core.wire.envelope import Dialect, Encoding
 from bulletin.core.wire.publications import Election, Head, Heads, Published
-from tests.core.wire.declared import messages
+from tests.core.wire.strategies import messages
 
 Numbers = st.SearchStrategy[int]
 

@@ -34,7 +34,7 @@ from bulletin.core.limits import (
     REQUEST_BYTES_MAX,
 )
 from bulletin.core.log.membership import BootstrapDocument
-from bulletin.core.raft.journal import Journal, JournalDamaged
+from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged
 from bulletin.core.reference.registration import RECORD_BYTES_MAX, ReferenceRecord
 from bulletin.core.store import records
 from bulletin.core.store.errors import StoreError
@@ -55,7 +55,7 @@ from bulletin.roles.supervisor import service as board_command
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
 from bulletin.runtime.errors import UsageError
 from bulletin.simulation.disk import SimulatedFiles
-from bulletin.storage.directory import DirectoryLock
+from bulletin.storage.directory_lock import DirectoryLock
 from bulletin.storage.reference_state import FILE_NAME, ReferenceStore
 from bulletin.transport.endpoints import EndpointError, parse_endpoint, parse_endpoints, parse_host_port
 from tests.fuzzing import stateful_targets

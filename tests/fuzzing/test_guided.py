@@ -8,7 +8,7 @@ from tests.fuzzing import __main__ as fuzzing, guided, targets
 from tests.fuzzing.__main__ import main
 from tests.fuzzing.guided import ATHERIS_MISSING, TOGETHER, fuzz, has_atheris
 from tests.fuzzing.targets import TARGETS, Target
-from tests.simulation.commands import capture_main
+from tests.simulation.capture import capture_main
 
 SECONDS = 6
 

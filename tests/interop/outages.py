@@ -18,7 +18,7 @@ from twisted.trial.unittest import SkipTest
 from bulletin.torture.cluster import TWISTD, ProcessCluster
 from bulletin.torture.network import NamespaceNetwork
 from tests.interop.plain_client import UnansweredError
-from tests.interop.running import RunningProgram
+from tests.interop.program import RunningProgram
 from tests.interop.test_examples import EXAMPLES, c, go, javascript, python, shell
 
 CHANNEL = "geral"

@@ -25,7 +25,7 @@ from twisted.trial.unittest import SkipTest, SynchronousTestCase
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
 from tests.interop.plain_client import TIMEOUT_SECONDS, PlainClient, UnansweredError, decode_body, unique_name
-from tests.interop.running import RunningProgram
+from tests.interop.program import RunningProgram
 
 EXAMPLES = Path(__file__).parent.parent.parent / "examples"
 LINES_MAX = 80

@@ -9,7 +9,7 @@ from unittest import SkipTest
 
 from tests.interop.base import BoardTestCase
 from tests.interop.plain_client import unique_name
-from tests.interop.running import RunningProgram
+from tests.interop.program import RunningProgram
 
 MANUAL = Path(__file__).parent.parent.parent / "docs/reference/http.md"
 EXAMPLES = re.compile(r"^```sh\n(.*?)^```\n\n```(?:json|text)\n(.*?)^```", re.MULTILINE | re.DOTALL)

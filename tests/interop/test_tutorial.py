@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.interop.base import BoardTestCase
 from tests.interop.operations import fetch_page
 from tests.interop.plain_client import unique_name
-from tests.interop.running import RunningProgram
+from tests.interop.program import RunningProgram
 
 TUTORIAL = Path(__file__).parent.parent.parent / "docs/teaching/lesson.md"
 

@@ -34,7 +34,7 @@ from bulletin.core.wire.requests import (
 from bulletin.linearizability.board_model import BoardModel
 from bulletin.linearizability.log_order import ReadCall, WriteCall, check_log_order
 from bulletin.linearizability.search import is_linearizable
-from tests.core.board import scripts
+from tests.core.board import command_builders
 
 USERS_MAX, CHANNELS_MAX = 3, 2
 NAMES = ["ana", "bia", "caio", "davi"]
@@ -46,13 +46,13 @@ def command_of(id_, request, stamp):
     """Return the command that a server builds from a request."""
     match request:
         case Login(user):
-            command = scripts.login(id_, user)
+            command = command_builders.login(id_, user)
         case CreateChannel(user, channel):
-            command = scripts.create(id_, channel, user)
+            command = command_builders.create(id_, channel, user)
         case Publish(user, channel, message):
-            command = scripts.publish(id_, user, channel, message)
+            command = command_builders.publish(id_, user, channel, message)
         case Send(user, receiver, message):
-            command = scripts.send(id_, user, receiver, message)
+            command = command_builders.send(id_, user, receiver, message)
     return evolve(command, clock=stamp, time=float(stamp))
 
 

@@ -25,11 +25,11 @@ from random import Random
 
 import zmq
 
-from bulletin.simulation import command_line
-from bulletin.simulation.command_line import Parser, positive_number, run_main
+from bulletin.simulation import cli_support
+from bulletin.simulation.cli_support import Parser, positive_number, run_main
 from bulletin.torture import waiting
-from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import STOP_TIMEOUT_SECONDS, ProcessCluster, RoleProcess, free_base_port
+from bulletin.torture.raw_client import RawClient
 
 SETTLE_TIMEOUT_SECONDS = 120.0
 """How long the bots may take to finish their writes and reads once the faults have stopped."""
@@ -288,11 +288,11 @@ def collect_statistics(bots, stored, kills, leaders, seconds):
 
 def main() -> int:
     parser = Parser("python -m tests.processes.bots", __doc__)
-    parser.add_argument("--bots", type=command_line.integer(1), default=10)
+    parser.add_argument("--bots", type=cli_support.integer(1), default=10)
     parser.add_argument("--rate", type=positive_number(), default=20.0, help="posts a second of each")
     parser.add_argument("--minutes", type=positive_number(), default=5.0)
-    parser.add_argument("--seed", type=command_line.integer(0), default=secrets.randbelow(10**6))
-    parser.add_argument("--folder", type=command_line.new_directory, help="keep logs, data and journals here")
+    parser.add_argument("--seed", type=cli_support.integer(0), default=secrets.randbelow(10**6))
+    parser.add_argument("--folder", type=cli_support.new_directory, help="keep logs, data and journals here")
     options = parser.parse_args()
     if options.folder is not None:
         try:

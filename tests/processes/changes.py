@@ -17,10 +17,10 @@ from pathlib import Path
 
 import zmq
 
-from bulletin.simulation.command_line import Parser, positive_number
-from bulletin.torture.calls import RawClient
+from bulletin.simulation.cli_support import Parser, positive_number
 from bulletin.torture.cluster import ExternalLog, ProcessCluster, RoleProcess
 from bulletin.torture.forked import run
+from bulletin.torture.raw_client import RawClient
 from bulletin.torture.reader import channel_streams, read_full_history
 
 WRITERS = 20

@@ -20,9 +20,9 @@ from typing import IO
 import attrs
 import zmq
 
-from bulletin.simulation.command_line import Parser, positive_number, run_main
-from bulletin.torture.calls import RawClient
+from bulletin.simulation.cli_support import Parser, positive_number, run_main
 from bulletin.torture.cluster import ProcessCluster, RoleProcess
+from bulletin.torture.raw_client import RawClient
 
 CHANNEL = "tempo"
 TIMEOUT_SECONDS = 30.0

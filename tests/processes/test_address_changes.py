@@ -7,9 +7,9 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.forked import run
+from bulletin.torture.raw_client import RawClient
 from bulletin.torture.reader import channel_streams, read_full_history
 from bulletin.torture.waiting import until
 

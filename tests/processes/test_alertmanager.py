@@ -14,7 +14,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.torture.cluster import ProcessCluster
 from bulletin.torture.forked import run
 from bulletin.torture.waiting import until
-from tests.browser.people import WebRole
+from tests.browser.driver import WebRole
 
 ALERTMANAGER = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
 TIMEOUT_SECONDS = 60.0

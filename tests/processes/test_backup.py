@@ -7,9 +7,9 @@ from threading import Event, Thread
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import ProcessCluster, parse_metrics
 from bulletin.torture.forked import run
+from bulletin.torture.raw_client import RawClient
 from bulletin.torture.reader import channel_streams, read_all_posts
 from bulletin.torture.waiting import until
 

@@ -10,12 +10,12 @@ import zmq
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
 from bulletin.linearizability.streams import check_streams
-from bulletin.torture.abilities import compile_library
-from bulletin.torture.calls import RawClient
+from bulletin.torture.capabilities import compile_library
 from bulletin.torture.cluster import ProcessCluster, RoleProcess
-from bulletin.torture.load import Workload
+from bulletin.torture.raw_client import RawClient
 from bulletin.torture.reader import channel_streams, read_full_history
 from bulletin.torture.waiting import until
+from bulletin.torture.workload import Workload
 
 TIMEOUT_SECONDS = 60.0
 

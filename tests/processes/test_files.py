@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.attachments import piece_count
 from bulletin.core.limits import PIECE_BYTES
-from bulletin.torture.calls import RawClient
+from bulletin.torture.raw_client import RawClient
 from tests.processes.changes import TIMEOUT_SECONDS, Operator
 
 PIECES = 24

@@ -7,8 +7,8 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.raw_client import RawClient
 from bulletin.torture.reader import channel_streams, read_full_history
 from bulletin.torture.writer import text_digest
 

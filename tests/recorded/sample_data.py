@@ -11,8 +11,8 @@ import sys
 import msgpack
 import zmq
 
-from bulletin.torture.calls import RawClient
 from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.raw_client import RawClient
 from bulletin.torture.waiting import until
 
 TIMEOUT_SECONDS = 60.0

@@ -7,7 +7,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.storage.backup import back_up
-from bulletin.storage.directory import DirectoryLock
+from bulletin.storage.directory_lock import DirectoryLock
 from bulletin.storage.offline_reader import find_newest_server, find_server_directories
 from bulletin.storage.rescue import inspect_server, most_up_to_date, rescue
 from bulletin.storage.restore import restore

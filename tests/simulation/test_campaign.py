@@ -11,10 +11,10 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.simulation import command
-from bulletin.simulation.command_line import INTERRUPTED
+from bulletin.simulation.cli_support import INTERRUPTED
 from bulletin.simulation.mutants import BUGS
 from bulletin.simulation.tiers import TIERS
-from tests.simulation.commands import capture_main
+from tests.simulation.capture import capture_main
 
 ROOT = Path(__file__).parents[2]
 PLANTED = BUGS["8"]

@@ -5,7 +5,7 @@ from statistics import fmean
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core import clocks
-from bulletin.core.reference import rounds
+from bulletin.core.reference import clock_sync
 from bulletin.simulation.clocks import ClockCluster, campaign
 
 SECONDS = 60.0
@@ -49,7 +49,7 @@ class PlantedBugTests(SynchronousTestCase):
         self.assertDetected()
 
     def test_ignoring_the_round_trip_error_is_detected(self):
-        self.patch(rounds._RoundTrip, "error", 0.0)
+        self.patch(clock_sync._RoundTrip, "error", 0.0)
         self.assertDetected()
 
     def test_ignoring_the_pending_correction_is_detected(self):
@@ -57,12 +57,12 @@ class PlantedBugTests(SynchronousTestCase):
         self.assertTrue(self.fails(30))
 
     def test_averaging_over_outliers_is_detected(self):
-        self.patch(rounds, "largest_agreeing_group", list)
-        self.patch(rounds, "median", fmean)
+        self.patch(clock_sync, "largest_agreeing_group", list)
+        self.patch(clock_sync, "median", fmean)
         self.assertDetected()
 
     def test_steering_the_board_time_too_fast_is_detected(self):
-        self.patch(rounds, "STEER_RATE_MAX", 0.01)
+        self.patch(clock_sync, "STEER_RATE_MAX", 0.01)
         self.assertDetected()
 
     def test_stepping_the_clock_instead_of_slewing_is_detected(self):

@@ -3,7 +3,7 @@
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.simulation import mutants
-from tests.simulation.commands import capture_main
+from tests.simulation.capture import capture_main
 
 
 class CommandTests(SynchronousTestCase):

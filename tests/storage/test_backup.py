@@ -12,7 +12,7 @@ from bulletin.storage import database, offline_reader
 from bulletin.storage.backup import back_up
 from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.restore import restore
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 from tests.support.fake_server_core import CLUSTER, FakeServerCore
 
 TABLES = ("streams", "heads", "posts", "conversations", "operations", "sessions")

@@ -9,7 +9,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.snapshots import SnapshotChunk
-from tests.storage.stores import MemoryHarness, SqliteHarness
+from tests.storage.harness import MemoryHarness, SqliteHarness
 from tests.support.fake_server_core import FakeServerCore, bootstrap_document
 
 

@@ -11,7 +11,7 @@ from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.store.errors import StoreDamaged, StoreError
 from bulletin.storage.tables import SCHEMA_VERSION
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 
 GENERAL = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)
 

@@ -10,7 +10,7 @@ from bulletin.core.store.errors import StoreError
 from bulletin.storage import data_pool as pool_module
 from bulletin.storage.data_pool import claim_slot
 from bulletin.storage.database import create, open_writer
-from bulletin.storage.directory import DirectoryLock
+from bulletin.storage.directory_lock import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES
 from bulletin.storage.server_directory import DATABASE_FILE
 from bulletin.storage.tables import write_bootstrap

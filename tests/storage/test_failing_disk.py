@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.store.errors import StoreError, StoreFull
-from tests.storage.stores import SimulatedHarness
+from tests.storage.harness import SimulatedHarness
 from tests.support.simulated_disk.power_loss import everything, nothing, some
 
 QUERY = PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.store.errors import StoreError, StoreFull
 from bulletin.storage import store
 from bulletin.storage.server_directory import DATABASE_FILE
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 
 
 class LostDirectoryTests(SynchronousTestCase):

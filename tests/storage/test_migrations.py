@@ -20,7 +20,7 @@ from bulletin.storage import migrations
 from bulletin.storage.log_reader import read_entry
 from bulletin.storage.log_replay import apply_entry
 from bulletin.storage.tables import SCHEMA_VERSION, verify_tables
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 
 WINDOW = 40
 PEER = b"another-16-bytes"

@@ -12,7 +12,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.store.errors import StoreError
 from bulletin.storage.log_reader import read_entry
 from bulletin.storage.log_replay import apply_entry
-from tests.storage.stores import SimulatedHarness
+from tests.storage.harness import SimulatedHarness
 from tests.support.fake_server_core import FakeServerCore
 from tests.support.simulated_disk.power_loss import everything, nothing, some
 

@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.core.board.history import PageQuery
 from bulletin.core.board.model import StreamKind
 from bulletin.core.limits import PAGE_BYTES_MAX
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 from tests.support.unsynced_files import UnsyncedFile, UnsyncedFiles
 
 POSTS = 120

@@ -12,7 +12,7 @@ from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.offline_reader import find_server_directories
 from bulletin.storage.reference_state import ReferenceStore
 from bulletin.storage.rescue import DirectoryInUse, inspect_server, most_up_to_date, rescue
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 
 
 def ignore_progress(_step, _done, _total):

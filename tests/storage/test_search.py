@@ -10,7 +10,7 @@ from bulletin.core.board.model import Post
 from bulletin.core.limits import CLOCK_MAX, PAGE_BYTES_MAX
 from bulletin.storage import search
 from bulletin.storage.server_directory import SEARCH_INDEX_FILE
-from tests.storage.stores import MemoryHarness, SqliteHarness
+from tests.storage.harness import MemoryHarness, SqliteHarness
 
 WORDS = ("bom", "dia", "Olá", "olaria", "e", "会", "会議", "ol-bo", "👍", '"', "OL")
 

@@ -4,7 +4,7 @@ import errno
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 
 
 class InstallTests(SynchronousTestCase):

@@ -3,8 +3,8 @@
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import Options
-from bulletin.cli.foreground import CommandRunner
 from bulletin.cli.output import Printer
 from bulletin.core.clocks import Instant
 from tests.support.fake_board import WALL_TIME, CapturedConsole, FakeBoard, MemorySockets

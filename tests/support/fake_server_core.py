@@ -20,7 +20,7 @@ from bulletin.core.board.settings import PURGED
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.log.interface import EntryKind, encode_batch, position_of
 from bulletin.core.log.membership import BootstrapDocument, Member
-from bulletin.core.raft.journal import pack_record
+from bulletin.core.raft.write_ahead_log import pack_record
 from bulletin.core.store.interface import OpenedStore
 
 CLUSTER = b"cluster-16-bytes"

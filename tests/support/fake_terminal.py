@@ -11,8 +11,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.chat import service, terminal
 from bulletin.cli.chat.renderer import Renderer, Style, plain
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.commands import Options
-from bulletin.cli.foreground import CommandRunner
 from bulletin.cli.output import CONTINUATION_PREFIX, Printer
 from bulletin.core.clocks import Instant
 from tests.support.fake_accounts import BoardWithAccounts

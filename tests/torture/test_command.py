@@ -11,7 +11,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
-from bulletin.simulation.command_line import INTERRUPTED
+from bulletin.simulation.cli_support import INTERRUPTED
 from bulletin.torture.command import SECONDS, main, parser
 from bulletin.torture.etcd import ETCD_MISSING, is_etcd_installed
 

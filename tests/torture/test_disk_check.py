@@ -17,8 +17,8 @@ from bulletin.core.store.records import encode_setting, setting_key
 from bulletin.torture.disk_check import differences, read_disk
 from bulletin.torture.final_checks import DiskReport, check_disks
 from bulletin.torture.recording import Change, Receipt
-from tests.core.board.scripts import create, publish
-from tests.storage.stores import SqliteHarness
+from tests.core.board.command_builders import create, publish
+from tests.storage.harness import SqliteHarness
 
 
 class DiskCheckTests(SynchronousTestCase):

@@ -15,7 +15,7 @@ from twisted.internet.task import LoopingCall
 from bulletin.torture.network import NamespaceNetwork
 from bulletin.transport.bounds import SUBSCRIBER_PORT_BOUNDS
 from bulletin.transport.sockets import ZEROMQ
-from tests.interop.running import RunningProgram
+from tests.interop.program import RunningProgram
 
 PORT = 5558
 LINKS = [("reader", "proxy"), ("proxy", "reader")]

@@ -9,6 +9,6 @@ from bulletin.cli.admin import backup, keys, doctor, servers, settings, webhooks
 from bulletin.cli.admin import users, policy, audit_log  # noqa: F401
 
 # isort: on
-from bulletin.cli.admin.program import Options, makeService
+from bulletin.cli.admin.command_runner import Options, makeService
 
 __all__ = ["Options", "makeService"]

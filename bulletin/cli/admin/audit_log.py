@@ -3,9 +3,9 @@
 from collections.abc import Mapping
 from typing import Any, Final
 
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings
 from bulletin.cli.admin.policy import POLICY_NAMES
-from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.admin.users import DEVICE_NAME
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time

@@ -7,10 +7,10 @@ from typing import Any, Final
 
 from twisted.internet.threads import deferToThread
 
-from bulletin.cli.admin.program import Admin, command
+from bulletin import invocation
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
-from bulletin.core import invocation
 from bulletin.core.errors import N_
 from bulletin.language import UserError
 from bulletin.runtime.option_types import NAME, Option

@@ -6,8 +6,8 @@ from typing import Any, Final
 
 import attrs
 
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.admin.control_client import ServerState, fetch_local_states
-from bulletin.cli.admin.program import Admin
 from bulletin.client.cluster_status import ClusterStatus, find_leader
 from bulletin.core.clocks import LamportClock
 from bulletin.core.errors import N_

@@ -9,7 +9,7 @@ from typing import Any
 from twisted.internet.defer import TimeoutError as DeferTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
 
-from bulletin.cli.admin.program import Admin, UnavailableError
+from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.output import describe_refusal
 from bulletin.client.suggestions import closest_match
 from bulletin.core.errors import N_, Code, Refusal

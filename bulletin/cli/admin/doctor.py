@@ -13,8 +13,8 @@ from bulletin.cli.admin.cluster_view import (
     inspect_cluster,
     translate_problem,
 )
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.health_check import HealthReport, check_roles
-from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import EXIT_OK, EXIT_REFUSED
 from bulletin.client.connection import NO_ANSWER_MESSAGE
 from bulletin.core.clocks import RoundResult, SyncState

@@ -11,7 +11,7 @@ import attrs
 from twisted.internet.defer import TimeoutError as DeferTimeoutError
 from twisted.internet.error import ConnectError, ConnectionClosed
 
-from bulletin.cli.admin.program import Admin
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.core.limits import MIB
 from bulletin.monitoring import http_client
 from bulletin.roles.supervisor.layout import HEALTH_PORTS_FILE, HOST

@@ -1,7 +1,7 @@
 """The ``keys`` command, which creates a board's encryption keys and prints the public one."""
 
 from bulletin.cli.admin.backup import parse_path
-from bulletin.cli.admin.program import Admin, command
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.language import UserError

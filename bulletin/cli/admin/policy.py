@@ -2,8 +2,8 @@
 
 from typing import Final
 
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.admin.users import new_secret
 from bulletin.cli.parser import Argument
 from bulletin.core.board import settings

@@ -16,8 +16,8 @@ from bulletin.cli.admin.cluster_view import (
     inspect_cluster,
     translate_problem,
 )
+from bulletin.cli.admin.command_runner import Admin, UnavailableError, command
 from bulletin.cli.admin.control_client import set_vote
-from bulletin.cli.admin.program import Admin, UnavailableError, command
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.core.server.membership import VoteOutcome

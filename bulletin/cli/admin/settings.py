@@ -4,8 +4,8 @@ import re
 from typing import Final
 from urllib.parse import urlsplit
 
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.parser import Argument
 from bulletin.core.board.settings import FILE_SIZE_LIMIT, PAGE_URL, SHARED_QUOTA, USER_QUOTA
 from bulletin.core.errors import N_

@@ -5,8 +5,8 @@ from collections.abc import Iterable, Mapping
 from secrets import token_bytes
 from typing import Any, Final
 
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import fetch_settings, send_request
-from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.moderation import parse_duration
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument

@@ -1,7 +1,7 @@
 """The ``webhooks`` command, which lists and revokes the webhooks of all channels."""
 
+from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.admin.control_client import send_request
-from bulletin.cli.admin.program import Admin, command
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import Argument
 from bulletin.client.options import TEXT

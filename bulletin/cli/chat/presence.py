@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.core.wire.requests import PRESENCE_INTERVAL_SECONDS, Present
 
 PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS

@@ -12,7 +12,7 @@ from twisted.internet.defer import Deferred
 from bulletin.cli.chat import slash_commands  # noqa: F401 - registers the commands
 from bulletin.cli.chat.renderer import Renderer
 from bulletin.cli.chat.session import Session
-from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.cli.output import describe_refusal
 from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_NO_ANSWER, EXIT_OK, EXIT_REFUSED

@@ -25,7 +25,7 @@ from bulletin.cli.chat.presence import Presence
 from bulletin.cli.chat.renderer import Renderer, Row, Style
 from bulletin.cli.chat.retrying_client import RetryingClient
 from bulletin.cli.chat.subscriptions import Subscriptions
-from bulletin.cli.foreground import CommandRunner
+from bulletin.cli.command_runner import CommandRunner
 from bulletin.cli.login import LoginPrompt
 from bulletin.cli.outage_notice import OutageMonitor
 from bulletin.client.config import TokenFile, account_key, state_folder

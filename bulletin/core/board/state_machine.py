@@ -23,7 +23,6 @@ from typing import Final, Self
 import attrs
 import msgpack
 
-from bulletin.core.board.changes import Actor, CommandHandlers
 from bulletin.core.board.commands import (
     AuthMethod,
     Command,
@@ -48,6 +47,7 @@ from bulletin.core.board.dedup import (
     operation_record,
     parse_session_id,
 )
+from bulletin.core.board.handlers import Actor, CommandHandlers
 from bulletin.core.board.hash_chain import chain_post, chain_start, text_hash
 from bulletin.core.board.model import Post, StreamHead, StreamKind
 from bulletin.core.board.outcome import Answer, ChangedPost, Outcome

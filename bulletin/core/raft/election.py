@@ -4,9 +4,9 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from bulletin.core.log.membership import BOOTSTRAP_TERM, Membership
-from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.leader import Leader
 from bulletin.core.raft.state import RaftState, Send
+from bulletin.core.raft.write_ahead_log import Journal
 
 if TYPE_CHECKING:
     from random import Random

@@ -7,8 +7,8 @@ import attrs
 from bulletin.core.limits import KIB, MIB
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Membership, is_safe_change
-from bulletin.core.raft.journal import pack_record
 from bulletin.core.raft.state import RaftState
+from bulletin.core.raft.write_ahead_log import pack_record
 
 Number = TypeVar("Number", int, float)
 

@@ -13,10 +13,10 @@ from typing import TYPE_CHECKING, Any, Final
 from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogStatus
 from bulletin.core.log.membership import Membership
-from bulletin.core.raft import journal as journals
+from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.election import LEADER_HOLD, LEADER_MISSING_SECONDS, Elector
-from bulletin.core.raft.journal import Journal
 from bulletin.core.raft.state import Send
+from bulletin.core.raft.write_ahead_log import Journal
 
 if TYPE_CHECKING:
     from random import Random

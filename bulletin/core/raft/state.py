@@ -9,8 +9,8 @@ from typing import Any, Final
 from bulletin.core.log.holds import Holds
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Membership
-from bulletin.core.raft import journal as journals
-from bulletin.core.raft.journal import Journal
+from bulletin.core.raft import write_ahead_log as journals
+from bulletin.core.raft.write_ahead_log import Journal
 
 Send = Callable[..., object]
 """Sends a message, which may be lost. The arguments are the receiver's id, the kind, the term and the fields."""

@@ -8,8 +8,8 @@ from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MEMBERS_MAX
 from bulletin.core.log.membership import BootstrapDocument, Member, Membership
+from bulletin.core.reference.clock_sync import ClockRounds, Participant, Route
 from bulletin.core.reference.registration import NAMES_MAX, ReferenceRecord, Registration, bootstrap_blocker
-from bulletin.core.reference.rounds import ClockRounds, Participant, Route
 from bulletin.core.wire.reference import (
     ClockReply,
     ClockRequest,

@@ -22,8 +22,8 @@ from bulletin.core.log.interface import (
     LogMismatch,
 )
 from bulletin.core.log.membership import Member, Membership
-from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import Diverged
+from bulletin.core.raft.write_ahead_log import JournalDamaged
 from bulletin.core.server.addresses import Addresses
 from bulletin.core.server.bootstrap import Bootstrap
 from bulletin.core.server.brokers import PAUSE_TIMEOUT_SECONDS, Brokers

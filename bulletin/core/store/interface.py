@@ -13,7 +13,7 @@ from bulletin.core.board.history import HistoryPage, PageQuery
 from bulletin.core.board.rows import StoredState, WriteBatch
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.log.membership import BootstrapDocument
-from bulletin.core.raft.journal import Journal
+from bulletin.core.raft.write_ahead_log import Journal
 from bulletin.core.store.errors import StoreBusy, StoreDamaged, StoreError, StoreFull
 from bulletin.core.store.snapshots import SnapshotChunk
 

@@ -12,7 +12,7 @@ from twisted.internet.defer import Deferred
 from twisted.logger import Logger
 from twisted.python.failure import Failure
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.etcd.backend import EtcdBackend
 from bulletin.core.limits import MIB

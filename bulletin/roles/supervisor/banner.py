@@ -14,7 +14,7 @@ from pathlib import Path
 from select import select
 from typing import Any, Final
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.roles.supervisor.layout import DEFAULT_BASE_PORT, HOST
 
 QR_BORDER: Final = 2

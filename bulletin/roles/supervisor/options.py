@@ -7,7 +7,7 @@ from typing import ClassVar
 
 import attrs
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.store.errors import StoreBusy, StoreError
 from bulletin.roles.server.options import LOG, tls_options
 from bulletin.roles.supervisor import layout, logs
@@ -33,7 +33,7 @@ from bulletin.runtime.option_types import (
     integer,
 )
 from bulletin.runtime.options import ProgramOptions
-from bulletin.storage.directory import DirectoryLock, lock_file
+from bulletin.storage.directory_lock import DirectoryLock, lock_file
 
 
 def _per_server(kind: OptionType) -> OptionType:

@@ -18,7 +18,7 @@ from twisted.internet.error import ConnectError, ConnectionClosed, ConnectionDon
 from twisted.internet.task import LoopingCall
 from twisted.logger import Logger
 
-from bulletin.core import invocation
+from bulletin import invocation
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import FRAME_BYTES_MAX
@@ -43,7 +43,7 @@ from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.process import Process, make_process_service
 from bulletin.runtime.version import version
-from bulletin.storage.directory import lock_file
+from bulletin.storage.directory_lock import lock_file
 from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
 
 __all__ = ["Options", "Supervisor", "makeService"]

@@ -12,8 +12,8 @@ from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Refusal
 from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry
-from bulletin.core.raft.journal import JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS
+from bulletin.core.raft.write_ahead_log import JournalDamaged
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.server.replica import Replica

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from bulletin.core.log.interface import Entry, EntryKind
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, Membership
-from bulletin.core.raft import journal as journals
+from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.leader import Leader
 from bulletin.simulation.log_tier.cluster import LogCluster
 from bulletin.simulation.log_tier.faults import LogFaults

@@ -11,8 +11,8 @@ import attrs
 from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry, EntryKind
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, Member, Membership
-from bulletin.core.raft.journal import Journal, JournalDamaged
 from bulletin.core.raft.node import TICK_SECONDS, Node
+from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.simulation.fault_scheduler import FaultTarget
 from bulletin.simulation.log_tier.options import LogOptions

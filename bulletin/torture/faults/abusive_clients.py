@@ -6,9 +6,9 @@ from random import Random
 import zmq
 
 from bulletin.torture import flood
-from bulletin.torture.calls import reconnecting_socket
 from bulletin.torture.cluster import RoleProcess
 from bulletin.torture.faults.base import Fault, FaultContext
+from bulletin.torture.raw_client import reconnecting_socket
 
 
 class SlowReader(Fault):

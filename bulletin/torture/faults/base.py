@@ -10,7 +10,7 @@ from typing import ClassVar
 import attrs
 
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
-from bulletin.torture.abilities import Capabilities
+from bulletin.torture.capabilities import Capabilities
 from bulletin.torture.cluster import ProcessCluster, RoleProcess
 from bulletin.torture.network import NamespaceNetwork
 from bulletin.torture.recording import LateCall

@@ -6,10 +6,10 @@ from typing import Final, Self
 
 import zmq
 
-from bulletin.torture.calls import RawClient, Reply
 from bulletin.torture.faults.base import FaultContext
-from bulletin.torture.load import CHANNELS
+from bulletin.torture.raw_client import RawClient, Reply
 from bulletin.torture.recording import REPLY_DEADLINE_SECONDS, UNANSWERED, LateCall
+from bulletin.torture.workload import CHANNELS
 
 REPLY_TIMEOUT_SECONDS: Final = 8.0
 """How long to wait for a reply. Late replies are judged at the end, when machine stalls are known."""

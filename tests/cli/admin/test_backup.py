@@ -8,10 +8,10 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import TestCase
 
 from bulletin.cli.admin import Options
-from bulletin.cli.admin.program import Admin
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import Console, Printer
 from bulletin.language import Language
-from tests.storage.stores import SqliteHarness
+from tests.storage.harness import SqliteHarness
 
 
 class TtyBuffer(io.BytesIO):

@@ -8,7 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options, control_client
 from bulletin.cli.admin.audit_log import describe_entry
-from bulletin.cli.admin.program import Admin
+from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import Console, Printer, format_time
 from bulletin.core.board.settings import AUDIT_ENTRY_FIELDS as FIELDS, MUTED, OWNER, ROLE

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.board.commands import AuthMethod, CommandKind
 from bulletin.core.board.state_machine import StateMachine
-from tests.core.board.scripts import Driver, create, login, publish
+from tests.core.board.command_builders import Driver, create, login, publish
 
 HEART, RED_HEART = "\u2764", "\u2764\ufe0f"
 

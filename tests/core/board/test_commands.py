@@ -21,7 +21,7 @@ from bulletin.core.board.commands import (
     encode,
 )
 from bulletin.core.limits import CLOCK_MAX
-from tests.core.board.scripts import create, drawn_commands, login, publish, send
+from tests.core.board.command_builders import create, drawn_commands, login, publish, send
 
 POST = publish("1a:5", "ana", "geral", "olá")
 LOGIN = login("p", "ana")

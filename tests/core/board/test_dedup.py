@@ -13,7 +13,7 @@ from bulletin.core.board.dedup import (
 )
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.rows import OperationRow
-from tests.core.board.scripts import key_of, operation, session_of
+from tests.core.board.command_builders import key_of, operation, session_of
 
 ANSWER = Answer("", "", "p", existing=False, seq=3, index=4, term=5, chain=b"c" * 32, clock=6)
 

@@ -6,11 +6,11 @@ from random import Random
 from attrs import evolve
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.board import changes
+from bulletin.core.board import handlers
 from bulletin.core.board.commands import AuthMethod, CommandKind, NewToken, PostEdit, SettingChange
 from bulletin.core.board.settings import RULES, SettingScope
 from bulletin.core.board.state_machine import StateMachine
-from tests.core.board.scripts import Driver, MemoryTables, create, login, publish
+from tests.core.board.command_builders import Driver, MemoryTables, create, login, publish
 
 USERS = ("ana", "bia", "caio")
 CHANNELS = ("geral", "rust")
@@ -69,10 +69,10 @@ class CommandGenerator:
 
 class SettingsTests(SynchronousTestCase):
     def setUp(self):
-        self.patch(changes, "VALUES_PER_SETTING_MAX", 2)
-        self.patch(changes, "SETTINGS_MAX", 20)
-        self.patch(changes, "TOKENS_MAX", 2)
-        self.patch(changes, "AUDIT_LOG_ENTRIES_MAX", 3)
+        self.patch(handlers, "VALUES_PER_SETTING_MAX", 2)
+        self.patch(handlers, "SETTINGS_MAX", 20)
+        self.patch(handlers, "TOKENS_MAX", 2)
+        self.patch(handlers, "AUDIT_LOG_ENTRIES_MAX", 3)
 
     def test_settings_restored_at_any_point_give_the_same_outcomes(self):
         answers = Counter()

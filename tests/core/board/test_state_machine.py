@@ -26,7 +26,7 @@ from bulletin.core.errors import Code
 from bulletin.core.limits import CLOCK_MAX, DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import position_of
 from bulletin.core.store.records import applied_state_values
-from tests.core.board.scripts import (
+from tests.core.board.command_builders import (
     KINDS,
     NAMES,
     Driver,

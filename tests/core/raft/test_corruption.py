@@ -4,7 +4,7 @@ from random import Random
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.raft.journal import Journal, JournalDamaged, pack_record
+from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged, pack_record
 from bulletin.simulation.disk import SimulatedFiles
 
 SECTOR = 512

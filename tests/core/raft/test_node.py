@@ -8,8 +8,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Member, Membership
-from bulletin.core.raft.journal import Journal, pack_record
 from bulletin.core.raft.node import Node
+from bulletin.core.raft.write_ahead_log import Journal, pack_record
 from bulletin.simulation.disk import SimulatedFiles
 
 ANA, BIA, CAIO, *MORE = (bytes([number]) * 16 for number in range(1, 8))

@@ -5,7 +5,7 @@ from random import Random
 from hypothesis import given, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.raft.journal import Journal, JournalDamaged, pack_record
+from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged, pack_record
 from bulletin.simulation.disk import SimulatedFiles
 
 START_INDEX = 7

@@ -5,7 +5,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import ROUND_SECONDS, STEER_RATE_MAX, Instant, RoundResult, SyncState
 from bulletin.core.limits import MEMBERS_MAX
-from bulletin.core.reference.rounds import (
+from bulletin.core.reference.clock_sync import (
     FIRST_ROUND_WAIT_SECONDS,
     ROUND_INTERVAL_SECONDS_MIN,
     ROUND_TIMEOUT_SECONDS,

@@ -5,7 +5,7 @@ from random import Random
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import CorrectedClock, Instant, RoundResult
-from bulletin.core.reference.rounds import ClockRounds, Participant
+from bulletin.core.reference.clock_sync import ClockRounds, Participant
 from bulletin.core.server.clock_sync import ClockSync
 from bulletin.core.server.notices import Notices
 from bulletin.core.wire.reference import Probe

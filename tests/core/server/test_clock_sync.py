@@ -2,7 +2,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.clocks import FREE_RUNNING_AFTER_SECONDS, CorrectedClock, Instant, SyncState
-from bulletin.core.reference.rounds import FIRST_ROUND_WAIT_SECONDS, ROUND_TIMEOUT_SECONDS
+from bulletin.core.reference.clock_sync import FIRST_ROUND_WAIT_SECONDS, ROUND_TIMEOUT_SECONDS
 from bulletin.core.server.clock_sync import (
     FIRST_ROUND_TIMEOUT_SECONDS,
     MESSAGES_PER_ROUND,

@@ -7,7 +7,7 @@ dropped, or stop the server with an error message.
 from hypothesis import HealthCheck, Phase, given, settings, strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.core.raft.journal import pack_record
+from bulletin.core.raft.write_ahead_log import pack_record
 from bulletin.core.wire import peers
 from tests.support.memory_cluster import MemoryCluster, MemoryServer
 

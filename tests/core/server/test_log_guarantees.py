@@ -1,6 +1,6 @@
 """Tests of the safety and liveness of the replicated log on in-memory boards."""
 
-from bulletin.core.raft.journal import JournalDamaged
+from bulletin.core.raft.write_ahead_log import JournalDamaged
 from tests.core.server.case import BoardTestCase
 from tests.support.memory_cluster import MemoryCluster
 

@@ -1,6 +1,6 @@
 """Tests of editing, deleting, moderating, replying, reacting, searching and presence on an in-memory board."""
 
-from bulletin.core.board import changes
+from bulletin.core.board import handlers as changes
 from bulletin.core.server import requests
 from bulletin.core.wire.publications import ChangeNotice, read
 from tests.core.server.case import AccountsTestCase, AttachmentTestCase

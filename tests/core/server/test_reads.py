@@ -9,7 +9,7 @@ from bulletin.core.server.reads import READ_BATCH_MAX, Reads
 from bulletin.core.server.steps import Read, Request
 from bulletin.core.wire.replies import ChannelNames, Result, UserNames
 from bulletin.core.wire.requests import History, ListChannels, ListUsers, Query, ReadLevel
-from tests.core.board.scripts import Driver, create, login
+from tests.core.board.command_builders import Driver, create, login
 from tests.core.server.fakes import FakeLog, at, request
 
 FRESH, LOCAL = ReadLevel.LINEARIZABLE, ReadLevel.LOCAL

@@ -22,7 +22,7 @@ from bulletin.core.server.steps import Derive, Propose, Read, Request
 from bulletin.core.wire import broker
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.requests import History, ListUsers
-from tests.core.board.scripts import Driver, create, login
+from tests.core.board.command_builders import Driver, create, login
 
 NOW = Instant(50.0, 1_700_000_000.0)
 BROKER_ID = bytes(range(16))

@@ -7,7 +7,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.server.similar_names import check_new_names
 from bulletin.core.wire.requests import CreateChannel, Login, Publish, Send, SetSetting
-from tests.core.board.scripts import Driver, create, login
+from tests.core.board.command_builders import Driver, create, login
 
 
 class SimilarNameTests(SynchronousTestCase):

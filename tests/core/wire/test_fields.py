@@ -10,7 +10,7 @@ from bulletin.core.errors import Refusal
 from bulletin.core.server import membership
 from bulletin.core.wire import broker
 from bulletin.core.wire.fields import MessageCodec, fields_of
-from tests.core.wire.declared import messages
+from tests.core.wire.strategies import messages
 
 PROTOCOLS: dict[str, MessageCodec[Any]] = {
     "administration, questions": membership.QUESTIONS,

@@ -10,8 +10,8 @@ from types import SimpleNamespace
 from twisted.internet import reactor
 from twisted.trial.unittest import TestCase
 
+from bulletin.cli.admin.command_runner import UnavailableError
 from bulletin.cli.admin.control_client import fetch_local_states, send_request, set_vote
-from bulletin.cli.admin.program import UnavailableError
 from bulletin.core.board.settings import TOPIC
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code, Refusal

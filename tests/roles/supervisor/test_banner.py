@@ -13,8 +13,8 @@ from pathlib import Path
 
 from twisted.trial.unittest import SkipTest, SynchronousTestCase
 
+from bulletin import invocation
 from bulletin.cli.main import Options, split_at_command
-from bulletin.core import invocation
 from bulletin.roles.supervisor import banner
 from tests.roles.supervisor.test_layout import KEYS, board_options
 

@@ -17,7 +17,7 @@ from bulletin.roles.supervisor.options import Options
 from bulletin.runtime import shutdown
 from bulletin.runtime.key_options import create_key_file
 from bulletin.storage import filesystem
-from bulletin.storage.directory import lock_file
+from bulletin.storage.directory_lock import lock_file
 from bulletin.torture.cluster import free_base_port
 
 TIMEOUT_SECONDS = 60

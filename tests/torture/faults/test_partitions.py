@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.abilities import Capabilities
+from bulletin.torture.capabilities import Capabilities
 from bulletin.torture.faults import KINDS
 from bulletin.torture.faults.base import Conditions
 from bulletin.torture.faults.partitions import Edges, Halves, Isolate, OneWay, Partial

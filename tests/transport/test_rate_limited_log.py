@@ -3,7 +3,7 @@
 from twisted.logger import Logger, LogLevel, formatEvent
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.transport.rate_limit import RateLimitedLog
+from bulletin.transport.rate_limited_log import RateLimitedLog
 
 
 class RateLimitedLogTests(SynchronousTestCase):

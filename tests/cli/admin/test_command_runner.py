@@ -8,7 +8,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.cli.admin.program import Admin, UnavailableError
+from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.output import Console, Printer
 from bulletin.core.store.errors import StoreError
 from bulletin.language import Language, UserError

@@ -10,10 +10,10 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 import bulletin
+from bulletin import invocation
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import START, Options
-from bulletin.core import invocation
-from bulletin.core.invocation import ADMIN, BOARD, CLIENT, command, program_path
+from bulletin.invocation import ADMIN, BOARD, CLIENT, command, program_path
 
 ROOT = Path(bulletin.__file__).parent
 FOR_DEVELOPERS = {"torture", "simulation", "linearizability"}

@@ -11,6 +11,7 @@ from typing import Any, Final
 import attrs
 from twisted.internet.defer import CancelledError
 
+from bulletin import invocation
 from bulletin.cli.foreground_job import Job
 from bulletin.cli.moderation import report_mute_expiry
 from bulletin.cli.output import Printer, describe_refusal, unknown_outcome_advice
@@ -23,7 +24,6 @@ from bulletin.client.connection import (
     connection_settings,
     unreachable_message,
 )
-from bulletin.core import invocation
 from bulletin.core.errors import N_, Code
 from bulletin.core.limits import MIB
 from bulletin.core.wire.replies import Posted

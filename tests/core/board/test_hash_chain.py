@@ -8,7 +8,7 @@ from bulletin.core.board.commands import AuthMethod
 from bulletin.core.board.hash_chain import chain_after, chain_start, text_hash
 from bulletin.core.board.model import StreamKind
 from bulletin.core.board.state_machine import StateMachine
-from tests.core.board.scripts import KINDS, NAMES, Driver, create, drawn_entries, publish, send
+from tests.core.board.command_builders import KINDS, NAMES, Driver, create, drawn_entries, publish, send
 
 CHANGES = {
     "seq": 9,

@@ -9,14 +9,14 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.storage import directory
-from bulletin.storage.directory import DirectoryLock, make_directory
+from bulletin.storage import directory_lock
+from bulletin.storage.directory_lock import DirectoryLock, make_directory
 from tests.storage.system_calls import record_syncs
 
 HOLDER = """
 import sys
 from pathlib import Path
-from bulletin.storage.directory import DirectoryLock
+from bulletin.storage.directory_lock import DirectoryLock
 lock = DirectoryLock(Path(sys.argv[1]))
 lock.acquire()
 print("held", flush=True)
@@ -108,7 +108,7 @@ class DirectoryLockTests(SynchronousTestCase):
                 tries[0].rmdir()
             make_directory(path, mode)
 
-        self.patch(directory, "make_directory", make)
+        self.patch(directory_lock, "make_directory", make)
         self.acquire()
         parent = self.directory.parent
         self.assertEqual(tries, [parent, self.directory] * 2)

@@ -13,7 +13,7 @@ from bulletin.core.board.dedup import (
 )
 from bulletin.core.board.rows import SessionsRow
 from bulletin.core.limits import SESSIONS_PER_USER
-from tests.core.board.scripts import content_of, create, key_of, publish, send, session_of
+from tests.core.board.command_builders import content_of, create, key_of, publish, send, session_of
 
 
 class SessionIdTests(SynchronousTestCase):

@@ -12,7 +12,7 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.simulation import clocks
-from bulletin.simulation.command_line import (
+from bulletin.simulation.cli_support import (
     INTERRUPTED,
     Parser,
     integer,

@@ -11,8 +11,8 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.client.streams import Stream
 from bulletin.linearizability.streams import StoredPost
 from bulletin.torture import registrar
-from bulletin.torture.calls import RawClient, Reply
 from bulletin.torture.cluster import ProcessCluster
+from bulletin.torture.raw_client import RawClient, Reply
 from bulletin.torture.reader import HistoryReader
 from bulletin.torture.recording import Recording
 from bulletin.torture.registrar import NameOperations, Registrar

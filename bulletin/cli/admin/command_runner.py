@@ -11,12 +11,12 @@ import wcwidth
 from twisted.internet.defer import CancelledError
 from twisted.internet.threads import deferToThread
 
+from bulletin import invocation
 from bulletin.cli import parser
 from bulletin.cli.foreground_job import ForegroundService, Job, standard_console
 from bulletin.cli.output import Printer
 from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, Command, CommandParser
 from bulletin.client.options import LANG
-from bulletin.core import invocation
 from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreError
 from bulletin.language import UserError
