@@ -115,7 +115,7 @@ class Options(ClientOptions):
     def config(self) -> Config:
         return Config(self.environment)
 
-    def take(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
+    def store_values(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
         """Convert the options, and use the saved values as defaults."""
         if self.parameters.get("address"):
             given = {**given, "broker": broker_address(self.parameters["address"])}
@@ -165,13 +165,13 @@ class Options(ClientOptions):
     def secret(self) -> str:
         return self.config.secret(self["user"], self["broker"])
 
-    def entered(self, user: str, token: str) -> bool:
+    def save_login(self, user: str, token: str) -> bool:
         self.save_board(user=user)
         if token:
             self.config.save_token(user, self["broker"], token)
         return True
 
-    def left(self, user: str) -> None:
+    def forget_login(self, user: str) -> None:
         self.config.save_token(user, self["broker"], "")
 
 

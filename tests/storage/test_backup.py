@@ -189,7 +189,7 @@ class RestoreTests(BackupTestCase):
         disk = SqliteHarness.unsynced(self, self.new)
         opened = disk.start()
         (member,) = opened.document.members
-        self.assertEqual((member.id, member.name), (opened.id, "one"))
+        self.assertEqual((member.id, member.name), (opened.member, "one"))
         self.assertNotEqual(opened.document.cluster, CLUSTER)
         self.assertEqual(opened.notes, ())
         core = FakeServerCore(opened, seed=1)

@@ -84,9 +84,9 @@ class SearchTestsMixin:
         self.assertEqual(visible(inbox="geral"), "12")
         self.assertEqual(visible(channel="outro", inbox="ana"), "2")
         self.assertEqual(visible(channel="ana", inbox="ana"), "")
-        self.assertEqual(visible(hidden_inbox=frozenset({"geral", "nenhum"})), "2")
-        self.assertEqual(visible(hidden_inbox=frozenset({"geral"}), channel="geral"), "")
-        self.assertEqual(visible(hidden_inbox=frozenset({"geral", "outro"}), inbox="ana"), "34")
+        self.assertEqual(visible(hidden=frozenset({"geral", "nenhum"})), "2")
+        self.assertEqual(visible(hidden=frozenset({"geral"}), channel="geral"), "")
+        self.assertEqual(visible(hidden=frozenset({"geral", "outro"}), inbox="ana"), "34")
 
     def test_search_does_not_match_the_old_text_of_edited_or_deleted_posts(self):
         self.write(*(self.core.post("geral", f"café {number}") for number in range(4)))

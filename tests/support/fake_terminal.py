@@ -161,7 +161,7 @@ class SessionTestCase(SynchronousTestCase):
         self.patch(service, "at_terminal", lambda: False)
         self.patch(
             service,
-            "read_standard_input",
+            "standard_input",
             lambda _: lambda: succeed(on_line(self.unread_input.pop(0))) if self.unread_input else end,
         )
         self.start(user, language)

@@ -401,7 +401,7 @@ class CommandHandlers:
             stored = self._settings.file(id_)
             assert stored is not None
             attached = attrs.evolve(
-                stored, stream=stream, seq=seq, name=name, type=type_, width=width, height=height, place=place
+                stored, stream=stream, seq=seq, name=name, type=type_, width=width, height=height, index=place
             )
             self._settings.set(FILE, id_, "", attached.pack())
 

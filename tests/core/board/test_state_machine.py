@@ -133,7 +133,7 @@ class RegistrationTests(SynchronousTestCase):
 class RefusalTests(SynchronousTestCase):
     def assert_refused(self, driver, command, code, field):
         before = visible_state(driver.board)
-        outcome = driver.one(command)
+        outcome = driver.apply(command)
         self.assertEqual((outcome.answer.code, outcome.answer.field), (code.value.code, field))
         self.assertIsNone(outcome.post)
         self.assertEqual(visible_state(driver.board), before)

@@ -193,7 +193,7 @@ class TransferTests(CatchUpCase):
     def test_snapshot_sender_without_disk_space_reports_it_and_does_not_block_compaction(self):
         leader = self.board.leader
         patch = self.patch(
-            leader.store, "copy", lambda _offset, done, _index: self.board.after(0, done, None)
+            leader.store, "read_snapshot_chunk", lambda _offset, done, _index: self.board.after(0, done, None)
         )
         before = len(leader.events)
         self.receiver.start()
