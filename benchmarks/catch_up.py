@@ -40,8 +40,8 @@ def fill(folder, mib):
     filler.journal.sync()
     filler.loop.run(lambda: not filler.journal.is_syncing)
     filler.close()
-    for seat in filler.document.members[1:]:
-        copy_server_directory(folder / SERVERS[0], folder / seat.name, seat.id)
+    for member in filler.document.members[1:]:
+        copy_server_directory(folder / SERVERS[0], folder / member.name, member.id)
 
 
 def size_of(directory):

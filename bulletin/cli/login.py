@@ -42,10 +42,10 @@ class PasswordPrompter(Protocol):
 
     @property
     def is_interactive(self) -> bool: ...
-    async def ask_secret(self, sentence: str, **values: str) -> str: ...
-    def report_error(self, sentence: str, **values: object) -> None: ...
+    async def ask_secret(self, template: str, **values: str) -> str: ...
+    def report_error(self, template: str, **values: object) -> None: ...
     def report_refusal(self, refused: Refused) -> None: ...
-    def report_progress(self, sentence: str, **values: object) -> None: ...
+    def report_progress(self, template: str, **values: object) -> None: ...
 
 
 class LoginPrompt:
@@ -163,14 +163,14 @@ class TerminalPrompter:
         self.is_interactive = can_prompt() and not self._passwords
         self.report_progress = self.report_error = client.show.notice
 
-    async def ask_secret(self, sentence: str, **values: str) -> str:
+    async def ask_secret(self, template: str, **values: str) -> str:
         if self._passwords:
             return self._passwords.pop(0)
         if not can_prompt():
             raise UserError(N_("Standard input has no password. Write it there, on a line of its own."))
         password = ""
         while not password:
-            data = await self._read_without_echo(self._client.show.language.translate(sentence, **values))
+            data = await self._read_without_echo(self._client.show.language.translate(template, **values))
             if not data:  # Ctrl-D
                 raise UserError(N_("Nothing was typed."))
             password = text_input.decode(data).removesuffix("\n")

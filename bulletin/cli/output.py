@@ -107,13 +107,13 @@ class Printer:
         if not self.json:
             self.console.print_line(text)
 
-    def say(self, sentence: str, **values: object) -> None:
+    def say(self, template: str, **values: object) -> None:
         """Translate and print a message, except in JSON mode.
 
-        :param sentence: a template that is marked for translation.
+        :param template: a template that is marked for translation.
         :param values: the values of its placeholders. Control characters in them are escaped.
         """
-        self.line(self.translate(sentence, **values))
+        self.line(self.translate(template, **values))
 
     def record(self, **fields: Any) -> None:
         """Print an object, in JSON mode only."""
@@ -126,29 +126,29 @@ class Printer:
             self.line(line)
         self.record(**fields)
 
-    def notice(self, sentence: str, **values: object) -> None:
+    def notice(self, template: str, **values: object) -> None:
         """Translate a message, and print it on standard error."""
-        self.console.print_error(self.translate(sentence, **values))
+        self.console.print_error(self.translate(template, **values))
 
-    def translate(self, sentence: str, **values: object) -> str:
+    def translate(self, template: str, **values: object) -> str:
         """Translate a message, and fill in its values with control characters escaped."""
         escaped = {
             name: escape_controls(value) if isinstance(value, str) else value
             for name, value in values.items()
         }
-        return self.language.translate(sentence, **escaped)
+        return self.language.translate(template, **escaped)
 
-    def posted(self, sentence: str, stream: str, posted: Posted, *, receipt: bool = False) -> None:
+    def posted(self, template: str, stream: str, posted: Posted, *, receipt: bool = False) -> None:
         """Print the confirmation of a post.
 
-        :param sentence: a template with the placeholders ``stream`` and ``seq``.
+        :param template: a template with the placeholders ``stream`` and ``seq``.
         """
-        proof = posted.receipt
-        self.say(sentence, stream=escape_controls(stream), seq=posted.seq)
+        auth = posted.receipt
+        self.say(template, stream=escape_controls(stream), seq=posted.seq)
         if receipt:
             message = N_("Receipt: index {index}, term {term}, hash {hash}.")
-            self.say(message, index=proof.index, term=proof.term, hash=proof.chain.hex())
-        recibo = {"indice": proof.index, "termo": proof.term, "hash": proof.chain.hex()}
+            self.say(message, index=auth.index, term=auth.term, hash=auth.chain.hex())
+        recibo = {"indice": auth.index, "termo": auth.term, "hash": auth.chain.hex()}
         self.record(id=posted.id, seq=posted.seq, recibo=recibo)
 
     def post(self, post: Published, *, stream: bool = False, revised: bool = False) -> None:
@@ -215,21 +215,21 @@ class CommandContext(Protocol):
 
 def describe_refusal(
     refusal: Refusal,
-    sentence: str,
+    template: str,
     language: Language,
     again: str | None = None,
     near: str | None = None,
 ) -> str:
     """Return the translated explanation of a refusal, with advice if the outcome is unknown.
 
-    :param sentence: the board's own message, which is used if the error code is unknown to this client.
+    :param template: the board's own message, which is used if the error code is unknown to this client.
     :param again: the command to retry with; see `unknown_outcome_advice`.
     :param near: the name that was probably meant, or None.
     """
     near = refusal.similar or near
-    is_unknown_code = refusal.code is Code.UNSPECIFIED and sentence
+    is_unknown_code = refusal.code is Code.UNSPECIFIED and template
     text = (
-        escape_controls(sentence)
+        escape_controls(template)
         if is_unknown_code
         else attrs.evolve(refusal, similar=None).sentence(language.code)
     )

@@ -1,6 +1,6 @@
 """The model's own rules for passwords, roles and other settings, written from the protocol documentation.
 
-Each setting is stored under the key ``(what, whose, which)``. All times come from the commands.
+Each setting is stored under the key ``(setting, subject, which)``. All times come from the commands.
 """
 
 from typing import Any, Final
@@ -48,11 +48,11 @@ class Requester:
     """
 
     user: str
-    proof: AuthMethod
+    auth: AuthMethod
 
     @property
     def is_authenticated(self) -> bool:
-        return self.proof in (AuthMethod.TOKEN, AuthMethod.ADMINISTRATOR)
+        return self.auth in (AuthMethod.TOKEN, AuthMethod.ADMINISTRATOR)
 
 
 @attrs.define(eq=False)
@@ -61,16 +61,16 @@ class Accounts:
 
     values: dict[tuple[str, str, str], Any] = attrs.Factory(dict)
 
-    def get(self, what: str, whose: str = "", which: str = "") -> Any:
+    def get(self, setting: str, subject: str = "", which: str = "") -> Any:
         """Return a setting's value, or None if it is not set."""
-        return self.values.get((what, whose, which))
+        return self.values.get((setting, subject, which))
 
-    def of(self, what: str, whose: str = "") -> dict[str, Any]:
+    def of(self, setting: str, subject: str = "") -> dict[str, Any]:
         """Return all values of a setting, keyed by ``which``."""
-        return {key[2]: value for key, value in self.values.items() if key[:2] == (what, whose)}
+        return {key[2]: value for key, value in self.values.items() if key[:2] == (setting, subject)}
 
     def _rank(self, requester: Requester, channel: str) -> int:
-        if requester.proof is AuthMethod.ADMINISTRATOR or (
+        if requester.auth is AuthMethod.ADMINISTRATOR or (
             requester.is_authenticated and self.get("administrador", "", requester.user)
         ):
             return OWNER
@@ -103,14 +103,14 @@ class Accounts:
 
     def write_refusal(self, requester: Requester, command: Command) -> Code | None:
         """Return the error code that forbids this write or this use of a name, or None if it is allowed."""
-        if requester.proof is AuthMethod.ADMINISTRATOR:
+        if requester.auth is AuthMethod.ADMINISTRATOR:
             return None
         is_open = not self.get("senha", requester.user) and self.get("politica") in (None, "aberto")
-        if requester.proof is AuthMethod.INVALID_TOKEN or (
-            requester.proof is AuthMethod.UNAUTHENTICATED and not is_open
+        if requester.auth is AuthMethod.INVALID_TOKEN or (
+            requester.auth is AuthMethod.UNAUTHENTICATED and not is_open
         ):
             return Code.NOT_AUTHORIZED
-        if requester.proof is AuthMethod.UNAUTHENTICATED and self.is_webhook_name(requester.user):
+        if requester.auth is AuthMethod.UNAUTHENTICATED and self.is_webhook_name(requester.user):
             return Code.NAME_IN_USE
         if command.kind in (
             CommandKind.LOGIN,
@@ -129,13 +129,13 @@ class Accounts:
         outside = (
             self.get("privado", channel)
             and not self._rank(requester, channel)
-            and requester.proof is not AuthMethod.WEBHOOK
+            and requester.auth is not AuthMethod.WEBHOOK
         )
         return Code.FORBIDDEN if outside or self.get("arquivado", channel) else None
 
     def text_refusal(self, requester: Requester, channel: str, time: float) -> Code | None:
         """Return the error code that forbids writing a topic or title despite sufficient rank, or None."""
-        if requester.proof is not AuthMethod.ADMINISTRATOR and self._muted(requester.user, channel, time):
+        if requester.auth is not AuthMethod.ADMINISTRATOR and self._muted(requester.user, channel, time):
             return Code.MUTED
         return (
             Code.FORBIDDEN
@@ -169,9 +169,9 @@ class Accounts:
         if self._rank(requester, channel) < OWNER and self._muted(requester.user, channel, command.time):
             return Code.MUTED
         key = "gancho", channel, change.id
-        for what, user, token in self.values:
-            if not channel and (what, token) == ("ficha", change.id) and self.is_legacy_token(user, token):
-                key = what, user, token
+        for setting, user, token in self.values:
+            if not channel and (setting, token) == ("ficha", change.id) and self.is_legacy_token(user, token):
+                key = setting, user, token
         return Code.NO_SUCH_WEBHOOK if self.values.pop(key, None) is None else None
 
     def can_edit_or_delete(
@@ -183,25 +183,25 @@ class Accounts:
         :param text: the new text, or an empty string for a deletion.
         :param owned: whether the request carried the post's secret.
         """
-        own = requester.user == author and (requester.proof is AuthMethod.TOKEN or owned)
+        own = requester.user == author and (requester.auth is AuthMethod.TOKEN or owned)
         return own or (not text and channel != "" and self._rank(requester, channel) >= MODERATOR)
 
     def can_set(self, requester: Requester, change: SettingChange) -> bool:
         """Return whether the requester may change a setting."""
-        channel = change.whose
+        channel = change.subject
         if self._rank(requester, "") == OWNER:
             return True
-        if change.what in ("lido", "ficha"):
-            return requester.is_authenticated and requester.user == change.whose
-        if change.what not in RANKS_NEEDED or not channel:
+        if change.setting in ("lido", "ficha"):
+            return requester.is_authenticated and requester.user == change.subject
+        if change.setting not in RANKS_NEEDED or not channel:
             return False
-        if change.what == "topico" and "dono" not in self.of("papel", channel).values():
+        if change.setting == "topico" and "dono" not in self.of("papel", channel).values():
             return not self.get("privado", channel)
         rank = self._rank(requester, channel)
-        if change.what == "silenciado" and rank == MODERATOR:
+        if change.setting == "silenciado" and rank == MODERATOR:
             return self._rank(Requester(change.which, AuthMethod.TOKEN), channel) < OWNER
-        leaves = change.what == "papel" and change.which == requester.user and change.value is None
-        return rank >= RANKS_NEEDED[change.what] or (leaves and requester.is_authenticated)
+        leaves = change.setting == "papel" and change.which == requester.user and change.value is None
+        return rank >= RANKS_NEEDED[change.setting] or (leaves and requester.is_authenticated)
 
     def can_read_channel(self, reader: str, channel: str) -> bool:
         """Return whether a user may read a channel. ``reader`` is empty for an unauthenticated request."""
@@ -219,9 +219,9 @@ class Accounts:
 
     def remove_channel(self, channel: str) -> None:
         """Drop a deleted channel's settings, except the deletion marker and the range of removed posts."""
-        for what, whose, which in list(self.values):
-            if whose == channel and what not in ("removido", "apagado_ate"):
-                del self.values[what, whose, which]
+        for setting, subject, which in list(self.values):
+            if subject == channel and setting not in ("removido", "apagado_ate"):
+                del self.values[setting, subject, which]
 
     def apply_login(self, user: str, entrance: NewToken, time: float) -> bool:
         """Apply a password login that the server has verified.
@@ -247,19 +247,19 @@ class Accounts:
 
     def set(self, change: SettingChange, time: float) -> None:
         """Apply a change of a setting."""
-        key = change.what, change.whose, change.which
+        key = change.setting, change.subject, change.which
         if change.value is None:
             self.values.pop(key, None)
-            if change.what == "senha":
-                for what, whose, which in list(self.values):
-                    if (what in ("ficha", "lido") and whose == change.whose) or (
-                        what in ("papel", "administrador") and which == change.whose
+            if change.setting == "senha":
+                for setting, subject, which in list(self.values):
+                    if (setting in ("ficha", "lido") and subject == change.subject) or (
+                        setting in ("papel", "administrador") and which == change.subject
                     ):
-                        del self.values[what, whose, which]
-        elif change.what == "silenciado":
-            for which, until in self.of(change.what, change.whose).items():
+                        del self.values[setting, subject, which]
+        elif change.setting == "silenciado":
+            for which, until in self.of(change.setting, change.subject).items():
                 if until <= time:
-                    del self.values[change.what, change.whose, which]
+                    del self.values[change.setting, change.subject, which]
             self.values[key] = time + change.value  # type: ignore[operator]
         else:
             self.values[key] = change.value

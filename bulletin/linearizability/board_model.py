@@ -166,13 +166,13 @@ def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one ca
         case EditPost(user, inbox, stream, seq, message):
             return CommandKind.EDIT, user, stream, message, (inbox, seq)
         case SetSetting(user, what, channel, which, value):
-            whose = {"lido": user, "ficha": user, "senha": which}.get(what, channel)
+            subject = {"lido": user, "ficha": user, "senha": which}.get(what, channel)
             return (
                 CommandKind.SET,
                 user,
                 "",
                 "",
-                SettingChange(what, whose, "" if what == "senha" else which, value),
+                SettingChange(what, subject, "" if what == "senha" else which, value),
             )
     raise AssertionError(f"the model has no {type(request).__name__}")
 
@@ -241,7 +241,7 @@ class BoardModel:
             expected, missing = _POSTS[command.kind]
             if self._kind_of(command.target) is not expected:
                 return WriteOutcome(missing)
-        if requester.proof is AuthMethod.WEBHOOK:  # a webhook's name is not registered as a user
+        if requester.auth is AuthMethod.WEBHOOK:  # a webhook's name is not registered as a user
             return WriteOutcome(refused) if refused else self._post_by_webhook(command)
         creates = command.kind is CommandKind.CREATE_CHANNEL
         name, kind = (command.target, StreamKind.CHANNEL) if creates else (command.user, StreamKind.INBOX)
@@ -420,41 +420,43 @@ class BoardModel:
         if refused is not None:
             return WriteOutcome(refused)
         self.accounts.set(change, command.time)
-        if change.what == "guardar_posts":
-            self.ephemeral.add(change.whose)
-        if change.what == "removido" and change.value:
-            self.accounts.remove_channel(change.whose)
-            self.accounts.values["apagado_ate", change.whose, ""] = len(self._posts[change.whose])
-        if change.what in ("apagado_ate", "removido"):
-            self._drop_files(change.whose, range(self._removed_through(change.whose) + 1))
+        if change.setting == "guardar_posts":
+            self.ephemeral.add(change.subject)
+        if change.setting == "removido" and change.value:
+            self.accounts.remove_channel(change.subject)
+            self.accounts.values["apagado_ate", change.subject, ""] = len(self._posts[change.subject])
+        if change.setting in ("apagado_ate", "removido"):
+            self._drop_files(change.subject, range(self._removed_through(change.subject) + 1))
         return WriteOutcome()
 
     def _setting_refusal(self, requester: Requester, change: SettingChange, command: Command) -> Code | None:
         """Return the error code that forbids a change of a setting, or None."""
-        of_user = change.what in ("lido", "ficha", "senha")
-        if change.whose and not of_user and self._kind_of(change.whose) is not StreamKind.CHANNEL:
+        of_user = change.setting in ("lido", "ficha", "senha")
+        if change.subject and not of_user and self._kind_of(change.subject) is not StreamKind.CHANNEL:
             return Code.NO_SUCH_CHANNEL
-        referenced = [change.which] if change.what in ("papel", "silenciado", "administrador") else []
-        is_muted = change.which in self.accounts.of("silenciado", change.whose)
-        if change.what == "silenciado" and (is_muted or self.accounts.is_webhook_name(change.which)):
+        referenced = [change.which] if change.setting in ("papel", "silenciado", "administrador") else []
+        is_muted = change.which in self.accounts.of("silenciado", change.subject)
+        if change.setting == "silenciado" and (is_muted or self.accounts.is_webhook_name(change.which)):
             referenced = []
-        for user in [change.whose] * of_user + referenced:
+        for user in [change.subject] * of_user + referenced:
             if self._kinds.get(user) is not StreamKind.INBOX:
                 return Code.NO_SUCH_USER
         if not self.accounts.can_set(requester, change):
             return Code.FORBIDDEN
-        is_text = command.revision and change.what in ("topico", "titulo")
-        refused = self.accounts.text_refusal(requester, change.whose, command.time) if is_text else None
+        is_text = command.revision and change.setting in ("topico", "titulo")
+        refused = self.accounts.text_refusal(requester, change.subject, command.time) if is_text else None
         return refused or self._value_refusal(change)
 
     def _value_refusal(self, change: SettingChange) -> Code | None:
         value: Any = change.value
-        if change.what == "apagado_ate":
-            last = len(self._posts[change.whose])
-            return None if self._removed_through(change.whose) < value <= last else Code.NO_SUCH_POST
-        if change.what == "titulo" and value != change.whose:
-            return Code.NAME_IN_USE if value in self._kinds or self._has_title(value, change.whose) else None
-        right = change.value and change.what in ("administrador", "papel")
+        if change.setting == "apagado_ate":
+            last = len(self._posts[change.subject])
+            return None if self._removed_through(change.subject) < value <= last else Code.NO_SUCH_POST
+        if change.setting == "titulo" and value != change.subject:
+            return (
+                Code.NAME_IN_USE if value in self._kinds or self._has_title(value, change.subject) else None
+            )
+        right = change.value and change.setting in ("administrador", "papel")
         return Code.NO_PASSWORD if right and not self.accounts.get("senha", change.which) else None
 
     def _has_title(self, title: str | None, besides: str) -> bool:
@@ -659,7 +661,7 @@ _POSTS: Final = {
 
 def _owner(requester: Requester) -> str:
     """Return the owner under which a requester's files are stored."""
-    return "" if requester.proof is AuthMethod.UNAUTHENTICATED else requester.user
+    return "" if requester.auth is AuthMethod.UNAUTHENTICATED else requester.user
 
 
 def _to_model_post(post: Post | Published) -> ModelPost:

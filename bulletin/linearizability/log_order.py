@@ -67,7 +67,7 @@ class WriteCall:
     :param invoked: the time of the first attempt, on one monotonic clock.
     :param returned: when the reply arrived, or infinity if none did.
     :param answer: the reply as the client decoded it, or None.
-    :param proofs: the ways in which the attempts authenticated the user.
+    :param auth_methods: the ways in which the attempts authenticated the user.
     """
 
     operation: OperationId
@@ -75,7 +75,7 @@ class WriteCall:
     invoked: float
     returned: float = NEVER
     answer: Result | Refusal | None = None
-    proofs: frozenset[AuthMethod] = frozenset({AuthMethod.UNAUTHENTICATED})
+    auth_methods: frozenset[AuthMethod] = frozenset({AuthMethod.UNAUTHENTICATED})
 
 
 @attrs.frozen
@@ -137,7 +137,7 @@ def check_log_order(
     :param channels_max: the maximum number of channels.
     """
     changes = (SettingChange.unpack(command.detail) for _, command in log if command.kind is CommandKind.SET)
-    deleted = {change.whose for change in changes if change.what == "removido"}
+    deleted = {change.subject for change in changes if change.setting == "removido"}
     replay = _Replay(BoardModel(users_max, channels_max, deleted))
     reads_left = sorted(reads, key=lambda read_call: read_call.position)
     at = 0
@@ -253,13 +253,13 @@ class _Replay:
             word = f"refused as {answer.word}" if isinstance(answer, Refusal) else "acknowledged"
             self._report(anomaly.Kind.LOST_WRITE, f"{what} was {word}, but is not in the log")
             return
-        position, outcome, proof = applied
-        if proof not in call.proofs and not (
-            proof is AuthMethod.INVALID_TOKEN and AuthMethod.TOKEN in call.proofs
+        position, outcome, auth = applied
+        if auth not in call.auth_methods and not (
+            auth is AuthMethod.INVALID_TOKEN and AuthMethod.TOKEN in call.auth_methods
         ):
             self._report(
                 anomaly.Kind.INVENTED_WRITE,
-                f"{what} at {position} has an authentication that its client did not send: {proof}",
+                f"{what} at {position} has an authentication that its client did not send: {auth}",
             )
         returned = call.returned if answer is not None else NEVER
         if isinstance(answer, Refusal):
@@ -274,16 +274,16 @@ class _Replay:
             if answer.code is not outcome.refused or not is_from_log:
                 returned = NEVER  # Another attempt may have been refused before this one reached the log.
         elif answer is not None:
-            self._check_success(call.request, answer, (position, outcome, proof), call.operation.id)
+            self._check_success(call.request, answer, (position, outcome, auth), call.operation.id)
         self._effects.append(Effect(f"{what} at {position}", call.invoked, returned, position, writes=True))
 
     def _check_success(
         self, request: Write, answer: Result, applied: tuple[int, WriteOutcome, AuthMethod], id_: str
     ) -> None:
-        position, outcome, proof = applied
+        position, outcome, auth = applied
         wrong = _compare_success(answer, outcome, position, id_)
         secret = (
-            request.secret if isinstance(request, EditPost) and proof is AuthMethod.UNAUTHENTICATED else None
+            request.secret if isinstance(request, EditPost) and auth is AuthMethod.UNAUTHENTICATED else None
         )
         if secret is not None and secret_hash(secret.encode()) != outcome.secret:
             wrong = "it succeeded without the post's secret"
@@ -325,7 +325,7 @@ class _Replay:
 
 def _is_server_issued(command: RequestContent) -> bool:
     """Return whether servers issue this command themselves."""
-    return isinstance(command[-1], SettingChange) and command[-1].what == "apagado_ate"
+    return isinstance(command[-1], SettingChange) and command[-1].setting == "apagado_ate"
 
 
 def _is_empty_page(answer: Result | Refusal) -> bool:

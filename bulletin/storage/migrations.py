@@ -158,8 +158,10 @@ def upgrade(connection: apsw.Connection) -> None:
     with transaction(connection):
         if _read_state(connection, "founding") is not None:
             index, term = last_entry(connection)
-            marks = attrs.evolve(decode_applied_state(_read_state(connection, "board")), applied=index)
-            rows = ("anchor", encode_last_entry(index, term)), ("board", encode_applied_state(marks))
+            applied_state = attrs.evolve(
+                decode_applied_state(_read_state(connection, "board")), applied=index
+            )
+            rows = ("anchor", encode_last_entry(index, term)), ("board", encode_applied_state(applied_state))
             connection.executemany("INSERT OR REPLACE INTO state VALUES (?, ?)", rows)
         if version == OLDEST_VERSION:
             member = encode_member(read_member_of_any_version(connection))

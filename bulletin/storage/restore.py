@@ -150,14 +150,14 @@ def _new_document(old: BootstrapDocument, name: str) -> BootstrapDocument:
 def _write_identity(connection: apsw.Connection, document: BootstrapDocument) -> None:
     """Write the new board's identity into the tables."""
     (member,) = document.members
-    marks = attrs.evolve(read_applied_state(connection), membership=b"")
+    applied_state = attrs.evolve(read_applied_state(connection), membership=b"")
     with transaction(connection):
         database.set_identity(connection, member.id, member.name)
         connection.executemany(
             "UPDATE state SET body = ? WHERE key = ?",
             (
                 (encode_bootstrap(document), "founding"),
-                (encode_applied_state(marks), "board"),
+                (encode_applied_state(applied_state), "board"),
             ),
         )
         set_needs_new_journal(connection, needed=True)  # the first start creates the log

@@ -170,8 +170,8 @@ class SqliteStore:
         with contextlib.closing(connection), contextlib.suppress(*database.DAMAGE_ERRORS, apsw.Error):
             document = read_bootstrap_document(connection)
             if document is not None:
-                roster = Membership.from_stored(document, read_applied_state(connection).membership)
-                if len(roster.voters) == 1:
+                membership = Membership.from_stored(document, read_applied_state(connection).membership)
+                if len(membership.voters) == 1:
                     raise StoreError(
                         f"The data in {self._directory.path} is damaged ({reason}), and no other server has a vote. If others have a copy,"
                         f" go on from it: {invocation.command(invocation.ADMIN, 'rescue', '--help', data=self._directory.path)}. Otherwise, restore a backup."
@@ -230,10 +230,10 @@ class SqliteStore:
         """Refuse to switch to etcd while the local log has entries that the tables lack."""
         if opened.document is None or opened.board is None:
             return
-        marks = opened.board.applied_state
-        if Membership.from_stored(opened.document, marks.membership).voters:
+        applied_state = opened.board.applied_state
+        if Membership.from_stored(opened.document, applied_state.membership).voters:
             log = read_log(self._directory.path)
-            if log.last > marks.applied:
+            if log.last > applied_state.applied:
                 raise StoreError(
                     "The latest posts are only in this server's own log. To move the board to etcd, make a backup, restore it on one server,"
                     " and start that one with --log."

@@ -136,12 +136,12 @@ def transaction(connection: apsw.Connection) -> Iterator[None]:
 
 def write_bootstrap(connection: apsw.Connection, document: BootstrapDocument) -> None:
     """Store the bootstrap document in one transaction. It counts as log entry 1."""
-    marks = attrs.evolve(
+    applied_state = attrs.evolve(
         StoredState.empty(document.users_max, document.channels_max).applied_state, applied=BOOTSTRAP_INDEX
     )
     rows = (
         ("founding", encode_bootstrap(document)),
-        ("board", encode_applied_state(marks)),
+        ("board", encode_applied_state(applied_state)),
         ("anchor", encode_last_entry(BOOTSTRAP_INDEX, BOOTSTRAP_TERM)),
     )
     with transaction(connection):
@@ -160,12 +160,15 @@ def write_rows(connection: apsw.Connection, writes: Sequence[WriteBatch], term: 
     for applied in writes:
         for row in applied.rows:
             rows.add(row)
-    marks = writes[-1].applied_state
-    rows.state = [("board", encode_applied_state(marks)), ("anchor", encode_last_entry(marks.applied, term))]
+    applied_state = writes[-1].applied_state
+    rows.state = [
+        ("board", encode_applied_state(applied_state)),
+        ("anchor", encode_last_entry(applied_state.applied, term)),
+    ]
     with transaction(connection):
         rows.write(connection)
         connection.execute(
-            "DELETE FROM operations WHERE number <= ?", (last_evicted_block(marks.ordinal, window),)
+            "DELETE FROM operations WHERE number <= ?", (last_evicted_block(applied_state.ordinal, window),)
         )
 
 
@@ -199,7 +202,7 @@ class _RowBatch:
                 self._streams.append((row.number, encode_stream(row)))
             case SettingRow():
                 self._settings[setting_key(row)] = encode_setting(row)
-                if row.what == FILE:
+                if row.setting == FILE:
                     self._files.append(row)
             case EditRow() | PurgeRow():
                 self._changes.append(row)
@@ -243,10 +246,11 @@ def write_attachments(connection: apsw.Connection, files: Iterable[SettingRow]) 
     """Update the ``attachments`` table from the setting rows that describe uploaded files."""
     for row in files:
         if row.value is None:
-            connection.execute("DELETE FROM attachments WHERE id = ?", (row.whose,))
+            connection.execute("DELETE FROM attachments WHERE id = ?", (row.subject,))
         elif (stored := StoredFile(*row.value)).stream:
             connection.execute(
-                "INSERT OR REPLACE INTO attachments VALUES (?, ?, ?)", (row.whose, stored.stream, stored.seq)
+                "INSERT OR REPLACE INTO attachments VALUES (?, ?, ?)",
+                (row.subject, stored.stream, stored.seq),
             )
 
 
@@ -338,7 +342,7 @@ def read_last_applied(connection: apsw.Connection) -> tuple[int, int]:
 
 
 def read_board(
-    connection: apsw.Connection, document: BootstrapDocument, marks: AppliedState, window: int
+    connection: apsw.Connection, document: BootstrapDocument, applied_state: AppliedState, window: int
 ) -> StoredState:
     """Read everything that is needed to rebuild the state machine.
 
@@ -351,11 +355,11 @@ def read_board(
     )
     if heads or [stream.number for stream in streams] != list(range(1, len(streams) + 1)):
         raise RowDamaged("the rows of table streams")
-    evicted = last_evicted_block(marks.ordinal, window)
+    evicted = last_evicted_block(applied_state.ordinal, window)
     blocks = _rows(connection, "operations")
     operations = tuple(decode_operations(number, body) for number, body in blocks if number > evicted)
     try:
-        check_blocks(operations, marks.ordinal, evicted)
+        check_blocks(operations, applied_state.ordinal, evicted)
     except ValueError:
         raise RowDamaged("the rows of table operations") from None
     sessions = tuple(decode_sessions(key, body) for key, body in _rows(connection, "sessions"))
@@ -364,7 +368,7 @@ def read_board(
     )  # offline commands read old formats without migrating them
     settings = tuple(decode_setting(*row) for row in _rows(connection, "settings")) if has_settings else ()
     return StoredState(
-        marks, document.users_max, document.channels_max, streams, operations, sessions, settings
+        applied_state, document.users_max, document.channels_max, streams, operations, sessions, settings
     )
 
 
@@ -428,7 +432,7 @@ def read_searchable_text(connection: apsw.Connection, post: Post) -> str:
         (FILE, post.stream, post.seq),
     )
     files = [decode_setting(key, body) for key, body in rows]
-    return searchable_text(post.message, [(file.whose, StoredFile(*file.value).name) for file in files])
+    return searchable_text(post.message, [(file.subject, StoredFile(*file.value).name) for file in files])
 
 
 def verify_tables(
@@ -443,13 +447,13 @@ def verify_tables(
     result = connection.execute("PRAGMA quick_check").get
     if result != "ok":
         raise RowDamaged(str(result))
-    document, marks = read_bootstrap_document(connection), read_applied_state(connection)
+    document, applied_state = read_bootstrap_document(connection), read_applied_state(connection)
     if document is None:
         raise RowDamaged("the founding document")
     read_member(connection)
     read_last_applied(connection)
     posts = private = 0
-    for stream in read_board(connection, document, marks, window).streams:
+    for stream in read_board(connection, document, applied_state, window).streams:
         seq, chain = read_removed(connection, stream.number)
         chain = chain or chain_start(stream.kind, stream.name)
         rows: Any = connection.execute(

@@ -95,12 +95,14 @@ def read_disk(directory: Path, name: str) -> DiskContents:
     connection.config(apsw.SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1)
     try:
         log = read_log(directory)
-        marks, document = read_applied_state(connection), read_bootstrap_document(connection)
+        applied_state, document = read_applied_state(connection), read_bootstrap_document(connection)
         if document is None:
             raise RowDamaged("row founding of table state")
-        board = read_board(connection, document, marks, DEDUP_WINDOW_OPERATIONS)
-        remembered = DedupWindow(DEDUP_WINDOW_OPERATIONS, marks.ordinal, board.operations)
-        disk = DiskContents(name, marks.applied, remembered, marks.ordinal > DEDUP_WINDOW_OPERATIONS)
+        board = read_board(connection, document, applied_state, DEDUP_WINDOW_OPERATIONS)
+        remembered = DedupWindow(DEDUP_WINDOW_OPERATIONS, applied_state.ordinal, board.operations)
+        disk = DiskContents(
+            name, applied_state.applied, remembered, applied_state.ordinal > DEDUP_WINDOW_OPERATIONS
+        )
         disk.settings = {setting_key(row): row for row in board.settings}
         _read_posts(connection, board.streams, disk)
         if log.unreadable_entries or not (

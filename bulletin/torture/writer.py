@@ -140,15 +140,15 @@ class Writer(WorkloadClient):
 
 def receipt(user: str, stream: str, answer: Reply) -> Receipt:
     """Extract the receipt from a post's acknowledgement."""
-    proof = answer["recibo"]
+    receipt = answer["recibo"]
     return Receipt(
         user,
         answer["id"],
         stream,
         answer["seq"],
-        proof["indice"],
-        proof["termo"],
-        bytes.fromhex(proof["hash"]),
+        receipt["indice"],
+        receipt["termo"],
+        bytes.fromhex(receipt["hash"]),
         answer["clock"],
     )
 

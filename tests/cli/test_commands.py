@@ -39,8 +39,8 @@ class OneShotCommandTests(CommandTestCase):
             ("channel geral private yes", "CHANNEL private"),
         ):
             self.assertEqual(self.run_command(*words.split(), status=2), [])
-            (complaint,) = self.screen.stderr_lines
-            self.assertIn(expected, complaint)
+            (error_line,) = self.screen.stderr_lines
+            self.assertIn(expected, error_line)
 
     def test_login_greets_new_and_returning_users_in_their_language(self):
         (first,) = self.run_command("login", "ana")
@@ -97,8 +97,8 @@ class OneShotCommandTests(CommandTestCase):
         for arguments in (("publish", "gerla", "oi"), ("history", "gerla"), ("tail", "gerla")):
             self.begin(*arguments)
             self.pass_time(0.1)
-            (complaint,) = self.screen.stderr_lines
-            self.assertIn("geral", complaint)
+            (error_line,) = self.screen.stderr_lines
+            self.assertIn("geral", error_line)
         (line,) = self.run_command("--json", "history", "gerla", status=1)
         self.assertIn("geral", json.loads(line)["description"])
 
@@ -113,8 +113,8 @@ class OneShotCommandTests(CommandTestCase):
 
         self.board.apply = refuse
         self.run_command("send", "bernrdo", "oi", status=1)
-        (complaint,) = self.screen.stderr_lines
-        self.assertIn("bernardo", complaint)
+        (error_line,) = self.screen.stderr_lines
+        self.assertIn("bernardo", error_line)
 
     def suggest_existing_names(self, *users):
         """Make the fake board suggest an existing spelling in its refusals, as a real board does."""
@@ -173,8 +173,8 @@ class OneShotCommandTests(CommandTestCase):
     def test_invalid_request_is_refused_without_being_sent(self):
         self.run_command("publish", "geral", "", status=1)
         self.assertEqual(self.board.seen, [])
-        (complaint,) = self.screen.stderr_lines
-        self.assertIn("empty", complaint)
+        (error_line,) = self.screen.stderr_lines
+        self.assertIn("empty", error_line)
 
     def test_history_prints_a_page_and_the_option_for_the_next_one(self):
         self.board.write("geral", "um", "dois", "tres")
@@ -209,8 +209,8 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual(self.statuses, [])
         self.pass_time(0.2)
         self.assertEqual(self.statuses, [3])
-        (complaint,) = self.screen.stderr_lines
-        self.assertIn("tcp://127.0.0.1:1", complaint)
+        (error_line,) = self.screen.stderr_lines
+        self.assertIn("tcp://127.0.0.1:1", error_line)
         self.assertEqual(len(set(self.sockets.dealers[0].sent)), 1)
 
     def test_retry_with_the_printed_id_posts_only_once(self):
@@ -256,8 +256,8 @@ class OneShotCommandTests(CommandTestCase):
         self.run_command("send", "--id", "job 7", "bia", "oi")
         self.assertEqual(self.board.seen[-1].header.id, "job 7")
         self.run_command("send", "--id", "x" * 65, "bia", "oi", status=1)
-        (complaint,) = self.screen.stderr_lines
-        self.assertIn("64 bytes", complaint)
+        (error_line,) = self.screen.stderr_lines
+        self.assertIn("64 bytes", error_line)
 
     def test_silent_endpoint_gets_different_advice_than_a_closed_one(self):
         """A broker's port for servers is such an endpoint: it accepts requests and never replies."""

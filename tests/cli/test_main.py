@@ -75,9 +75,9 @@ class ScriptProcessTests(CommandProcessTestCase):
     async def test_retry_command_uses_the_short_command_name(self):
         self.patch(self.router, "send_to", lambda *_: None)
         run = self.begin("--user", "ana", "post", "--timeout", "0.5", "geral", "it's me")
-        status, _, complaints = await self.end(run)
+        status, _, errors = await self.end(run)
         self.assertEqual(status, 3)
-        retry_command = shlex.split("bulletin " + "\n".join(complaints).rpartition("bulletin ")[2])
+        retry_command = shlex.split("bulletin " + "\n".join(errors).rpartition("bulletin ")[2])
         id_ = self.board.seen[0].header.id
         self.assertEqual(
             retry_command,

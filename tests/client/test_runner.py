@@ -30,8 +30,8 @@ class RunTests(CommandProcessTestCase):
         self.assertEqual(posts[2].user, "robo")
         self.assertRegex(posts[2].message, r"^\d\d:\d\d$")
         bot.transport.signalProcess("INT")
-        status, lines, complaints = await self.end(bot)
-        self.assertEqual((lines, complaints), ([], []), status)
+        status, lines, errors = await self.end(bot)
+        self.assertEqual((lines, errors), ([], []), status)
 
     async def test_refusal_raises_refused_with_an_english_message(self):
         """This also checks that ``run`` returns what ``main`` returns."""
@@ -44,8 +44,8 @@ async def main(board):
         return str(refused)
 print(run(main, user="ana"))
 """
-        status, (line,), complaints = await self.end(self.begin())
-        self.assertEqual((status, complaints), (0, []))
+        status, (line,), errors = await self.end(self.begin())
+        self.assertEqual((status, errors), (0, []))
         self.assertEqual(line, Refusal(Code.NO_SUCH_CHANNEL).sentence("en"))
 
     async def test_unreachable_board_exits_1_with_one_error_line(self):
@@ -58,8 +58,8 @@ async def main(board):
     raise AssertionError
 run(main, user="ana", broker="{broker}", timeout="0.2")
 """
-            status, lines, complaints = await self.end(self.begin())
-        self.assertEqual((status, lines, len(complaints)), (1, [], 1), complaints)
+            status, lines, errors = await self.end(self.begin())
+        self.assertEqual((status, lines, len(errors)), (1, [], 1), errors)
 
     async def test_channel_can_be_followed_again_after_leaving_a_loop(self):
         self.board.write("geral", "um", "dois", "tres")

@@ -401,7 +401,7 @@ TARGETS = {
             "marks_row",
             _with_checksum("state", "board", records.decode_applied_state),
             _DAMAGED,
-            lambda marks: records.encode_applied_state(marks)[4:],
+            lambda applied_state: records.encode_applied_state(applied_state)[4:],
         ),
         Target(
             "post_row",

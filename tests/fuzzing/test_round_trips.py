@@ -89,11 +89,13 @@ class StorageRoundTripTests(SynchronousTestCase):
 
     @SETTINGS
     @given(strategies.OPERATIONS, strategies.SESSIONS, strategies.MARKS, strategies.NUMBERS)
-    def test_operation_session_and_state_rows_round_trip(self, block, sessions, marks, number):
+    def test_operation_session_and_state_rows_round_trip(self, block, sessions, applied_state, number):
         self.assertEqual(records.decode_operations(block.number, records.encode_operations(block)), block)
         key = records.sessions_key(sessions.user)
         self.assertEqual(records.decode_sessions(key, records.encode_sessions(sessions)), sessions)
-        self.assertEqual(records.decode_applied_state(records.encode_applied_state(marks)), marks)
+        self.assertEqual(
+            records.decode_applied_state(records.encode_applied_state(applied_state)), applied_state
+        )
         self.assertEqual(records.decode_last_entry(records.encode_last_entry(number, 7)), (number, 7))
 
 

@@ -90,9 +90,11 @@ class ScenarioTests(SynchronousTestCase):
         """Both servers are needed to elect the next leader."""
         cluster, leader = self.cluster(1)
         server = cluster.add()
-        self.assertTrue(cluster.change(lambda membership: membership.with_member(server.seat)))
+        self.assertTrue(cluster.change(lambda membership: membership.with_member(server.member)))
         cluster.time.run_until(cluster.time.now + 1.0)
-        self.assertTrue(cluster.change(lambda membership: membership.with_member(server.seat, as_voter=True)))
+        self.assertTrue(
+            cluster.change(lambda membership: membership.with_member(server.member, as_voter=True))
+        )
         self.cut(cluster, (leader.number, server.number))
         cluster.time.run_until(cluster.time.now + 0.1)
         leader.crash(power=True)

@@ -100,9 +100,9 @@ class SessionTestCase(SynchronousTestCase):
         self.notices = []
         notice = Renderer.notice
 
-        def record_notice(renderer, sentence, **values):
-            self.notices.append(renderer.translate(sentence, **values))
-            notice(renderer, sentence, **values)
+        def record_notice(renderer, template, **values):
+            self.notices.append(renderer.translate(template, **values))
+            notice(renderer, template, **values)
 
         self.patch(Renderer, "notice", record_notice)
         self.patch(service, "from_asyncio", lambda awaited: awaited)

@@ -270,20 +270,20 @@ class Session:
 
     # The `PasswordPrompter` protocol
 
-    async def ask_secret(self, sentence: str, **values: str) -> str:
+    async def ask_secret(self, template: str, **values: str) -> str:
         screen = self.show.screen
-        return "" if screen is None else await screen.ask_secret(self.show.translate(sentence, **values))
+        return "" if screen is None else await screen.ask_secret(self.show.translate(template, **values))
 
     def end_secret(self) -> None:
         """Return from the password prompt to normal input."""
         if self.show.screen is not None:
             self.show.screen.end_secret()
 
-    def report_error(self, sentence: str, **values: object) -> None:
-        self.show.error(sentence, **values)
+    def report_error(self, template: str, **values: object) -> None:
+        self.show.error(template, **values)
 
     def report_refusal(self, refused: Refused) -> None:
         self.show.error(self.show.explain(refused))
 
-    def report_progress(self, sentence: str, **values: object) -> None:
-        self.show.notice(sentence, **values)
+    def report_progress(self, template: str, **values: object) -> None:
+        self.show.notice(template, **values)

@@ -174,8 +174,8 @@ class SettingChange(Detail):
     :param value: the new value, or None to remove the setting.
     """
 
-    what: str
-    whose: str
+    setting: str
+    subject: str
     which: str
     value: Value
 
@@ -183,8 +183,8 @@ class SettingChange(Detail):
     def unpack(cls, data: bytes) -> Self:
         """Decode the detail, and raise ``ValueError`` if this version doesn't know the setting."""
         change = super().unpack(data)
-        if change.what not in RULES:
-            raise ValueError(f"there is no setting {change.what!r}")
+        if change.setting not in RULES:
+            raise ValueError(f"there is no setting {change.setting!r}")
         return change
 
 
@@ -307,7 +307,7 @@ _COMMON_FIELDS: Final = 12
 
 _KINDS: Final = {int(kind): kind for kind in CommandKind}
 _SCOPES: Final = {int(scope): scope for scope in IdScope}
-_AUTH_METHODS: Final = {int(proof): proof for proof in AuthMethod}
+_AUTH_METHODS: Final = {int(method): method for method in AuthMethod}
 _DETAILS: Final[dict[CommandKind, type[Detail]]] = {
     CommandKind.LOGIN: NewToken,
     CommandKind.PUBLISH: PostExtras,
@@ -343,8 +343,8 @@ def decode(data: bytes) -> Command:
             or len(fields) != 1 + _COMMON_FIELDS + fields[0]
         ):
             raise ValueError(f"format {fields[0]}")
-        _, kind, scope, id_, user, proof, *rest = fields
-        auth = proof if type(proof) is bytes else _AUTH_METHODS[proof]
+        _, kind, scope, id_, user, auth_number, *rest = fields
+        auth = auth_number if type(auth_number) is bytes else _AUTH_METHODS[auth_number]
         command = Command(_KINDS[kind], _SCOPES[scope], id_, user, auth, *rest)
         if not 0 <= command.clock <= CLOCK_MAX:
             raise ValueError("a clock that can't be counted on from")

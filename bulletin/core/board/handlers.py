@@ -159,32 +159,35 @@ class CommandHandlers:
         self._check_names(change)
         if not may_change_setting(self._settings, actor.user, actor.auth, change):
             raise Refusal(Code.FORBIDDEN, "ajuste")
-        if actor.revision >= 1 and change.what in (TOPIC, TITLE):
-            self._check_topic_permission(actor, change.whose)
-        what, whose, value = change.what, change.whose, change.value
-        if what == PURGED:
-            stream = self._streams.by_name[whose]
-            if not isinstance(value, int) or not self._settings.purged_seq(whose) < value <= stream.seq:
+        if actor.revision >= 1 and change.setting in (TOPIC, TITLE):
+            self._check_topic_permission(actor, change.subject)
+        setting, subject, value = change.setting, change.subject, change.value
+        if setting == PURGED:
+            stream = self._streams.by_name[subject]
+            if not isinstance(value, int) or not self._settings.purged_seq(subject) < value <= stream.seq:
                 raise Refusal(Code.NO_SUCH_POST, "valor")
             self.purge_posts(stream, value)
-        elif what == FILE:
-            if whose in self._settings.files.unattached:
-                self._drop_file(whose)
+        elif setting == FILE:
+            if subject in self._settings.files.unattached:
+                self._drop_file(subject)
         else:
             row_count = len(self._rows)
             stored_value = self._store_value(actor, change)
             is_audited = (
                 len(self._rows) > row_count
                 and actor.auth is not AuthMethod.UNAUTHENTICATED
-                and what not in _UNAUDITED_SETTINGS
+                and setting not in _UNAUDITED_SETTINGS
             )
-            if what == REMOVED:
-                self._remove_channel(self._streams.by_name[whose])
+            if setting == REMOVED:
+                self._remove_channel(self._streams.by_name[subject])
             if is_audited:
-                audited_value = stored_value is not None if what in _REDACTED_SETTINGS else stored_value
-                is_user_setting = RULES[what].scope is SettingScope.USER
+                audited_value = stored_value is not None if setting in _REDACTED_SETTINGS else stored_value
+                is_user_setting = RULES[setting].scope is SettingScope.USER
                 self.audit(
-                    actor, what, *(("", whose) if is_user_setting else (whose, change.which)), audited_value
+                    actor,
+                    setting,
+                    *(("", subject) if is_user_setting else (subject, change.which)),
+                    audited_value,
                 )
 
     def _check_topic_permission(self, actor: Actor, channel: str) -> None:
@@ -200,19 +203,21 @@ class CommandHandlers:
 
     def _check_names(self, change: SettingChange) -> None:
         """Refuse to change a setting of a channel or a user that does not exist."""
-        rule, whose = RULES[change.what], change.whose
+        rule, subject = RULES[change.setting], change.subject
         if (
-            whose
+            subject
             and rule.scope in (SettingScope.CHANNEL, SettingScope.CHANNEL_OR_BOARD)
-            and not self._exists(StreamKind.CHANNEL, whose)
+            and not self._exists(StreamKind.CHANNEL, subject)
         ):
             raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
-        if rule.scope in (SettingScope.OWN, SettingScope.USER) and not self._exists(StreamKind.INBOX, whose):
+        if rule.scope in (SettingScope.OWN, SettingScope.USER) and not self._exists(
+            StreamKind.INBOX, subject
+        ):
             raise Refusal(Code.NO_SUCH_USER, "user")
         # A webhook's name is not a user, but it can be muted, and unmuted even after the webhook is revoked.
-        mutes_webhook = change.what == MUTED and (
+        mutes_webhook = change.setting == MUTED and (
             self._settings.is_webhook_name(change.which)
-            or change.which in self._settings.get_all(MUTED, whose)
+            or change.which in self._settings.get_all(MUTED, subject)
         )
         if rule.is_per_user and not mutes_webhook and not self._exists(StreamKind.INBOX, change.which):
             raise Refusal(Code.NO_SUCH_USER, "qual")
@@ -224,43 +229,43 @@ class CommandHandlers:
     def _store_value(self, actor: Actor, change: SettingChange) -> Any:
         """Store a setting's new value, and return it."""
         settings = self._settings
-        what, whose, which, value = change.what, change.whose, change.which, change.value
-        values = settings.get_all(what, whose)
+        setting, subject, which, value = change.setting, change.subject, change.which, change.value
+        values = settings.get_all(setting, subject)
         if value is None:
             if which in values:
-                settings.set(what, whose, which, None)
-            if what == PASSWORD:
-                self._revoke_credentials(whose)
+                settings.set(setting, subject, which, None)
+            if setting == PASSWORD:
+                self._revoke_credentials(subject)
             return None
-        if what == TITLE and isinstance(value, str):
+        if setting == TITLE and isinstance(value, str):
             other = settings.channel_by_title(value)
-            if other not in (None, whose) or (value in self._streams.by_name and value != whose):
+            if other not in (None, subject) or (value in self._streams.by_name and value != subject):
                 raise Refusal(Code.NAME_IN_USE, "valor")
-        if what in (ADMINISTRATOR, ROLE) and not settings.has_password(which):
+        if setting in (ADMINISTRATOR, ROLE) and not settings.has_password(which):
             raise Refusal(Code.NO_PASSWORD, "ajuste")  # the next owner of the name would inherit it
         expired: list[str] = []
-        if what == MUTED and isinstance(value, int | float):
+        if setting == MUTED and isinstance(value, int | float):
             value += actor.time
             expired = [name for name, until in values.items() if until <= actor.time and name != which]
         # Administrators are exempt from the limit, so that other users cannot lock them out by reaching it.
         is_full = settings.size >= SETTINGS_MAX and not has_admin_rights(settings, actor.user, actor.auth)
         if which not in values and (is_full or len(values) - len(expired) >= VALUES_PER_SETTING_MAX):
             raise Refusal(Code.FULL, "ajuste")
-        settings.set(what, whose, which, value)
+        settings.set(setting, subject, which, value)
         for name in expired:
-            settings.set(what, whose, name, None)
+            settings.set(setting, subject, name, None)
         return value
 
     def _revoke_credentials(self, user: str) -> None:
         """Remove a user's tokens, read markers and roles, so that the next owner of the name doesn't inherit them."""
-        for what in (TOKEN, READ_MARKER):
-            for which in list(self._settings.get_all(what, user)):
-                self._settings.set(what, user, which, None)
-        for what in (ADMINISTRATOR, ROLE):
+        for setting in (TOKEN, READ_MARKER):
+            for which in list(self._settings.get_all(setting, user)):
+                self._settings.set(setting, user, which, None)
+        for setting in (ADMINISTRATOR, ROLE):
             for place in [
-                place for place, holders in self._settings.by_subject(what).items() if user in holders
+                place for place, holders in self._settings.by_subject(setting).items() if user in holders
             ]:
-                self._settings.set(what, place, user, None)
+                self._settings.set(setting, place, user, None)
 
     def audit(self, actor: Actor, *entry: Any) -> None:
         """Add an entry to the audit log.
@@ -379,8 +384,8 @@ class CommandHandlers:
             raise Refusal(Code.NO_SUCH_FILE, "arquivo")
         self._drop_file(file)
 
-    def _limit(self, what: str) -> int:
-        return self._settings.get(what) or DEFAULT_FILE_LIMITS[what]
+    def _limit(self, setting: str) -> int:
+        return self._settings.get(setting) or DEFAULT_FILE_LIMITS[setting]
 
     def check_extras(self, actor: Actor, stream: StreamHead, extras: PostExtras) -> None:
         """Refuse a reply to a missing post, and files that are incomplete, already attached or another user's."""
@@ -440,9 +445,9 @@ class CommandHandlers:
     def _remove_channel(self, stream: StreamHead) -> None:
         if self._settings.purged_seq(stream.name) < stream.seq:
             self.purge_posts(stream, stream.seq)
-        for what in _CHANNEL_SETTINGS:
-            for which in list(self._settings.get_all(what, stream.name)):
-                self._settings.set(what, stream.name, which, None)
+        for setting in _CHANNEL_SETTINGS:
+            for which in list(self._settings.get_all(setting, stream.name)):
+                self._settings.set(setting, stream.name, which, None)
 
     # Reactions
 

@@ -3,8 +3,8 @@
 Each post's hash covers its whole stream up to that post::
 
     h(0) = SHA-256( [format, "bulletin", kind, name] )
-    h(n) = SHA-256( h(n-1)  ‖  heading(n)  ‖  SHA-256( salt ‖ text ) )
-    heading = [format, seq, id, user, proof, timestamp, sent, clock, received, uncertainty]
+    h(n) = SHA-256( h(n-1)  ‖  header(n)  ‖  SHA-256( salt ‖ text ) )
+    header = [format, seq, id, user, auth, timestamp, sent, clock, received, uncertainty]
 
 Square brackets are MessagePack arrays, with the shortest form of each integer, 64-bit floats, and times in seconds. The text is included by its
 *salted* hash, so text and salt can be deleted later: the chain still verifies, and its hashes do not reveal short texts.
@@ -42,21 +42,21 @@ def original_text_hash(post: Post) -> bytes:
     return post.salt if len(post.salt) == HASH_BYTES else text_hash(post.salt, post.message)
 
 
-def chain_post(previous: bytes, heading: tuple[Any, ...], text: bytes) -> bytes:
+def chain_post(previous: bytes, header: tuple[Any, ...], text: bytes) -> bytes:
     """Return a stream's 32-byte chain hash after one more post.
 
     :param previous: the chain hash before the post.
-    :param heading: the post's fields as listed in the module docstring, without the format.
+    :param header: the post's fields as listed in the module docstring, without the format.
     :param text: the :func:`text_hash` of the post's text.
     """
-    return sha256(previous + _pack((CHAIN_FORMAT, *heading)) + text).digest()
+    return sha256(previous + _pack((CHAIN_FORMAT, *header)) + text).digest()
 
 
-_heading_of: Final = attrgetter(
+_header_of: Final = attrgetter(
     "seq", "id", "user", "auth", "timestamp", "sent", "clock", "received", "uncertainty"
 )
 
 
 def chain_after(previous: bytes, post: Post) -> bytes:
     """Return the chain hash that a post must have if it follows the hash ``previous``."""
-    return chain_post(previous, _heading_of(post), original_text_hash(post))
+    return chain_post(previous, _header_of(post), original_text_hash(post))

@@ -104,21 +104,22 @@ def may_edit(
 
 
 def may_change_setting(settings: SettingsStore, user: str, auth: AuthMethod, change: SettingChange) -> bool:
-    rule = RULES[change.what]
+    rule = RULES[change.setting]
     if has_admin_rights(settings, user, auth):
         return True
     if rule.level is PermissionLevel.SELF:
-        return auth is not _UNAUTHENTICATED and change.whose == user
-    if rule.level is PermissionLevel.ADMINISTRATOR or not change.whose:
+        return auth is not _UNAUTHENTICATED and change.subject == user
+    if rule.level is PermissionLevel.ADMINISTRATOR or not change.subject:
         return False
-    if change.what == ROLE and change.which == user and change.value is None:
+    if change.setting == ROLE and change.which == user and change.value is None:
         return auth is not _UNAUTHENTICATED  # everybody may leave
-    role = role_of(settings, user, auth, change.whose)
-    if change.what == TOPIC and not _has_owner(settings, change.whose):
-        return not is_private(settings, change.whose)
+    role = role_of(settings, user, auth, change.subject)
+    if change.setting == TOPIC and not _has_owner(settings, change.subject):
+        return not is_private(settings, change.subject)
     if rule.level is PermissionLevel.MODERATOR and role == MODERATOR:
         return (
-            change.what != MUTED or role_of(settings, change.which, AuthMethod.TOKEN, change.whose) != OWNER
+            change.setting != MUTED
+            or role_of(settings, change.which, AuthMethod.TOKEN, change.subject) != OWNER
         )
     return role == OWNER
 

@@ -76,8 +76,8 @@ class SettingRow:
     :param value: the new value, or None if the setting was removed.
     """
 
-    what: str
-    whose: str
+    setting: str
+    subject: str
     which: str
     value: Any
 

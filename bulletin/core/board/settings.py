@@ -1,7 +1,7 @@
 """The definitions of all settings: passwords, tokens, the access policy, topics, roles, mutes and read markers.
 
 All settings share one table of the replicated state (:mod:`bulletin.core.board.settings_store`). A value is addressed by the setting's
-name (``what``), its subject (``whose``) and a key (``which``)::
+name (``setting``), its ``subject`` and a key (``which``)::
 
     what             whose         which      value
     politica         –             –          who may use the board: "aberto", "contas" or "convite"

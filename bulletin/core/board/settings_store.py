@@ -39,7 +39,7 @@ _EMPTY: Final[Mapping[str, Any]] = {}
 
 
 class SettingsStore:
-    """The values of all settings, by ``what``, ``whose`` and ``which``. Only commands from the log change them.
+    """The values of all settings, by ``setting``, ``subject`` and ``which``. Only commands from the log change them.
 
     :param stored: the settings in the database.
     :param rows: the list to which a row is appended for each change.
@@ -62,39 +62,39 @@ class SettingsStore:
         for row in stored:
             self._put(row)
 
-    def set(self, what: str, whose: str, which: str, value: Any) -> None:
+    def set(self, setting: str, subject: str, which: str, value: Any) -> None:
         """Set a value, or remove it if ``value`` is None."""
-        row = SettingRow(what, whose, which, value)
+        row = SettingRow(setting, subject, which, value)
         self._put(row)
         self._rows.append(row)
 
     def _put(self, row: SettingRow) -> None:
-        places = self._values.setdefault(row.what, {})
-        values = places.setdefault(row.whose, {})
-        if row.what == FILE:
-            self.files.put(row.whose, values.get(""), row.value)
-        elif row.what == TITLE:
+        places = self._values.setdefault(row.setting, {})
+        values = places.setdefault(row.subject, {})
+        if row.setting == FILE:
+            self.files.put(row.subject, values.get(""), row.value)
+        elif row.setting == TITLE:
             self._channels_by_title.pop(values.get("", ""), None)
             if row.value is not None:
-                self._channels_by_title[row.value] = row.whose
-        elif row.what == WEBHOOK:
+                self._channels_by_title[row.value] = row.subject
+        elif row.setting == WEBHOOK:
             self._count_webhook(values.get(row.which), -1)
             self._count_webhook(row.value, 1)
         self.size -= row.which in values
         if row.value is not None:
             self.size += 1
             values[row.which] = row.value
-            self.has_restrictions = self.has_restrictions or row.what in _RESTRICTING_SETTINGS
-            if row.what == TOKEN:
-                self._token_owners[row.which] = row.whose
+            self.has_restrictions = self.has_restrictions or row.setting in _RESTRICTING_SETTINGS
+            if row.setting == TOKEN:
+                self._token_owners[row.which] = row.subject
             return
         values.pop(row.which, None)
         if not values:
-            del places[row.whose]
+            del places[row.subject]
         if not places:
-            del self._values[row.what]
+            del self._values[row.setting]
             self.has_restrictions = not _RESTRICTING_SETTINGS.isdisjoint(self._values)
-        if row.what == TOKEN:
+        if row.setting == TOKEN:
             self._token_owners.pop(row.which, None)
 
     def _count_webhook(self, webhook: list[Any] | None, step: int) -> None:
@@ -104,16 +104,16 @@ class SettingsStore:
             if not self._webhook_names[name]:
                 del self._webhook_names[name]
 
-    def get(self, what: str, whose: str = "", which: str = "") -> Any:
-        return self._values.get(what, _EMPTY).get(whose, _EMPTY).get(which)
+    def get(self, setting: str, subject: str = "", which: str = "") -> Any:
+        return self._values.get(setting, _EMPTY).get(subject, _EMPTY).get(which)
 
-    def get_all(self, what: str, whose: str = "") -> Mapping[str, Any]:
+    def get_all(self, setting: str, subject: str = "") -> Mapping[str, Any]:
         """Return a setting's values for one channel or user. The result is a live view, so do not keep it."""
-        return self.by_subject(what).get(whose, _EMPTY)
+        return self.by_subject(setting).get(subject, _EMPTY)
 
-    def by_subject(self, what: str) -> Mapping[str, Mapping[str, Any]]:
+    def by_subject(self, setting: str) -> Mapping[str, Mapping[str, Any]]:
         """Return a setting's values for all channels or users. The result is a live view, so do not keep it."""
-        return self._values.get(what, _EMPTY)
+        return self._values.get(setting, _EMPTY)
 
     @property
     def policy(self) -> str:

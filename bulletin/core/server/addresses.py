@@ -30,10 +30,10 @@ class Addresses:
         self._known: dict[bytes, PeerAddress] = {}
         self._changed: dict[bytes, PeerAddress] = {}
 
-    def update_from_membership(self, roster: Membership) -> None:
+    def update_from_membership(self, membership: Membership) -> None:
         """Adopt the members and endpoints of a new membership."""
-        before, self._members = self._members, {member.id: member for member in roster.members}
-        for member in roster.members:
+        before, self._members = self._members, {member.id: member for member in membership.members}
+        for member in membership.members:
             known, address = (
                 self._known.get(member.id),
                 PeerAddress(member.id, member.name, member.endpoint),

@@ -109,12 +109,12 @@ class Bootstrap:
         now: Instant,
         log: LogState | None = None,
         condition: ServerHealth | None = None,
-        roster: Membership | None = None,
+        membership: Membership | None = None,
     ) -> ReferenceRequest | None:
         """Return the request that is due, if any: a registration until the rank is known, then heartbeats.
 
         :param log: the position of this server's log.
-        :param roster: the membership, if this server is the leader.
+        :param membership: the membership, if this server is the leader.
         """
         if self._started_at is None:
             self._started_at = now.monotonic
@@ -130,7 +130,7 @@ class Bootstrap:
             encoded = None if document is None else document.encode()
             return RankRequest(self._name, self.endpoint, self._member, encoded, self._expect)
         cluster = None if document is None else document.cluster
-        servers = None if roster is None else roster.encode()
+        servers = None if membership is None else membership.encode()
         return HeartbeatRequest(self._name, self._member, cluster, log, condition, servers)
 
     def wrap(self, request: ReferenceRequest, clock: int, timestamp: float) -> ReferenceMessage:

@@ -30,9 +30,9 @@ class Digests:
         while len(self._digests) > DIGESTS_KEPT:
             del self._digests[min(self._digests)]
 
-    def find_mismatch(self, roster: Membership) -> tuple[int, bool] | None:
+    def find_mismatch(self, membership: Membership) -> tuple[int, bool] | None:
         """Return an entry at which a peer's digest differs and whether a majority shares that digest, or None if all match."""
-        voters = {member.id for member in roster.voters or roster.members}
+        voters = {member.id for member in membership.voters or membership.members}
         mismatch = None
         for entry, digests in self._digests.items():
             own = digests.get(self._member)

@@ -14,10 +14,10 @@ def check_identity(opened: OpenedStore, name: str, *, etcd: bool = False) -> str
     """
     if opened.document is None or opened.board is None:
         return None
-    roster = Membership.from_stored(opened.document, opened.board.applied_state.membership)
-    if not roster.voters and not etcd:
+    membership = Membership.from_stored(opened.document, opened.board.applied_state.membership)
+    if not membership.voters and not etcd:
         return "The log of this board is in etcd. Start it with --log, as before."
-    own = roster.find(opened.member)
+    own = membership.find(opened.member)
     if own is not None and own.name != name:
         return f"The data directory belongs to server {own.name!r}. Use that as --name, or choose another --data."
     return None

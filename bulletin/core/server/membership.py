@@ -171,13 +171,13 @@ class MembershipManager:
             self._forwarded.pop(number)[1](None)
 
     def _desired_membership(self, now: Instant) -> Membership:
-        before = roster = self._log.membership
+        before = membership = self._log.membership
         alive = self._listed if now.monotonic - self._listed_at < HEARTBEAT_TIMEOUT_SECONDS else {}
         heard = {follower.member: follower.heard_at for follower in self._log.followers()}
         for member in before.learners:
             silence = now.monotonic - heard.get(member.id, now.monotonic)
             if silence >= LEARNER_REMOVAL_SECONDS and member.id not in alive:
-                roster = roster.without(member.id)
+                membership = membership.without(member.id)
         for member_id, server in alive.items():
             known, member = (
                 before.find(member_id),
@@ -185,10 +185,12 @@ class MembershipManager:
             )
             if known is not None:
                 member = attrs.evolve(member, rank=known.rank)
-            is_possible = len(roster.members) < MEMBERS_MAX if known is None else known.name == member.name
+            is_possible = (
+                len(membership.members) < MEMBERS_MAX if known is None else known.name == member.name
+            )
             if member != known and is_possible and member.is_valid():
-                roster = roster.with_member(member, as_voter=before.is_voter(member_id))
-        return roster
+                membership = membership.with_member(member, as_voter=before.is_voter(member_id))
+        return membership
 
     # Administrators' requests
 
@@ -233,16 +235,16 @@ class MembershipManager:
 
     def _servers(self, now: Instant) -> ServerList:
         followers = {follower.member: follower for follower in self._log.followers()}
-        roster = self._log.membership
+        membership = self._log.membership
         rows = []
-        for member in roster.members:
+        for member in membership.members:
             follower = followers.get(member.id)
             rows.append(
                 ServerRow(
                     member.id,
                     member.name,
                     member.endpoint,
-                    roster.is_voter(member.id),
+                    membership.is_voter(member.id),
                     leads=follower is None,
                     behind=0 if follower is None else follower.behind,
                     silent=0.0 if follower is None else max(0.0, now.monotonic - follower.heard_at),
@@ -264,13 +266,13 @@ class MembershipManager:
 
     def _set_vote(self, member: bytes, *, votes: bool, now: Instant) -> VoteOutcome:
         """Try to promote or demote a server. The administrator repeats the request until the change is committed."""
-        roster = self._log.membership
-        target = roster.find(member)
-        if not roster.voters:
+        membership = self._log.membership
+        target = membership.find(member)
+        if not membership.voters:
             return VoteOutcome.NO_VOTES
         if target is None and votes:
             return VoteOutcome.UNKNOWN
-        if target is None or roster.is_voter(member) is votes:  # A non-member has no vote to remove.
+        if target is None or membership.is_voter(member) is votes:  # A non-member has no vote to remove.
             return VoteOutcome.DONE if self._log.is_membership_committed else VoteOutcome.WAIT
         waited = self._track_request(member, votes=votes, now=now)
         followers = {follower.member: follower for follower in self._log.followers()}
@@ -291,7 +293,7 @@ class MembershipManager:
                 return VoteOutcome.SILENT
             if member not in responsive or follower.behind > PROMOTION_LAG_MAX_ENTRIES:
                 return VoteOutcome.BEHIND if follower.heard_at > since else VoteOutcome.WAIT
-        desired = roster.with_member(target, as_voter=votes)
+        desired = membership.with_member(target, as_voter=votes)
         if sum(desired.is_voter(voter) for voter in responsive | {self._member}) <= len(desired.voters) // 2:
             return VoteOutcome.WAIT if waited < RESPONSE_TIMEOUT_SECONDS else VoteOutcome.MAJORITY
         self._log.change_membership(desired)

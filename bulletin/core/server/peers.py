@@ -18,7 +18,7 @@ SILENT_SECONDS: Final = 3.0
 SILENCE_WARNING_SECONDS: Final = 10.0
 """The leader warns about a follower that has been silent for this long. A restart takes less."""
 
-UNFIT_ANNOUNCE_INTERVAL_SECONDS: Final = 1.0
+STEP_DOWN_ANNOUNCE_INTERVAL_SECONDS: Final = 1.0
 """The interval at which a server announces that it is unfit to lead."""
 
 
@@ -34,7 +34,7 @@ class Peers:
         self._member: Final = member
         self._addresses: Final = addresses
         self._notices: Final = notices
-        self.roster = Membership(())
+        self.membership = Membership(())
         self._messages: defaultdict[bytes, list[Message]] = defaultdict(list)
         self._heard_at: dict[bytes, float] = {}
         self.dropped = 0
@@ -42,20 +42,20 @@ class Peers:
         self.digests: Final = Digests(member)
         self._latest_digest = (0, b"")
         self._announced_digest_index = 0
-        self.is_unfit = True
+        self.should_step_down = True
         """Whether this server should avoid leading because its disk is nearly full, it is stopping, or no broker reaches it."""
-        self._unfit_at: dict[bytes, float] = {}
+        self._step_down_requested_at: dict[bytes, float] = {}
         """When each peer last announced that it is unfit to lead."""
-        self._unfit_announced_at = float("-inf")
+        self._step_down_announced_at = float("-inf")
         self._reported_silent: set[bytes] = set()
         """The followers that have been reported to the operator as silent."""
 
     def name_of(self, member: bytes | None) -> str | None:
-        peer = None if member is None else self.roster.find(member)
+        peer = None if member is None else self.membership.find(member)
         return None if peer is None else peer.name
 
     def _peer_ids(self) -> list[bytes]:
-        return [peer.id for peer in self.roster.members if peer.id != self._member]
+        return [peer.id for peer in self.membership.members if peer.id != self._member]
 
     # Sending
 
@@ -69,15 +69,18 @@ class Peers:
         if entry == self._announced_digest_index:
             entry, digest = 0, b""
         if entry or (
-            self.is_unfit and now.monotonic - self._unfit_announced_at >= UNFIT_ANNOUNCE_INTERVAL_SECONDS
+            self.should_step_down
+            and now.monotonic - self._step_down_announced_at >= STEP_DOWN_ANNOUNCE_INTERVAL_SECONDS
         ):
-            self._announced_digest_index, self._unfit_announced_at = self._latest_digest[0], now.monotonic
+            self._announced_digest_index, self._step_down_announced_at = self._latest_digest[0], now.monotonic
             for receiver in self._peer_ids():
                 self._messages[receiver] += ()  # Every peer gets a frame, even one without messages.
         if self._messages:
             messages, self._messages = self._messages, defaultdict(list)
             for receiver, batch in messages.items():
-                yield Frame(self._board, self._member, receiver, clock(), self.is_unfit, entry, digest, batch)
+                yield Frame(
+                    self._board, self._member, receiver, clock(), self.should_step_down, entry, digest, batch
+                )
 
     # Receiving
 
@@ -97,22 +100,24 @@ class Peers:
             if frame.entry:
                 self.digests.record(frame.entry, frame.sender, frame.digest)
             if frame.should_step_down:
-                self._unfit_at[frame.sender] = now.monotonic
-            elif self._unfit_at:
-                self._unfit_at.pop(frame.sender, None)
+                self._step_down_requested_at[frame.sender] = now.monotonic
+            elif self._step_down_requested_at:
+                self._step_down_requested_at.pop(frame.sender, None)
             return True
         self.dropped += 1
         self._notices.add_rate_limited("foreign frame", f"Dropped a message {reason}.", now)
         return False
 
-    def unfit_members(self, now: Instant) -> frozenset[bytes]:
-        cutoff = now.monotonic - 3 * UNFIT_ANNOUNCE_INTERVAL_SECONDS
-        return frozenset(member for member, announced_at in self._unfit_at.items() if announced_at >= cutoff)
+    def stepping_down(self, now: Instant) -> frozenset[bytes]:
+        cutoff = now.monotonic - 3 * STEP_DOWN_ANNOUNCE_INTERVAL_SECONDS
+        return frozenset(
+            member for member, announced_at in self._step_down_requested_at.items() if announced_at >= cutoff
+        )
 
     def silent_voters(self, now: Instant) -> list[str]:
         """Return the names of the other voters that have sent nothing for :data:`SILENT_SECONDS`."""
         cutoff = now.monotonic - SILENT_SECONDS
-        voters = self.roster.voters or self.roster.members
+        voters = self.membership.voters or self.membership.members
         return [
             peer.name
             for peer in voters

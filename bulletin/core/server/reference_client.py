@@ -77,7 +77,7 @@ class ReferenceClient:
         if replica is not None:
             log, status = replica.log, replica.log.status()
             state = LogState(log.term, status.last, status.commit, leader)
-            request = bootstrap.tick(now, state, condition, replica.roster if log.is_leader else None)
+            request = bootstrap.tick(now, state, condition, replica.membership if log.is_leader else None)
         elif self._uses_etcd:
             request = None  # The reference must not bootstrap a board.
         else:

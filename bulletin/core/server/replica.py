@@ -87,7 +87,7 @@ class Replica:
         assert tables is not None
         self._context: Final = context
         self.peers: Final = Peers(document.cluster, context.member, context.addresses, context.notices)
-        self.roster = self._reported_roster = Membership.from_stored(
+        self.membership = self._reported_membership = Membership.from_stored(
             document, tables.applied_state.membership
         )
         self.applied = tables.applied_state.applied
@@ -127,8 +127,8 @@ class Replica:
 
         context.lamport.restore(tables.applied_state.clock)
         self.log.barrier(self._set_catch_up_index)
-        self.peers.roster = self.roster
-        context.addresses.update_from_membership(self.roster)
+        self.peers.membership = self.membership
+        context.addresses.update_from_membership(self.membership)
 
     def _open_log(self, opened: OpenedStore, etcd: "EtcdBackend | None") -> Log:
         context, send = self._context, self.peers.send
@@ -136,14 +136,14 @@ class Replica:
         if etcd is not None:
             assert opened.document is not None
             return etcd.create_log(
-                member, opened.document, self.roster, self.applied, opened.term, send, retain
+                member, opened.document, self.membership, self.applied, opened.term, send, retain
             )
         assert opened.journal is not None
         opened.journal.dispatch = context.dispatch
         return Node(
             member,
             opened.journal,
-            self.roster,
+            self.membership,
             self.applied,
             context.rng,
             lambda: context.clock().monotonic,
@@ -189,7 +189,7 @@ class Replica:
         if (
             not self.is_caught_up
             and self.is_leaderless(LOCAL_READS_AFTER_SECONDS, now)
-            and self.roster.find(self._context.member) is not None
+            and self.membership.find(self._context.member) is not None
         ):
             self.is_caught_up = True
 
@@ -237,7 +237,7 @@ class Replica:
 
     def check_digests(self, now: Instant) -> None:
         """Stop the server if its data differs from the majority's, and warn about any other mismatch."""
-        mismatch = self.peers.digests.find_mismatch(self.roster)
+        mismatch = self.peers.digests.find_mismatch(self.membership)
         if mismatch is None:
             return
         context = self._context
@@ -325,19 +325,21 @@ class Replica:
     def _track_log_changes(self, now: Instant) -> None:
         """Adopt and report changes of the membership and the leader."""
         context, log = self._context, self.log
-        if log.membership is not self.roster:
-            self.roster = self.peers.roster = log.membership
-            context.addresses.update_from_membership(self.roster)
+        if log.membership is not self.membership:
+            self.membership = self.peers.membership = log.membership
+            context.addresses.update_from_membership(self.membership)
         if not self.is_caught_up:
             # Don't report old changes while catching up, except that this server joined as a learner.
-            is_voter = self.roster.is_voter(context.member)
-            self._reported_roster = self.roster if is_voter else self.roster.without(context.member)
-        elif self.roster is not self._reported_roster:
+            is_voter = self.membership.is_voter(context.member)
+            self._reported_membership = (
+                self.membership if is_voter else self.membership.without(context.member)
+            )
+        elif self.membership is not self._reported_membership:
             for message in describe_changes(
-                self._reported_roster, self.roster, context.settings.admin_command
+                self._reported_membership, self.membership, context.settings.admin_command
             ):
                 context.notices.add(message)
-            self._reported_roster = self.roster
+            self._reported_membership = self.membership
         if log.leader is not None:
             self._leader_seen_at = now.monotonic
         if log.leader != self._reported_leader:
@@ -367,5 +369,5 @@ class Replica:
             and now.monotonic - self._transfer_tried_at >= LEADERSHIP_TRANSFER_RETRY_SECONDS
         ):
             self._transfer_tried_at = now.monotonic
-            self._is_transferring_leadership = self.log.transfer_leadership(self.peers.unfit_members(now))
+            self._is_transferring_leadership = self.log.transfer_leadership(self.peers.stepping_down(now))
         return self.log.is_leader and self._is_transferring_leadership

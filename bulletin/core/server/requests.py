@@ -179,18 +179,18 @@ class Requests:
         ``RETRY_ELSEWHERE`` asks the broker to try another server, and to pass the refusal to the client if there is
         none. Retries are safe because an operation takes effect once, however many servers propose it.
         """
-        heading, counts = request.incoming.header, self.counts
+        header, counts = request.incoming.header, self.counts
         clock, timestamp = self._lamport.tick(), self._time.read(now)
         if not isinstance(result, Refusal):
             counts.succeeded += 1
-            status, body = wire.SUCCESS, write(heading, result, clock, timestamp)
+            status, body = wire.SUCCESS, write(header, result, clock, timestamp)
         else:
             is_later = result.code in _RETRY_ELSEWHERE
             status, counted = (
                 (wire.RETRY_ELSEWHERE, counts.later) if is_later else (wire.REFUSAL, counts.refused)
             )
             counted[result.word] = counted.get(result.word, 0) + 1
-            body = refuse(heading, self._adjust_details(request, result), clock, timestamp)
+            body = refuse(header, self._adjust_details(request, result), clock, timestamp)
         return wire.ForwardedReply(request.id, request.attempt, status, body)
 
     def _adjust_details(self, request: Request, refusal: Refusal) -> Refusal:
@@ -198,14 +198,14 @@ class Requests:
         if self.board is None:
             return refusal
         settings = self.board.settings
-        proof = (
+        auth = (
             AuthMethod.UNAUTHENTICATED
             if request.auth_method is AuthMethod.INVALID_TOKEN
             else request.auth_method
         )
 
         def is_readable(channel: str) -> bool:
-            return may_read(settings, request.user, proof, StreamKind.CHANNEL, channel)
+            return may_read(settings, request.user, auth, StreamKind.CHANNEL, channel)
 
         similar = refusal.similar
         if similar is not None and settings.get(TITLE, similar) is not None and not is_readable(similar):
@@ -374,10 +374,8 @@ class Requests:
         is_owned = has_secret and self._time.read(now) - post.received <= SECRET_VALID_SECONDS
         # A user who registers the name of a revoked webhook is not the author of its posts.
         author = "" if post.auth == AuthMethod.WEBHOOK and post.user == operation.user else post.user
-        amendment = PostEdit(operation.inbox, operation.seq, author, is_owned)
-        return await self.command(
-            request, now, CommandKind.EDIT, operation.stream, operation.message, amendment
-        )
+        edit = PostEdit(operation.inbox, operation.seq, author, is_owned)
+        return await self.command(request, now, CommandKind.EDIT, operation.stream, operation.message, edit)
 
 
 def _change_of(operation: SetSetting) -> SettingChange:

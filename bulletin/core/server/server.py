@@ -437,10 +437,10 @@ class ServerCore:
             self.notices.add_rate_limited(
                 "leaderless", status.no_leader_reason(replica, now), now, urgent=True
             )
-        replica.peers.is_unfit = (
+        replica.peers.should_step_down = (
             self.disk.is_full or status.draining_since is not None or not self.brokers.connected_count(now)
         )
-        if replica.peers.is_unfit:
+        if replica.peers.should_step_down:
             replica.try_leadership_transfer(now)
         accepts_requests = status.unavailable_reason(replica) is None
         if accepts_requests:
@@ -525,14 +525,14 @@ class ServerCore:
             self._status.draining_since = self.now.monotonic
             self.brokers.advertise(False, 0)
             if self.replica is not None:
-                self.replica.log.transfer_leadership(self.replica.peers.unfit_members(self.now))
+                self.replica.log.transfer_leadership(self.replica.peers.stepping_down(self.now))
 
     def is_drained(self, now: Instant) -> bool:
         """Return whether all requests are answered and leadership is transferred, or the grace period is over."""
         since, replica = self._status.draining_since, self.replica
         if since is None:
             return False
-        must_transfer = replica is not None and len(replica.roster.voters) > 1 and replica.log.is_leader
+        must_transfer = replica is not None and len(replica.membership.voters) > 1 and replica.log.is_leader
         is_idle = not self.router.in_progress and not must_transfer
         return is_idle or now.monotonic - since >= SHUTDOWN_GRACE_SECONDS
 

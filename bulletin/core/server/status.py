@@ -92,12 +92,12 @@ class ServerStatus:
         if bootstrap.refusal is not None:
             return bootstrap.refusal
         previous, current = self._context.addresses.endpoint(member), bootstrap.endpoint
-        if replica.roster.find(member) is None:
+        if replica.membership.find(member) is None:
             return (
                 "This server waits until the leader adds it to the board. If that takes more than a few seconds, check that the other"
                 f" servers have a leader, and that their machines can connect to {current}."
             )
-        is_isolated = len(silent) == len(replica.roster.voters) - 1
+        is_isolated = len(silent) == len(replica.membership.voters) - 1
         if previous != current and not bootstrap.is_reference_up(now) and is_isolated:
             return (
                 f"There is no leader: this server moved from {previous} to {current}, and the other servers do not know the new address"

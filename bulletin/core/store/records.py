@@ -199,7 +199,7 @@ def replace_post_text(key: int, body: Any, message: str, time: float) -> bytes:
 
 def setting_key(row: SettingRow) -> str:
     """Return a setting's key. Line feeds can separate its parts because no name contains one."""
-    return f"{row.what}\n{row.whose}\n{row.which}"
+    return f"{row.setting}\n{row.subject}\n{row.which}"
 
 
 def encode_setting(row: SettingRow) -> bytes:
@@ -214,8 +214,8 @@ def decode_setting(key: str, body: Any) -> SettingRow:
     """
 
     def setting(value: Any) -> SettingRow:
-        what, whose, which = map(intern, key.split("\n"))  # most names occur many times
-        return SettingRow(what, whose, which, value)
+        what, subject, which = map(intern, key.split("\n"))  # most names occur many times
+        return SettingRow(what, subject, which, value)
 
     return _read("settings", key, body, setting)
 

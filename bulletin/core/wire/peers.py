@@ -96,7 +96,7 @@ def decode(data: bytes) -> Frame:
     """
     try:
         fields = msgpack.unpackb(data, max_map_len=0, max_ext_len=0)
-        cluster, sender, receiver, clock, unfit, entry, digest, messages = fields
+        cluster, sender, receiver, clock, should_step_down, entry, digest, messages = fields
         has_types = [*map(type, fields)] == [bytes, bytes, bytes, int, bool, int, bytes, list]
         has_sizes = [*map(len, (cluster, sender, receiver))] == [ID_BYTES] * 3
         is_valid = has_types and has_sizes and len(digest) in {0, HASH_BYTES}
@@ -106,7 +106,7 @@ def decode(data: bytes) -> Frame:
             _check(*message)
     except (TypeError, KeyError, msgpack.UnpackException) as error:
         raise ValueError(f"no frame: {error}") from error
-    return Frame(cluster, sender, receiver, clock, unfit, entry, digest, messages)
+    return Frame(cluster, sender, receiver, clock, should_step_down, entry, digest, messages)
 
 
 def _check(kind: str, *fields: Any) -> None:

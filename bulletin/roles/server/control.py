@@ -71,12 +71,12 @@ def _local_members(server: ServerRole) -> list[ServerRow]:
             peer.id,
             peer.name,
             core.addresses.endpoint(peer.id),
-            core.replica.roster.is_voter(peer.id),
+            core.replica.membership.is_voter(peer.id),
             leads=False,
             behind=0,
             silent=0.0,
         )
-        for peer in core.replica.roster.members
+        for peer in core.replica.membership.members
     ]
 
 

@@ -118,7 +118,7 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
 
 
 def _log_samples(server: ServerCore, replica: Replica) -> Iterator[Sample]:
-    log, status, marks = replica.log, replica.log.status(), replica.board.applied_state()
+    log, status, applied_state = replica.log, replica.log.status(), replica.board.applied_state()
     for row in (
         ("log_term", log.term, "The current election term."),
         ("log_leader_known", log.leader is not None, "1 if the server knows a leader."),
@@ -146,7 +146,7 @@ def _log_samples(server: ServerCore, replica: Replica) -> Iterator[Sample]:
         ("server_disk_entries_total", replica.applied, "Committed log entries that have reached the disk."),
         ("server_disk_seconds_total", status.sync_seconds, "Total time of these writes."),
         ("log_stalled", status.stalled, "1 while the disk does not answer."),
-        ("board_operations_total", marks.ordinal, "Write requests applied, without repetitions."),
+        ("board_operations_total", applied_state.ordinal, "Write requests applied, without repetitions."),
         (
             "server_peers_dropped_total",
             replica.peers.dropped,
@@ -168,7 +168,7 @@ def _log_samples(server: ServerCore, replica: Replica) -> Iterator[Sample]:
         (
             "board_digest",
             "digest",
-            {marks.digest.hex(): replica.applied},
+            {applied_state.digest.hex(): replica.applied},
             "Index of the data with this digest.",
         ),
     ):

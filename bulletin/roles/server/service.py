@@ -255,17 +255,17 @@ class ServerRole(Role):
     def log_notice(self, text: str, *, urgent: bool) -> None:
         (_log.warn if urgent else _log.info)("{text}", text=escape_controls(text))
 
-    def log_malformed(self, whose: str) -> None:
+    def log_malformed(self, sender: str) -> None:
         message = (
-            "Dropped a message from {whose} that this version cannot read. Run the same version everywhere."
+            "Dropped a message from {sender} that this version cannot read. Run the same version everywhere."
         )
-        self.rate_limited_log.warn(f"malformed {whose}", message, whose=whose)
+        self.rate_limited_log.warn(f"malformed {sender}", message, sender=sender)
 
     def log_exception(self) -> None:
         _log.failure("Internal error")
 
-    def stop_with_error(self, sentence: str) -> None:
-        shutdown.fail(self.reactor, f"server: {sentence}")
+    def stop_with_error(self, message: str) -> None:
+        shutdown.fail(self.reactor, f"server: {message}")
 
     # Timers, threads and the disk
 

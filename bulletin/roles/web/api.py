@@ -95,10 +95,10 @@ async def call_operation(
     """
     fields = _request_fields(request, name) if fields is None else fields
     incoming = requests.read_envelope(Envelope(Dialect.SERVICE, Encoding.JSON, name, fields, {}))
-    board_request, heading = incoming.request, incoming.header
+    board_request, header = incoming.request, incoming.header
     if isinstance(board_request, Refusal):
-        return refusal_response(request, board_request, heading.id)
-    id_ = heading.id if isinstance(board_request, Write) else None
+        return refusal_response(request, board_request, header.id)
+    id_ = header.id if isinstance(board_request, Write) else None
     user = str(fields.get("user") or fields.get("src") or "")
     from_cookie = cookie_token(request, user)
     try:
@@ -111,7 +111,7 @@ async def call_operation(
             set_token_cookie(request, user, "")  # the token is stale; the user may no longer have a password
             result = await link.ask(board_request, _ANY_RESULT, id=id_, token=incoming.token)
     except (Refused, NoAnswer) as error:
-        return refusal_response(request, error, heading.id)
+        return refusal_response(request, error, header.id)
     if isinstance(result, replies.LoggedIn) and result.token:
         set_token_cookie(request, user, result.token)
-    return HttpResponse(200, pack_json(replies.fields_of_result(heading, result)) + b"\n")
+    return HttpResponse(200, pack_json(replies.fields_of_result(header, result)) + b"\n")

@@ -157,8 +157,8 @@ def preferred_language(request: Request) -> str:
 
 
 def _error_json(refusal: Refusal, message: str, id_: str | None = None) -> bytes:
-    heading = Header(Dialect.SERVICE, Encoding.JSON, UNREADABLE_OPERATION, id_)
-    return pack_json(replies.fields_of_refusal(heading, refusal, message)) + b"\n"
+    header = Header(Dialect.SERVICE, Encoding.JSON, UNREADABLE_OPERATION, id_)
+    return pack_json(replies.fields_of_refusal(header, refusal, message)) + b"\n"
 
 
 def error_response(request: Request, error: HttpError, **values: str) -> HttpResponse:

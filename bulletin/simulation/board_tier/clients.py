@@ -113,7 +113,7 @@ class Call:
     :param returned: the simulated time at which the call completed, or infinity while it is pending.
     :param index: for a read, the last log index that the reply reflects, as reported by its server.
     :param reader: the user whose ``token`` was sent.
-    :param proofs: how the user was authenticated.
+    :param auth_methods: how the user was authenticated.
     """
 
     id: str
@@ -121,7 +121,7 @@ class Call:
     invoked: float
     token: str = ""
     reader: str = ""
-    proofs: frozenset[AuthMethod] = frozenset({AuthMethod.UNAUTHENTICATED})
+    auth_methods: frozenset[AuthMethod] = frozenset({AuthMethod.UNAUTHENTICATED})
     returned: float = math.inf
     outcome: CallOutcome | None = None
     index: int | None = None
@@ -261,8 +261,8 @@ class SimulatedClient(Machine):
         :param reader: the user whose token is sent.
         """
         id_ = self.caller.next_id() if id_ is None else id_
-        proofs = frozenset({AuthMethod.TOKEN if token else AuthMethod.UNAUTHENTICATED})
-        call = Call(id_, request, self._cluster.time.now, token, reader, proofs)
+        auth_methods = frozenset({AuthMethod.TOKEN if token else AuthMethod.UNAUTHENTICATED})
+        call = Call(id_, request, self._cluster.time.now, token, reader, auth_methods)
         self._cluster.calls.append(call)
         self.pending[id_] = call
         self.caller.call(request, partial(self._on_finished, call, on_done), id=id_, token=token)
@@ -271,7 +271,7 @@ class SimulatedClient(Machine):
     def administer(self, server: Any, request: Write) -> Call:
         """Send a request to a server as its local administrator. If the server crashes, no reply comes."""
         id_ = self.caller.next_id()
-        call = Call(id_, request, self._cluster.time.now, proofs=frozenset({AuthMethod.ADMINISTRATOR}))
+        call = Call(id_, request, self._cluster.time.now, auth_methods=frozenset({AuthMethod.ADMINISTRATOR}))
         self._cluster.calls.append(call)
 
         def on_reply(body: bytes) -> None:

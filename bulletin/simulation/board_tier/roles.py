@@ -234,8 +234,8 @@ class SimulatedServer(ServerMachine):
     def log_notice(self, text: str, *, urgent: bool) -> None:  # noqa: ARG002 - only real logs use it
         self._cluster.step(self.name, text)
 
-    def log_malformed(self, whose: str) -> None:
-        assert self.log_files.is_corrupt, f"received a malformed message from {whose}"
+    def log_malformed(self, sender: str) -> None:
+        assert self.log_files.is_corrupt, f"received a malformed message from {sender}"
 
     def log_exception(self) -> None:
         raise  # noqa: PLE0704 - called while the exception is being handled

@@ -105,7 +105,7 @@ def _merge_writes(calls: Iterable[Call]) -> list[WriteCall]:
             call.invoked,
             call.returned if outcome is not None else math.inf,
             outcome,
-            call.proofs,
+            call.auth_methods,
         )
         merged[key] = new if known is None else _merge(known, new)
     return list(merged.values())
@@ -116,4 +116,6 @@ def _merge(one: WriteCall, other: WriteCall) -> WriteCall:
     first, second = sorted((one, other), key=lambda call: (isinstance(call.answer, Refusal), call.returned))
     if first.answer is None and not isinstance(second.answer, Refusal):
         first = second
-    return attrs.evolve(first, invoked=min(one.invoked, other.invoked), proofs=one.proofs | other.proofs)
+    return attrs.evolve(
+        first, invoked=min(one.invoked, other.invoked), auth_methods=one.auth_methods | other.auth_methods
+    )

@@ -44,7 +44,9 @@ class LogCluster(Run):
         """The operations that clients are waiting for, by server and ticket."""
         self._proposal_count = 0
         self.acknowledged: dict[bytes, int] = {}
-        initial_members = [RaftServer(self, number, Random(0)).seat for number in range(self.options.servers)]
+        initial_members = [
+            RaftServer(self, number, Random(0)).member for number in range(self.options.servers)
+        ]
         self.initial_members = Membership(tuple(initial_members))
         self.memberships.append((BOOTSTRAP_INDEX, self.initial_members))
 
@@ -52,7 +54,7 @@ class LogCluster(Run):
         """Add and start a server that has only the bootstrap membership."""
         server = RaftServer(self, len(self.servers), Random(self._seeds.random()))
         self.servers.append(server)
-        self.by_member[server.seat.id] = server
+        self.by_member[server.member.id] = server
         server.start()
         return server
 
@@ -93,17 +95,17 @@ class LogCluster(Run):
         membership, victim = leader.node.membership, lost[0]
         if victim not in self._replacements or self._replacements[victim].is_lost:
             self._replacements[victim] = self.add()
-        spare = self._replacements[victim].seat
+        spare = self._replacements[victim].member
         if membership.find(spare.id) is None:
             self.change(lambda membership: membership.with_member(spare))
-        elif membership.is_voter(victim.seat.id) and not membership.is_voter(spare.id):
+        elif membership.is_voter(victim.member.id) and not membership.is_voter(spare.id):
             self.change(lambda membership: membership.with_member(spare, as_voter=True))
-        elif self.change(lambda membership: membership.without(victim.seat.id)):
+        elif self.change(lambda membership: membership.without(victim.member.id)):
             self.count_event("replaced")
 
     def lost_members(self) -> list[RaftServer]:
         leader = self.leader()
-        members = [self.by_member[seat.id] for seat in leader.node.membership.members] if leader else []
+        members = [self.by_member[member.id] for member in leader.node.membership.members] if leader else []
         return [server for server in members if server.is_lost]
 
     def wait_until(self, condition: Callable[[], object], seconds: float, what: str) -> None:
@@ -192,4 +194,4 @@ class LogCluster(Run):
             self._digest.update(repr((self.time.now, sent)).encode())
         if server.is_running:
             server.last_received[sent.sender, sent.fields[0]] = sent
-            server.later(0, server.turn, partial(server.node.received, sender.seat.id, *sent.fields))
+            server.later(0, server.turn, partial(server.node.received, sender.member.id, *sent.fields))

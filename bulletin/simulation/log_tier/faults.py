@@ -79,7 +79,7 @@ class LogFaults(MachineFaults):
         self._rivals_left -= 1
         # Allow time for an election and a commit.
         self._partition_until = cluster.time.now + 0.3 + 2.0 / cluster.options.pace
-        others = [cluster.by_member[voter] for voter in leader.node.voters if voter != leader.seat.id]
+        others = [cluster.by_member[voter] for voter in leader.node.voters if voter != leader.member.id]
         rng.shuffle(others)
         allies = rng.randint(0, max(len(others) - 1, 0) // 2)
         side = [server.number for server in (leader, *others[:allies])]
@@ -88,7 +88,7 @@ class LogFaults(MachineFaults):
         if len(others) > 2:
             self._request_change(
                 "votes_changed",
-                lambda membership: membership.with_member(others[-1].seat, as_voter=False),
+                lambda membership: membership.with_member(others[-1].member, as_voter=False),
                 leader,
             )
 
@@ -155,7 +155,7 @@ class LogFaults(MachineFaults):
         cluster, leader = self._cluster, self.leader()
         if leader in {None, victim} or self._is_stopped or victim.is_retired or leader.files.is_corrupt:
             return
-        if any(each.member == victim.seat.id and each.has_data for each in leader.node.followers()):
+        if any(each.member == victim.member.id and each.has_data for each in leader.node.followers()):
             victim.crash(power=False)
             victim.files.copy_from(files)
             victim.state = victim.synced = state
@@ -194,16 +194,16 @@ class LogFaults(MachineFaults):
     def _join(self) -> None:
         if len(self._cluster.servers) < self._cluster.options.servers + EXTRA_SERVERS_MAX:
             server = self._cluster.add()
-            self._request_change("joined", lambda membership: membership.with_member(server.seat))
+            self._request_change("joined", lambda membership: membership.with_member(server.member))
 
     def _vote(self) -> None:
         """Promote a server to voter, or demote it to learner."""
         server, votes = self._server(), self._rng.random() < 0.6
         self._request_change(
-            "votes_changed", lambda membership: membership.with_member(server.seat, as_voter=votes)
+            "votes_changed", lambda membership: membership.with_member(server.member, as_voter=votes)
         )
 
     def _leave(self) -> None:
         server = self._server()
         server.may_need_snapshot = True
-        self._request_change("left", lambda membership: membership.without(server.seat.id))
+        self._request_change("left", lambda membership: membership.without(server.member.id))

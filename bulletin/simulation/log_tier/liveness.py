@@ -26,8 +26,8 @@ def check_quorum(cluster: LogCluster) -> bool:
     """
     cluster.is_replacing = False
     intact = [server for server in cluster.servers if not (server.is_lost or server.files.is_corrupt)]
-    running = [server.seat.id for server in intact if server.is_running]
-    stopped = [server.seat.id for server in intact if not server.is_running]
+    running = [server.member.id for server in intact if server.is_running]
+    stopped = [server.member.id for server in intact if not server.is_running]
     quorum = minimal_quorum(
         running, stopped, [membership for _, membership in cluster.memberships], cluster.rng
     )
@@ -35,7 +35,7 @@ def check_quorum(cluster: LogCluster) -> bool:
         return False
     cluster.network.heal()
     for server in cluster.servers:
-        if server.seat.id in quorum:
+        if server.member.id in quorum:
             server.repair()
         elif server.is_running:
             server.crash(power=cluster.rng.random() < 0.5)
@@ -92,8 +92,8 @@ def check_recovery(cluster: LogCluster, safety: LogSafety) -> None:
     cluster.counts["acknowledged"] += len(cluster.acknowledged)
     leader = cluster.leader()
     assert leader is not None
-    members = [cluster.by_member[seat.id] for seat in leader.node.membership.members]
-    _check_reads(cluster, [server.seat.id for server in members])
+    members = [cluster.by_member[member.id] for member in leader.node.membership.members]
+    _check_reads(cluster, [server.member.id for server in members])
     if cluster.options.retain_seconds < LOG_RETENTION_SECONDS:
         _check_trimming(cluster, members)
 
@@ -119,18 +119,18 @@ def _check_promotion(cluster: LogCluster) -> None:
     server.sync_seconds = SYNC_SECONDS
     server.crash(power=False)
     cluster.wait_until(
-        lambda: cluster.change(lambda membership: membership.with_member(server.seat)),
+        lambda: cluster.change(lambda membership: membership.with_member(server.member)),
         6.0,
         "L4: a new server could not join",
     )
     leader = cluster.leader()
     assert leader is not None
-    others = [seat for seat in leader.node.membership.voters if seat != leader.seat]
-    dead = [cluster.by_member[seat.id] for seat in others[: len(others) // 2]]
+    others = [member for member in leader.node.membership.voters if member != leader.member]
+    dead = [cluster.by_member[member.id] for member in others[: len(others) // 2]]
     for each in dead:
         each.crash(power=True)
     cluster.time.run_until(cluster.time.now + 1.0 / cluster.options.pace)
-    promote = partial(cluster.change, lambda membership: membership.with_member(server.seat, as_voter=True))
+    promote = partial(cluster.change, lambda membership: membership.with_member(server.member, as_voter=True))
     promote()
     _wait_for_progress(cluster, "L4: a server that is down was promoted to voter")
     for each in (*dead, server):
@@ -144,4 +144,4 @@ def _has_converged(cluster: LogCluster) -> bool:
         return False
     members = leader.node.membership.members
     is_known = not any(follower.behind for follower in leader.node.followers())
-    return is_known and all(cluster.by_member[seat.id].state == leader.state for seat in members)
+    return is_known and all(cluster.by_member[member.id].state == leader.state for member in members)

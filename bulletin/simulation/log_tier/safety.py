@@ -97,7 +97,7 @@ class LogSafety:
 
     def _is_durable_on_quorum(self, membership: Membership, index: int, term: int) -> bool:
         # A server that was restored may have acknowledged the entry before that.
-        voters = [self._cluster.by_member[seat.id] for seat in membership.voters]
+        voters = [self._cluster.by_member[member.id] for member in membership.voters]
         have = sum(server.was_restored or server.has_entry(index, term) for server in voters)
         return have > len(membership.voters) // 2
 
@@ -123,7 +123,7 @@ class LogSafety:
             if not server.is_lost and self._lacks_committed_entry(server):
                 journal, voters = server.node.journal, server.node.membership.voters
                 end = journal.last, journal.term_of(journal.last)
-                others = [self._cluster.by_member[seat.id] for seat in voters]
+                others = [self._cluster.by_member[member.id] for member in voters]
                 votes = sum(not other.is_lost and other.node._is_up_to_date(*end) for other in others)
                 assert votes <= len(voters) // 2, "S4: a server that lacks a committed entry could be elected"
 
@@ -144,7 +144,7 @@ class LogSafety:
             sender.acknowledged = max(sender.acknowledged, (term, fields[0]))
         match kind:
             case "vote" | "candidate":
-                vote = receiver if kind == "vote" else sender.seat.id
+                vote = receiver if kind == "vote" else sender.member.id
                 known = self._votes.setdefault((sender.number, term), vote)
                 assert known == vote, f"S10: server {sender.number} voted twice in term {term}"
                 assert self._skips_sample() or sender.has_vote(term, vote), (

@@ -69,7 +69,7 @@ class RaftServer(ServerMachine):
     def __init__(self, cluster: ServerCluster, number: int, rng: Random) -> None:
         super().__init__(cluster, number, rng)
         self.sync_seconds = cluster.options.sync_seconds
-        self.seat = Member(
+        self.member = Member(
             bytes([number + 1]) * 16, f"s{number}", f"tcp://127.0.0.1:{number + 1}", number + 1
         )
         self.files = SimulatedFiles(self._sync)
@@ -111,7 +111,7 @@ class RaftServer(ServerMachine):
             raise JournalDamaged
         send_message, retain = partial(cluster.send, self), cluster.options.retain_seconds
         self.node = Node(
-            self.seat.id,
+            self.member.id,
             journal,
             state.membership,
             state.index,
@@ -140,7 +140,7 @@ class RaftServer(ServerMachine):
         self.crash(power=False)
 
     def link_changed(self, peer: "RaftServer", is_up: bool) -> None:
-        self.turn(partial(self.node.link_changed, peer.seat.id, is_up))
+        self.turn(partial(self.node.link_changed, peer.member.id, is_up))
 
     def _clock(self) -> float:
         return self._cluster.time.now * self._cluster.options.pace
@@ -197,7 +197,7 @@ class RaftServer(ServerMachine):
         assert entry.index == state.index + 1, "S4: an entry was skipped"
         digest = blake2b(state.digest + entry.body, digest_size=16).digest()
         membership = Membership.decode(entry.body) if entry.kind is EntryKind.MEMBERSHIP else state.membership
-        before, after = ({seat.id for seat in one.voters} for one in (state.membership, membership))
+        before, after = ({member.id for member in one.voters} for one in (state.membership, membership))
         assert len(before ^ after) <= 1, "S12: more than one voter changed at once"
         self.state = AppliedDigest(entry.index, entry.term, membership, digest)
         self._cluster.on_applied(self, entry)

@@ -100,7 +100,7 @@ class MemoryTables:
     def __init__(self, users_max, channels_max, window, spare=0):
         self.empty = StoredState.empty(users_max, channels_max)
         self.kept = window + spare
-        self.marks = self.empty.applied_state
+        self.applied_state = self.empty.applied_state
         self.streams = {}
         self.posts = []
         self.operations = {}
@@ -124,14 +124,14 @@ class MemoryTables:
                     self.operations.pop(last_evicted_block(ordinal, self.kept), None)
                 case SessionsRow(user=user):
                     self.sessions[user] = row
-                case SettingRow(what=what, whose=whose, which=which):
-                    self.settings[what, whose, which] = row
-        self.marks = applied.applied_state
+                case SettingRow(setting=setting, subject=subject, which=which):
+                    self.settings[setting, subject, which] = row
+        self.applied_state = applied.applied_state
 
     def restored(self):
         return evolve(
             self.empty,
-            applied_state=self.marks,
+            applied_state=self.applied_state,
             streams=tuple(self.streams[number] for number in sorted(self.streams)),
             operations=tuple(self.operations[number] for number in sorted(self.operations)),
             sessions=tuple(self.sessions.values()),

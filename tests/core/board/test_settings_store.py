@@ -48,23 +48,23 @@ class CommandGenerator:
         elif kind is CommandKind.SET:
             command = evolve(login(str(number), user), kind=kind, detail=self.change(user, channel).pack())
         self.time += self.rng.uniform(-1, 3)
-        proof = pick(
+        auth = pick(
             (AuthMethod.UNAUTHENTICATED, AuthMethod.TOKEN, AuthMethod.TOKEN, AuthMethod.ADMINISTRATOR)
         )
-        return evolve(command, auth=proof, time=self.time)
+        return evolve(command, auth=auth, time=self.time)
 
     def change(self, user, channel):
         pick = self.rng.choice
         what = pick(tuple(RULES))
         rule = RULES[what]
-        whose = {
+        subject = {
             SettingScope.BOARD: "",
             SettingScope.CHANNEL: channel,
             SettingScope.CHANNEL_OR_BOARD: pick(("", channel)),
         }.get(rule.scope, user)
         which = pick(USERS) if rule.is_per_user else pick(CHANNELS) if rule.scope is SettingScope.OWN else ""
         value = pick([value for value in VALUES if value is None or rule.accepts(value)])
-        return SettingChange(what, whose, which, value)
+        return SettingChange(what, subject, which, value)
 
 
 class SettingsTests(SynchronousTestCase):

@@ -488,4 +488,4 @@ class WrongEtcdTests(LogCase):
         self.put(cluster, "board/servers/ff", b"\x92\x02\x01")
         cluster.run(2.0)
         self.publish(cluster, 1, "x")
-        self.assertEqual(len(cluster.servers[0].replica.roster.members), 3)
+        self.assertEqual(len(cluster.servers[0].replica.membership.members), 3)

@@ -8,7 +8,7 @@ from bulletin.core.server.steps import Request
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.requests import DecodedRequest, Query
 
-HEADING = Header(Dialect.SERVICE, Encoding.MSGPACK, "login")
+HEADER = Header(Dialect.SERVICE, Encoding.MSGPACK, "login")
 _numbers = count(1)
 
 
@@ -17,7 +17,7 @@ def at(seconds: float) -> Instant:
 
 
 def request(query: Query, *, attempt: int = 1, deadline: float = 3.0) -> Request:
-    incoming = DecodedRequest(HEADING, None, None, None, query)
+    incoming = DecodedRequest(HEADER, None, None, None, query)
     return Request(
         next(_numbers).to_bytes(16, "big"), attempt, deadline, incoming, query, is_from_broker=True
     )

@@ -78,7 +78,9 @@ class BootstrapTests(SynchronousTestCase):
         self.assertEqual(cluster.ask("channels")["channels"], ["geral"])
 
         moved = {server.endpoint for server in cluster.servers}
-        cluster.until(lambda: {member.endpoint for member in cluster.leader.replica.roster.members} == moved)
+        cluster.until(
+            lambda: {member.endpoint for member in cluster.leader.replica.membership.members} == moved
+        )
         cluster.settle()
         cluster.reference_up = False
         for server in cluster.servers:

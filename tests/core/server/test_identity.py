@@ -28,7 +28,7 @@ class IdentityTests(SynchronousTestCase):
 
     def test_directory_of_a_server_that_joined_later_is_checked_too(self):
         joined = Membership.initial(DOCUMENT).with_member(Member(b"n" * 16, "s3", "tcp://127.0.0.1:3", 3))
-        marks = attrs.evolve(BOARD.applied_state, membership=joined.encode())
-        opened = OpenedStore(b"n" * 16, DOCUMENT, attrs.evolve(BOARD, applied_state=marks))
+        applied_state = attrs.evolve(BOARD.applied_state, membership=joined.encode())
+        opened = OpenedStore(b"n" * 16, DOCUMENT, attrs.evolve(BOARD, applied_state=applied_state))
         self.assertIsNone(check_identity(opened, "s3"))
         self.assertIn("'s3'", check_identity(opened, "s1"))

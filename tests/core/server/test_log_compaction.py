@@ -38,7 +38,7 @@ class RetentionTests(CatchUpCase):
         absent.kill()
         self.post_and_delete(cluster)
         cluster.run(120.0)
-        self.assertIsNone(cluster.leader.replica.roster.find(absent.disk.member))
+        self.assertIsNone(cluster.leader.replica.membership.find(absent.disk.member))
         absent.start()
         cluster.settle()
         self.assertEqual(absent.installs, 0)

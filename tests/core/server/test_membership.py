@@ -35,7 +35,7 @@ class MembershipChangeTests(BoardTestCase):
     def voters(self) -> set[str]:
         self.board.settle()
         (names,) = {
-            tuple(voter.name for voter in server.replica.roster.voters) for server in self.board.alive
+            tuple(voter.name for voter in server.replica.membership.voters) for server in self.board.alive
         }
         return set(names)
 
@@ -77,7 +77,7 @@ class MembershipChangeTests(BoardTestCase):
         member = fourth.disk.member
         leader = self.board.leader
         assert leader is not None
-        self.board.until(lambda: leader.replica.roster.find(member) is not None)
+        self.board.until(lambda: leader.replica.membership.find(member) is not None)
         self.assertEqual(self.set_vote(leader, member, True), VoteOutcome.SILENT)
         self.board.blocked.clear()
         self.board.until(lambda: not self.board.unready())
