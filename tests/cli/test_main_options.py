@@ -72,7 +72,7 @@ class SavedConfigTests(SynchronousTestCase):
 
     def test_saved_token_applies_to_one_user_on_one_board(self):
         for user in ("bia", "ana"):
-            self.parse("login", user, "--broker", "a:1").entered(user, f"bib_{user}")
+            self.parse("login", user, "--broker", "a:1").save_login(user, f"bib_{user}")
         for arguments, token in (
             (["users"], "bib_ana"),
             (["users", "--user", "bia"], "bib_bia"),

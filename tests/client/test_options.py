@@ -61,7 +61,7 @@ class LibraryOptionsTests(SynchronousTestCase):
     def test_library_uses_the_board_user_and_token_that_the_command_saved(self):
         login = CommandOptions(self.environment)
         login.parseOptions(["login", "ana", "--broker", "a:1", "--board-key", KEY])
-        login.entered("ana", "bib_ana")
+        login.save_login("ana", "bib_ana")
         values = parse(LibraryOptions(self.environment), [])
         self.assertEqual(
             (values["broker"], values["user"], values["token"]), (("tcp://a:1",), "ana", "bib_ana")
