@@ -71,7 +71,7 @@ async def connect(client: CommandRunner, address: str | None) -> None:
         options.save_board()
         if options["user"] is not None:
             result = await LoginPrompt(client.board, TerminalPrompter(client)).log_in()
-            options.entered(client.board.user, result.token)
+            options.save_login(client.board.user, result.token)
     say, saved, current_broker = (
         client.show.language.translate,
         options.config.load(),
