@@ -19,6 +19,7 @@ from bulletin.core.board.dedup import DedupWindow
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.client.reader import Reader
 from bulletin.core.log.holds import Holds
+from bulletin.core.log.messages import AppendAccepted, AppendEntries, LogMessage, VoteGranted
 from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.election import Elector
 from bulletin.core.raft.leader import Leader
@@ -71,12 +72,18 @@ class Bug:
 
 
 def _send_before_sync(
-    kinds: str, original: Callable[..., None], node: Node, receiver: bytes, kind: str, *fields: Any
+    cls: type,
+    original: Callable[..., None],
+    node: Node,
+    receiver: bytes,
+    message: LogMessage,
+    *,
+    to_itself: bool = False,
 ) -> None:
-    if f"{kind} to {'itself' if receiver == node.member else 'others'}" in kinds:
-        node.send(receiver, kind, node.term, *fields)
+    if isinstance(message, cls) and (receiver == node.member) is to_itself:
+        node.send(receiver, message)
     else:
-        original(node, receiver, kind, *fields)
+        original(node, receiver, message)
 
 
 def _forget_vote(
@@ -108,13 +115,13 @@ def _commit_by_counting(appended: Callable[..., None], leader: Leader, *fields: 
     leader._node.advance_commit(min(leader._own.match, matches[len(matches) // 2]))
 
 
-def _drop_tail(append: Callable[..., None], node: Node, sender: bytes, *fields: Any) -> None:
+def _drop_tail(append: Callable[..., None], node: Node, sender: bytes, message: AppendEntries) -> None:
     journal = node.journal
-    for record in fields[-1]:
+    for record in message.records:
         index, term = journals.verify_record(record)
         if journal.first <= index <= journal.last and journal.term_of(index) == term:
             node.append_record(record)
-    append(node, sender, *fields)
+    append(node, sender, message)
 
 
 def _commit_unverified(learn: Callable[..., None], node: Node, committed: int) -> None:
@@ -180,9 +187,10 @@ def _count_old_votes(vote: Callable[..., None], node: Node, sender: bytes) -> No
     vote(node, sender)
 
 
-def _ignore_acknowledged_index(append: Callable[..., None], node: Node, *fields: Any) -> None:
-    *before, _acknowledged, unneeded, records = fields
-    append(node, *before, 0, unneeded, records)
+def _ignore_acknowledged_index(
+    append: Callable[..., None], node: Node, sender: bytes, message: AppendEntries
+) -> None:
+    append(node, sender, attrs.evolve(message, acknowledged=0))
 
 
 def _keep_votes(vote: Callable[..., None], node: Node, sender: bytes) -> None:
@@ -223,12 +231,12 @@ LOG_BUGS: Final = (
         "a vote is sent before its fsync",
         RaftState,
         "send_after_sync",
-        partial(_send_before_sync, "vote to others"),
+        partial(_send_before_sync, VoteGranted),
     ),
     Bug("2", "a server forgets its vote on restart", Node, "__init__", _forget_vote),
-    Bug("3", "a server votes twice in a term", Elector, "_on_candidate", _vote_again),
+    Bug("3", "a server votes twice in a term", Elector, "_on_vote_request", _vote_again),
     Bug("4", "logs are compared by index before term", Elector, "_is_up_to_date", _compare_by_index),
-    Bug("5", "a granted pre-vote counts as a vote", Elector, "_on_support", _count_pre_vote_as_vote),
+    Bug("5", "a granted pre-vote counts as a vote", Elector, "_on_pre_vote", _count_pre_vote_as_vote),
     Bug(
         "6",
         "an entry of an earlier term is committed by counting replicas",
@@ -241,16 +249,16 @@ LOG_BUGS: Final = (
         "a leader counts its own entry before its fsync",
         RaftState,
         "send_after_sync",
-        partial(_send_before_sync, "appended to itself"),
+        partial(_send_before_sync, AppendAccepted, to_itself=True),
     ),
     Bug(
         "8",
         "a follower acknowledges before its fsync",
         RaftState,
         "send_after_sync",
-        partial(_send_before_sync, "appended to others"),
+        partial(_send_before_sync, AppendAccepted),
     ),
-    Bug("9", "a follower truncates its log on every append", Node, "_on_append", _drop_tail),
+    Bug("9", "a follower truncates its log on every append", Node, "_on_append_entries", _drop_tail),
     Bug(
         "10",
         "a follower commits entries without matching them to the leader's log",
@@ -305,7 +313,11 @@ LOG_BUGS: Final = (
     ),
     Bug("23", "votes from before a restart elect a server", Elector, "_on_vote", _count_old_votes),
     Bug(
-        "24", "a server restored from a stale backup rejoins", Node, "_on_append", _ignore_acknowledged_index
+        "24",
+        "a server restored from a stale backup rejoins",
+        Node,
+        "_on_append_entries",
+        _ignore_acknowledged_index,
     ),
     Bug("25", "a learner that is down is promoted to voter", Leader, "_is_reachable", lambda *_: True),
     Bug(
@@ -320,7 +332,7 @@ LOG_BUGS: Final = (
         "28",
         "a server that waits for a snapshot does not vote",
         Elector,
-        "_on_candidate",
+        "_on_vote_request",
         _no_vote_during_snapshot,
     ),
     Bug("29", "retrying a read discards the reply in flight", Node, "_request_read_index", _renumber_retries),
@@ -334,7 +346,13 @@ LOG_BUGS: Final = (
         lambda trim, node, *_: trim(node, node.journal.last),
     ),
     Bug("T2", "the log is never trimmed", Holds, "limit", lambda *_: 0),
-    Bug("T3", "followers trim entries that an absent server lacks", Node, "_on_append", _ignore_leader_hold),
+    Bug(
+        "T3",
+        "followers trim entries that an absent server lacks",
+        Node,
+        "_on_append_entries",
+        _ignore_leader_hold,
+    ),
 )
 
 # Bugs in the state machine, reads and clients

@@ -233,12 +233,12 @@ def _journals() -> list[bytes]:
     return [content, content[:-30] + bytes(30), content + bytes(100)]
 
 
-def _peer_messages() -> Iterator[list[object]]:
+def _peer_messages() -> Iterator[peers.PeerMessage]:
     """Yield one peer message of each kind."""
     example: dict[type, object] = {int: 7, bytes: b"body"}
-    for kind, types in peers.KINDS.items():
+    for kind, types in peers.FIELD_TYPES.items():
         items: list[object] = [b"record"] if kind == "append" else [[b"id", 1, 500, b"request"]]
-        yield [kind, *(items if each is list else example[each] for each in types)]
+        yield peers.KINDS[kind](*(items if each is list else example[each] for each in types))
 
 
 def _snapshot_chunks() -> list[SnapshotChunk]:

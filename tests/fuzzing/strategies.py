@@ -47,14 +47,14 @@ def tuples(values: st.SearchStrategy, max_size: int = 4) -> st.SearchStrategy:
 _FIELDS = {int: NUMBERS, bytes: BODIES}
 
 
-def _messages(kind: str, types: tuple[type, ...]) -> st.SearchStrategy[list[object]]:
+def _messages(kind: str, types: tuple[type, ...]) -> st.SearchStrategy[peers.PeerMessage]:
     """Return a strategy for peer messages of one kind."""
     items = BODIES if kind == "append" else st.tuples(BODIES, NUMBERS, NUMBERS, BODIES).map(list)
     fields = [st.lists(items, max_size=3) if each is list else _FIELDS[each] for each in types]
-    return st.tuples(st.just(kind), *fields).map(list)
+    return st.builds(peers.KINDS[kind], *fields)
 
 
-PEER_MESSAGES = st.one_of([_messages(kind, types) for kind, types in peers.KINDS.items()])
+PEER_MESSAGES = st.one_of([_messages(kind, types) for kind, types in peers.FIELD_TYPES.items()])
 PEER_FRAMES = st.builds(
     peers.Frame,
     IDS,

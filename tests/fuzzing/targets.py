@@ -19,8 +19,9 @@ import attrs
 from twisted.python import usage
 
 from bulletin.cli import service as client_command
-from bulletin.cli.chat.line_parser import COMMANDS, parse_line
+from bulletin.cli.chat.line_parser import parse_line
 from bulletin.cli.chat.local_state import LocalState
+from bulletin.cli.chat.slash_commands import COMMANDS  # importing this module registers the commands
 from bulletin.core import codec
 from bulletin.core.board import commands
 from bulletin.core.board.model import StreamKind

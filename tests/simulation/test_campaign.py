@@ -51,7 +51,7 @@ class CampaignTests(SynchronousTestCase):
             self.assertEqual(status, 1, output)
             violation = re.search(r"seed \d+ of tier log violates (S\d+): ", output)
             self.assertRegex(output, r"smallest failing run of \d+ tried: ")
-            self.assertRegex(output, r"\d+\.\d{4} s  \d -> \d: append \d")
+            self.assertRegex(output, r"\d+\.\d{4} s  \d -> \d: AppendEntries\(term \d")
             found = re.search(r"to reproduce: python -m bulletin.simulation (.*)", output)
             status, again, _errors = run(*found[1].split(), "--no-shrinking")
             self.assertEqual(status, 1, again)

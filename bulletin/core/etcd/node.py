@@ -28,6 +28,7 @@ from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS, MIB
 from bulletin.core.log.holds import Holds
 from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogMismatch, LogStatus, is_full
 from bulletin.core.log.membership import BootstrapDocument, Membership
+from bulletin.core.log.messages import LeaderCheck, LeaderConfirmed, LogMessage, Send, TimeoutNow
 
 WATCH_TIMEOUT_SECONDS: Final = 1.0
 """A watch that has not delivered a known batch after this long is assumed to have ended silently."""
@@ -112,7 +113,7 @@ class EtcdNode:
         membership: Membership,
         applied: int,
         term: int,
-        send_to_peer: Callable[..., object],
+        send_to_peer: Send,
         retain_seconds: float = LOG_RETENTION_SECONDS,
     ) -> None:
         self.commit = applied
@@ -182,7 +183,7 @@ class EtcdNode:
             peer for peer, trimmed in self._peers() if trimmed != NEEDS_SNAPSHOT and peer not in excluded
         ]
         if eligible and self.is_leader:
-            self._send(eligible[0], "lead", self.term)
+            self._send(eligible[0], TimeoutNow(self.term))
         return bool(eligible)
 
     def followers(self) -> list[FollowerStatus]:
@@ -231,7 +232,7 @@ class EtcdNode:
             self.leader, self._leader_heard_at = None, now
         elif self.is_leader:
             for member, _ in self._peers():
-                self._send(member, "confirm", self.term, 0)
+                self._send(member, LeaderCheck(self.term, 0))
         elif len(servers) == 1 or self._last_leader == self._member:
             self._become_leader()
         elif now - self._leader_heard_at >= LEADER_TIMEOUT_SECONDS:
@@ -249,16 +250,16 @@ class EtcdNode:
         self._registry.probe_writes()
         self._update_leader()
 
-    def received(self, sender: bytes, kind: str, term: int, *fields: int) -> None:
-        del fields
-        if kind == "confirm":  # the leader's heartbeat
-            self._send(sender, "confirmed", term, 0)
+    def received(self, sender: bytes, message: LogMessage) -> None:
+        term = message.term
+        if isinstance(message, LeaderCheck):  # the leader's heartbeat
+            self._send(sender, LeaderConfirmed(term, 0))
             if (term, sender) >= (self.term, self.leader or b""):
                 self.term, self._last_leader, self._leader_heard_at = term, sender, self._scheduler.now
                 self.leader = sender if self._registry.is_writable else None
-        elif kind == "confirmed":
+        elif isinstance(message, LeaderConfirmed):
             self._heard_at[sender] = self._scheduler.now
-        elif kind == "lead" and not self.is_leader and self._registry.is_writable:
+        elif isinstance(message, TimeoutNow) and not self.is_leader and self._registry.is_writable:
             self._become_leader()
 
     # Writing. While one batch is being written, new commands accumulate for the next. Only full batches don't

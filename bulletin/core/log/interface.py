@@ -7,13 +7,14 @@ proposal may be lost silently. The state machine deduplicates commands by id, an
 
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from enum import IntEnum
-from typing import Any, Final, Protocol
+from typing import Final, Protocol
 
 import msgpack
 
 from bulletin.core.limits import LOG_BUDGET_BYTES
 from bulletin.core.log.holds import Holds
 from bulletin.core.log.membership import Membership
+from bulletin.core.log.messages import LogMessage
 from bulletin.core.value import value
 
 
@@ -146,7 +147,7 @@ class Log(Protocol):
     def tick(self) -> None:
         """Handle a timer tick."""
 
-    def received(self, sender: bytes, kind: str, *fields: Any) -> None:
+    def received(self, sender: bytes, message: LogMessage) -> None:
         """Handle a replication message from a peer."""
 
     def link_changed(self, peer: bytes, is_up: bool) -> None:

@@ -8,5 +8,6 @@
     state              the state that all of these share
     write_ahead_log    the entries, term and vote on this server's disk
 
+The messages are declared in :mod:`bulletin.core.log.messages`.
 A server sends no vote or acknowledgement until the data behind it is on disk; see :meth:`Journal.when_synced`.
 """

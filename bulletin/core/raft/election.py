@@ -4,8 +4,9 @@ from collections import Counter
 from typing import TYPE_CHECKING, Final
 
 from bulletin.core.log.membership import BOOTSTRAP_TERM, Membership
+from bulletin.core.log.messages import PreVoteGranted, PreVoteRequest, Send, VoteGranted, VoteRequest
 from bulletin.core.raft.leader import Leader
-from bulletin.core.raft.state import RaftState, Send
+from bulletin.core.raft.state import RaftState
 from bulletin.core.raft.write_ahead_log import Journal
 
 if TYPE_CHECKING:
@@ -54,8 +55,8 @@ class Elector(RaftState):
         self._election_timeout = 0.0
         self._pre_votes: set[bytes] = set()
         self._votes: set[bytes] = set()
-        self._pre_vote_requests: dict[bytes, tuple[float, int, int]] = {}
-        """Pre-vote requests that can't be granted yet, by sender, as (arrival time, last index, last term)."""
+        self._pre_vote_requests: dict[bytes, tuple[float, PreVoteRequest]] = {}
+        """Pre-vote requests that can't be granted yet, by sender, each with its arrival time."""
         self._term_leader: bytes | None = None
         """The peer that leads the current term. Unlike :attr:`leader`, it is not cleared by a timeout."""
         self._is_failover_due = False
@@ -110,13 +111,15 @@ class Elector(RaftState):
         self._reset_election_timeout(by_rank=False)
         for voter in self.voters:
             if voter != self.member:
-                self.send_to_peer(voter, "canvass", self.term, journal.last, journal.term_of(journal.last))
-        self._on_support(self.member)
+                self.send_to_peer(
+                    voter, PreVoteRequest(self.term, journal.last, journal.term_of(journal.last))
+                )
+        self._on_pre_vote(self.member)
 
-    def _on_canvass(self, sender: bytes, last: int, last_term: int) -> None:
+    def _on_pre_vote_request(self, sender: bytes, request: PreVoteRequest) -> None:
         # The request is kept for a moment: this server may be about to finish an fsync, or to notice that the
         # leader is dead.
-        self._pre_vote_requests[sender] = self.now, last, last_term
+        self._pre_vote_requests[sender] = self.now, request
         self._grant_pre_votes()
 
     def _grant_pre_votes(self) -> None:
@@ -126,7 +129,8 @@ class Elector(RaftState):
         if self.is_leader or not misses_leader or not self._is_log_intact():
             return
         requests, self._pre_vote_requests = self._pre_vote_requests, {}
-        for sender, (_, last, last_term) in requests.items():
+        for sender, (_, request) in requests.items():
+            last, last_term = request.last_index, request.last_term
             # The candidate's log decides who is a voter: this server may not know yet that it was promoted.
             if not self._is_up_to_date(last, last_term):
                 continue
@@ -139,7 +143,7 @@ class Elector(RaftState):
             elif not has_timed_out and self._is_tied_with(last, last_term):
                 continue  # all followers notice a closed connection together, and would split the vote
             self._is_failover_due = False
-            self.send_to_peer(sender, "support", self.term)
+            self.send_to_peer(sender, PreVoteGranted(self.term))
 
     def _is_tied_with(self, last: int, last_term: int) -> bool:
         """Return whether this server is running a pre-vote itself, with the same log as the other candidate."""
@@ -152,7 +156,7 @@ class Elector(RaftState):
         journal = self.journal
         return (last_term, last) >= (journal.term_of(journal.last), journal.last)
 
-    def _on_support(self, sender: bytes) -> None:
+    def _on_pre_vote(self, sender: bytes) -> None:
         """Count a granted pre-vote, and start the election once there is a quorum."""
         self._pre_votes.add(sender)
         # The last messages of a dead leader may be read after its connection has closed.
@@ -172,17 +176,23 @@ class Elector(RaftState):
         self._enter_term(self.term + 1, vote=self.member)
         for voter in self.voters:
             if voter != self.member:
-                self.send_after_sync(voter, "candidate", journal.last, journal.term_of(journal.last))
-        self.send_after_sync(self.member, "vote")
+                self.send_after_sync(
+                    voter, VoteRequest(self.term, journal.last, journal.term_of(journal.last))
+                )
+        self.send_after_sync(self.member, VoteGranted(self.term))
 
-    def _on_candidate(self, sender: bytes, last: int, last_term: int) -> None:
+    def _on_vote_request(self, sender: bytes, request: VoteRequest) -> None:
         """Grant the vote if it is still free in this term and the candidate's log is up to date."""
         journal = self.journal
         can_vote = journal.vote in {b"", sender} and self.leader is None
-        if can_vote and not self.has_lost_entries and self._is_up_to_date(last, last_term):
+        if (
+            can_vote
+            and not self.has_lost_entries
+            and self._is_up_to_date(request.last_index, request.last_term)
+        ):
             self._heard_at = self.now
             journal.save_vote(self.term, sender)
-            self.send_after_sync(sender, "vote")
+            self.send_after_sync(sender, VoteGranted(self.term))
 
     def _on_vote(self, sender: bytes) -> None:
         """Count a granted vote, and become the leader once there is a quorum."""
@@ -197,7 +207,7 @@ class Elector(RaftState):
             self.holds.clear()
             self.leading = Leader(self)
 
-    def _on_lead(self, sender: bytes) -> None:
+    def _on_timeout_now(self, sender: bytes) -> None:
         """Start an election at once, because the leader is transferring leadership to this server."""
         if sender == self.leader and self._can_lead():
             self.events["transfers_taken"] += 1

@@ -7,6 +7,14 @@ import attrs
 from bulletin.core.limits import KIB, MIB
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Membership, is_safe_change
+from bulletin.core.log.messages import (
+    AppendAccepted,
+    AppendEntries,
+    LeaderCheck,
+    LogTrimmed,
+    ReadIndexReply,
+    TimeoutNow,
+)
 from bulletin.core.raft.state import RaftState
 from bulletin.core.raft.write_ahead_log import pack_record
 
@@ -199,10 +207,10 @@ class Leader:
             missing -= follower in self._voters
         if self._is_heartbeat_due or self._own.next <= last:
             self._own.next = last + 1
-            node.send_after_sync(node.member, "appended", last)
+            node.send_after_sync(node.member, AppendAccepted(node.term, last))
         successor = self._successor
         if successor is not None and successor.match == last and self._is_heartbeat_due:
-            node.send_to_peer(successor.member, "lead", node.term)
+            node.send_to_peer(successor.member, TimeoutNow(node.term))
         self._is_heartbeat_due = False
 
     # Followers
@@ -212,7 +220,7 @@ class Leader:
         prev_index = follower.next - 1
         if prev_index < journal.first - 1:
             node.send_to_peer(
-                follower.member, "far", node.term, journal.first - 1, journal.term_of(journal.first - 1)
+                follower.member, LogTrimmed(node.term, journal.first - 1, journal.term_of(journal.first - 1))
             )
             return
         records: list[bytes] = []
@@ -225,15 +233,11 @@ class Leader:
             room -= len(records[-1])
             follower.next += 1
         if records or self._is_heartbeat_due:
-            fields = (
-                prev_index,
-                journal.term_of(prev_index),
-                node.commit,
-                follower.match,
-                self._trimmable,
-                records,
+            prev_term = journal.term_of(prev_index)
+            message = AppendEntries(
+                node.term, prev_index, prev_term, node.commit, follower.match, self._trimmable, records
             )
-            node.send_to_peer(follower.member, "append", node.term, *fields)
+            node.send_to_peer(follower.member, message)
 
     def handle_ack(self, sender: bytes, match: int) -> None:
         """Record that a member has synced all entries up to ``match``, and advance the commit index."""
@@ -296,11 +300,11 @@ class Leader:
                 continue
             if follower is not self._own and follower.next <= node.commit:
                 self._send_entries(follower)  # its read can't wait for the next tick
-            node.send(follower.member, "answer", node.term, request_id, node.commit)
+            node.send(follower.member, ReadIndexReply(node.term, request_id, node.commit))
         if self._read_requests and (self._has_new_reads or self._is_heartbeat_due):
             for follower in self._voters:
                 if follower is not self._own:
-                    node.send_to_peer(follower.member, "confirm", node.term, self._round)
+                    node.send_to_peer(follower.member, LeaderCheck(node.term, self._round))
         self._has_new_reads = False
 
 

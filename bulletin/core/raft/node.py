@@ -8,14 +8,31 @@ Event handlers only record pending work. :meth:`Node.turn_ended` does that work 
 
 from collections import Counter
 from collections.abc import Callable, Iterator
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Final
 
 from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogStatus
 from bulletin.core.log.membership import Membership
+from bulletin.core.log.messages import (
+    AppendAccepted,
+    AppendEntries,
+    AppendRejected,
+    LeaderCheck,
+    LeaderConfirmed,
+    LogMessage,
+    LogTrimmed,
+    PreVoteGranted,
+    PreVoteRequest,
+    ReadIndexReply,
+    ReadIndexRequest,
+    Send,
+    StaleTerm,
+    TimeoutNow,
+    VoteGranted,
+    VoteRequest,
+)
 from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.election import LEADER_HOLD, LEADER_MISSING_SECONDS, Elector
-from bulletin.core.raft.state import Send
 from bulletin.core.raft.write_ahead_log import Journal
 
 if TYPE_CHECKING:
@@ -179,18 +196,49 @@ class Node(Elector):
         if self.leading is not None:
             self.leading.sort_followers()
 
-    def received(self, sender: bytes, kind: str, term: int, *fields: Any) -> None:
+    def received(self, sender: bytes, message: LogMessage) -> None:
         """Handle a message from a peer, or from this server to itself.
 
         :raises Diverged: the message proves that two logs differ where they must match.
         """
         self.now = self._clock()
-        if term > self.term:
-            self._enter_term(term)
-        if term == self.term and kind != "outdated":
-            getattr(self, f"_on_{kind}")(sender, *fields)
-        elif term < self.term and sender != self.member:
-            self.send_to_peer(sender, "outdated", self.term)
+        if message.term > self.term:
+            self._enter_term(message.term)
+        if message.term == self.term:
+            self._handle(sender, message)
+        elif sender != self.member:
+            self.send_to_peer(sender, StaleTerm(self.term))
+
+    def _handle(self, sender: bytes, message: LogMessage) -> None:  # noqa: C901, PLR0912 - one case per message
+        """Handle a message of the current term. Replies to a leader are dropped unless this server leads."""
+        leading = self.leading
+        match message:
+            case AppendAccepted():
+                self._on_append_accepted(sender, message.match)
+            case AppendEntries():
+                self._on_append_entries(sender, message)
+            case AppendRejected() if leading is not None:
+                leading.handle_rejection(sender, message.match_hint)
+            case LogTrimmed():
+                self._on_log_trimmed(sender, message.prev_index, message.prev_term)
+            case ReadIndexRequest() if leading is not None:
+                leading.handle_read_request(sender, message.request_id)
+            case ReadIndexReply():
+                self._on_read_index(message.request_id, message.commit)
+            case LeaderCheck() if sender == self.leader:
+                self.send_to_peer(sender, LeaderConfirmed(self.term, message.round))
+            case LeaderConfirmed() if leading is not None:
+                leading.handle_confirmation(sender, message.round)
+            case PreVoteRequest():
+                self._on_pre_vote_request(sender, message)
+            case PreVoteGranted():
+                self._on_pre_vote(sender)
+            case VoteRequest():
+                self._on_vote_request(sender, message)
+            case VoteGranted():
+                self._on_vote(sender)
+            case TimeoutNow():
+                self._on_timeout_now(sender)
 
     def turn_ended(self) -> None:
         """Send the messages that this turn's events require, and start an fsync if any of them waits for one."""
@@ -219,27 +267,15 @@ class Node(Elector):
             self._become_follower(leader)
         self._heard_at, self._term_leader = self.now, leader
 
-    def _on_append(
-        self,
-        sender: bytes,
-        prev_index: int,
-        prev_term: int,
-        commit: int,
-        acknowledged: int,
-        trimmable: int,
-        records: list[bytes],
-    ) -> None:
-        """Append the leader's entries if they continue this log (Raft's AppendEntries).
-
-        :param acknowledged: the last index that this server has acknowledged, according to the leader.
-        :param trimmable: the last index that no follower needs any more.
-        """
+    def _on_append_entries(self, sender: bytes, message: AppendEntries) -> None:
+        """Append the leader's entries if they continue this log."""
         journal = self.journal
+        prev_index, prev_term, records = message.prev_index, message.prev_term, message.records
         self._recognize_leader(sender)
-        self.holds.hold(LEADER_HOLD, trimmable, self.now)
+        self.holds.hold(LEADER_HOLD, message.trimmable, self.now)
         if self.has_lost_entries:
             return
-        if journal.last < acknowledged:
+        if journal.last < message.acknowledged:
             journal.mark_lost()
             return
         already_trimmed = journal.first - 1 - prev_index
@@ -247,13 +283,14 @@ class Node(Elector):
             records = records[already_trimmed:]
             prev_index, prev_term = journal.first - 1, journal.term_of(journal.first - 1)
         if prev_index > journal.last or journal.term_of(prev_index) != prev_term:
-            if prev_index <= acknowledged:  # a restored backup may be long enough, but from an earlier leader
+            # A restored backup may be long enough, but from an earlier leader.
+            if prev_index <= message.acknowledged:
                 journal.mark_lost()
             self.events["append_rejected"] += 1
             match_hint = journal.last
             if prev_index <= journal.last:
                 match_hint = journal.first_index_of_term(journal.term_of(prev_index)) - 1
-            self.send_to_peer(sender, "refused", self.term, max(match_hint, self.commit))
+            self.send_to_peer(sender, AppendRejected(self.term, max(match_hint, self.commit)))
             return
         self.snapshot_source = None
         for record in records:
@@ -264,11 +301,11 @@ class Node(Elector):
                 self.events["truncations"] += index <= journal.last
                 self.append_record(record)
         match = prev_index + len(records)
-        self.send_after_sync(self.member, "appended", match)
-        self.send_after_sync(sender, "appended", match)
-        self.advance_commit(commit)
+        self.send_after_sync(self.member, AppendAccepted(self.term, match))
+        self.send_after_sync(sender, AppendAccepted(self.term, match))
+        self.advance_commit(message.commit)
 
-    def _on_appended(self, sender: bytes, match: int) -> None:
+    def _on_append_accepted(self, sender: bytes, match: int) -> None:
         if sender == self.member:
             self._synced_match = max(self._synced_match, match)
         if self.leading is not None:
@@ -276,11 +313,7 @@ class Node(Elector):
         else:
             self.advance_commit(0)
 
-    def _on_refused(self, sender: bytes, match_hint: int) -> None:
-        if self.leading is not None:
-            self.leading.handle_rejection(sender, match_hint)
-
-    def _on_far(self, sender: bytes, prev_index: int, prev_term: int) -> None:
+    def _on_log_trimmed(self, sender: bytes, prev_index: int, prev_term: int) -> None:
         """Ask for a snapshot, unless this log has entry ``prev_index``, up to which the leader has trimmed."""
         journal = self.journal
         self._recognize_leader(sender)
@@ -291,11 +324,11 @@ class Node(Elector):
         ):
             # A snapshot would discard the later entries, and a commit may depend on them.
             self.snapshot_source = None
-            self.send_after_sync(sender, "appended", prev_index)
+            self.send_after_sync(sender, AppendAccepted(self.term, prev_index))
         else:
             self.snapshot_source, self.snapshot_index = sender, prev_index
             # The reply counts for the leader's quorum check.
-            self.send_to_peer(sender, "refused", self.term, self.commit)
+            self.send_to_peer(sender, AppendRejected(self.term, self.commit))
 
     # Linearizable reads
 
@@ -303,22 +336,9 @@ class Node(Elector):
         """Ask the leader for the read index: the entry to apply before the waiting reads are answered."""
         self._read_sent_to = self.leader
         if self.leader is not None:
-            self.send(self.leader, "question", self.term, self._read_request_id)
+            self.send(self.leader, ReadIndexRequest(self.term, self._read_request_id))
 
-    def _on_question(self, sender: bytes, request_id: int) -> None:
-        if self.leading is not None:
-            self.leading.handle_read_request(sender, request_id)
-
-    def _on_confirm(self, sender: bytes, read_round: int) -> None:
-        if sender == self.leader:
-            self.send_to_peer(sender, "confirmed", self.term, read_round)
-
-    def _on_confirmed(self, sender: bytes, read_round: int) -> None:
-        if self.leading is not None:
-            self.leading.handle_confirmation(sender, read_round)
-
-    def _on_answer(self, sender: bytes, request_id: int, commit: int) -> None:
-        del sender
+    def _on_read_index(self, request_id: int, commit: int) -> None:
         if request_id == self._read_request_id and self._barriers_in_flight:
             barriers, self._barriers_in_flight = self._barriers_in_flight, []
             self.advance_commit(commit)

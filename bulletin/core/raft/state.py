@@ -2,18 +2,15 @@
 
 from abc import ABC, abstractmethod
 from collections import Counter
-from collections.abc import Callable
 from functools import partial
-from typing import Any, Final
+from typing import Final
 
 from bulletin.core.log.holds import Holds
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Membership
+from bulletin.core.log.messages import LogMessage, Send
 from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.write_ahead_log import Journal
-
-Send = Callable[..., object]
-"""Sends a message, which may be lost. The arguments are the receiver's id, the kind, the term and the fields."""
 
 
 class RaftState(ABC):
@@ -79,17 +76,17 @@ class RaftState(ABC):
         return [voter.id for voter in voters]
 
     @abstractmethod
-    def received(self, sender: bytes, kind: str, term: int, *fields: Any) -> None:
+    def received(self, sender: bytes, message: LogMessage) -> None:
         """Handle a message from a peer, or from this server to itself."""
 
-    def send(self, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
+    def send(self, receiver: bytes, message: LogMessage) -> None:
         """Send a message to a peer, or deliver it directly if the receiver is this server."""
         deliver = self.received if receiver == self.member else self.send_to_peer
-        deliver(receiver, kind, term, *fields)
+        deliver(receiver, message)
 
-    def send_after_sync(self, receiver: bytes, kind: str, *fields: Any) -> None:
+    def send_after_sync(self, receiver: bytes, message: LogMessage) -> None:
         """Send a message once everything written so far is synced to disk."""
-        self.journal.when_synced(partial(self.send, receiver, kind, self.term, *fields))
+        self.journal.when_synced(partial(self.send, receiver, message))
 
     def append_record(self, record: bytes) -> None:
         """Append an entry, replacing all entries from its index on."""

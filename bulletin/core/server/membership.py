@@ -30,6 +30,7 @@ from bulletin.core.wire.fields import (
     Real,
     object_list_field,
 )
+from bulletin.core.wire.peers import AdminRequest, LeaderReply, MembershipRequest
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ListedServer
 
 MESSAGE_BYTES_MAX: Final = 64 * KIB
@@ -203,10 +204,14 @@ class MembershipManager:
             def on_answer(answer: bytes | None) -> None:
                 done(VoteReply(VoteOutcome.NO_LEADER) if answer is None else ANSWERS.decode(answer))
 
-            self.forward_to_leader("asked", QUESTIONS.encode(question), on_answer, now)
+            self.forward_to_leader(MembershipRequest, QUESTIONS.encode(question), on_answer, now)
 
     def forward_to_leader(
-        self, kind: str, body: bytes, done: Callable[[bytes | None], object], now: Instant
+        self,
+        cls: type[MembershipRequest | AdminRequest],
+        body: bytes,
+        done: Callable[[bytes | None], object],
+        now: Instant,
     ) -> None:
         """Forward a request to the leader. ``done`` receives the answer, or None if none arrives."""
         if self._log.leader is None or len(self._forwarded) >= FORWARDED_REQUESTS_MAX:
@@ -214,12 +219,12 @@ class MembershipManager:
             return
         number = self._rng.getrandbits(62)
         self._forwarded[number] = now.monotonic + FORWARD_TIMEOUT_SECONDS, done
-        self._peers.send(self._log.leader, kind, number, body)
+        self._peers.send(self._log.leader, cls(number, body))
 
     def on_forwarded_question(self, sender: bytes, number: int, question: bytes, now: Instant) -> None:
         """Answer a request that a peer has forwarded."""
         answer = self._answer(QUESTIONS.decode(question), now)
-        self._peers.send(sender, "told", number, ANSWERS.encode(answer))
+        self._peers.send(sender, LeaderReply(number, ANSWERS.encode(answer)))
 
     def on_leader_answer(self, number: int, answer: bytes) -> None:
         _, done = self._forwarded.pop(number, (0.0, None))

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator
-from typing import Any, Final
+from typing import Final
 
 from bulletin.core.clocks import Instant
 from bulletin.core.log.interface import Log
@@ -10,7 +10,7 @@ from bulletin.core.log.membership import Membership
 from bulletin.core.server.addresses import Addresses
 from bulletin.core.server.digests import Digests
 from bulletin.core.server.notices import Notices
-from bulletin.core.wire.peers import Frame, Message
+from bulletin.core.wire.peers import Frame, PeerMessage
 
 SILENT_SECONDS: Final = 3.0
 """A peer counts as silent if nothing has arrived from it for this long."""
@@ -35,7 +35,7 @@ class Peers:
         self._addresses: Final = addresses
         self._notices: Final = notices
         self.membership = Membership(())
-        self._messages: defaultdict[bytes, list[Message]] = defaultdict(list)
+        self._messages: defaultdict[bytes, list[PeerMessage]] = defaultdict(list)
         self._heard_at: dict[bytes, float] = {}
         self.dropped = 0
         """The number of frames that came from another board or a copy of this server, or were meant for another server."""
@@ -59,7 +59,7 @@ class Peers:
 
     # Sending
 
-    def send(self, receiver: bytes, *message: Any) -> None:
+    def send(self, receiver: bytes, message: PeerMessage) -> None:
         """Queue a message for a peer. It is sent at the end of this turn."""
         self._messages[receiver].append(message)
 

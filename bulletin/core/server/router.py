@@ -18,6 +18,7 @@ from bulletin.core.server.replica import Replica
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.steps import Derive, Propose, Read, Request
 from bulletin.core.wire import broker as broker_wire
+from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests
 from bulletin.core.wire.replies import Result
 from bulletin.core.wire.requests import (
     Query,
@@ -99,7 +100,7 @@ class RequestRouter:
                 else:
                     done(reply)
 
-            replica.membership_manager.forward_to_leader("ordered", body, on_reply, now)
+            replica.membership_manager.forward_to_leader(AdminRequest, body, on_reply, now)
         else:
             self._start(request, now)
 
@@ -182,7 +183,7 @@ class RequestRouter:
             and not self._brokers.is_sender_connected(reply.id, now)
             and self.replica is not None
         ):
-            self.replica.peers.send(request.forwarded_by, "replies", [reply])
+            self.replica.peers.send(request.forwarded_by, ForwardedReplies([reply]))
             self._context.schedule_turn()
         else:
             self._brokers.reply(reply)
@@ -212,7 +213,7 @@ class RequestRouter:
         ]
         batch = next(broker_wire.batches(requests), ())
         if batch:
-            replica.peers.send(leader, "requests", list(batch))
+            replica.peers.send(leader, ForwardedRequests(list(batch)))
         if len(batch) < len(unexpired):  # The rest does not fit into this frame.
             self.held = unexpired[len(batch) :]
             self._context.schedule_turn()

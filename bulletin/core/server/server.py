@@ -22,6 +22,7 @@ from bulletin.core.log.interface import (
     LogMismatch,
 )
 from bulletin.core.log.membership import Member, Membership
+from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.node import Diverged
 from bulletin.core.raft.write_ahead_log import JournalDamaged
 from bulletin.core.server.addresses import Addresses
@@ -49,6 +50,16 @@ from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire
 from bulletin.core.wire.broker import BrokerHeartbeat
+from bulletin.core.wire.peers import (
+    AdminRequest,
+    ForwardedReplies,
+    ForwardedRequests,
+    LeaderReply,
+    MembershipRequest,
+    PeerMessage,
+    SnapshotData,
+    SnapshotRequest,
+)
 from bulletin.core.wire.requests import (
     may_be_query,
 )
@@ -222,34 +233,34 @@ class ServerCore:
         elif replica.peers.accept(frame, self.now):
             self.lamport.receive(frame.clock)
             try:
-                for kind, *fields in frame.messages:
-                    self._on_peer_message(replica, frame.sender, kind, *fields)
+                for message in frame.messages:
+                    self._on_peer_message(replica, frame.sender, message)
             except (JournalDamaged, Refusal):  # It was corrupted in transit, or is from another version.
                 self._report_malformed("peers", "another server")
             if frame.entry:
                 replica.check_digests(self.now)
 
-    def _on_peer_message(self, replica: Replica, sender: bytes, kind: str, *fields: Any) -> None:
-        match kind:
-            case "requests":
-                self.router.accept_forwarded(sender, fields[0], self.now)
-            case "replies":
-                for reply in fields[0]:
+    def _on_peer_message(self, replica: Replica, sender: bytes, message: PeerMessage) -> None:
+        match message:
+            case LogMessage():
+                replica.log.received(sender, message)
+            case ForwardedRequests(requests):
+                self.router.accept_forwarded(sender, requests, self.now)
+            case ForwardedReplies(replies):
+                for reply in replies:
                     self.brokers.reply(broker_wire.ForwardedReply._make(reply))
-            case "copy":
-                replica.send_snapshot(sender, fields[0], fields[1], self.now)
-            case "piece":
-                replica.snapshot_receiver.on_chunk(sender, fields[0])
-            case "ordered":
-                if replica.log.is_leader:
-                    done = partial(replica.peers.send, sender, "told", fields[0])
-                    self.router.accept_from_admin(fields[1], done, self.now)
-            case "asked":
-                replica.membership_manager.on_forwarded_question(sender, fields[0], fields[1], self.now)
-            case "told":
-                replica.membership_manager.on_leader_answer(*fields)
-            case _:
-                replica.log.received(sender, kind, *fields)
+            case SnapshotRequest(offset, index):
+                replica.send_snapshot(sender, offset, index, self.now)
+            case SnapshotData(chunk):
+                replica.snapshot_receiver.on_chunk(sender, chunk)
+            case AdminRequest(request_id, body) if replica.log.is_leader:
+                self.router.accept_from_admin(
+                    body, lambda reply: replica.peers.send(sender, LeaderReply(request_id, reply)), self.now
+                )
+            case MembershipRequest(request_id, body):
+                replica.membership_manager.on_forwarded_question(sender, request_id, body, self.now)
+            case LeaderReply(request_id, body):
+                replica.membership_manager.on_leader_answer(request_id, body)
 
     def _report_malformed(self, source: str, sender_description: str) -> None:
         self.counters.malformed[source] += 1
@@ -269,9 +280,9 @@ class ServerCore:
 
     # Inputs from etcd
 
-    def from_etcd(self, ask: "EtcdRequest", answer: "Json | str") -> None:
+    def from_etcd(self, request: "EtcdRequest", response: "Json | str") -> None:
         """Handle etcd's response to a request. A string says why there was no response."""
-        self._dispatch(self._on_etcd_response, ask, answer)
+        self._dispatch(self._on_etcd_response, request, response)
 
     def _on_etcd_response(self, request: "EtcdRequest", response: "Json | str") -> None:
         assert self._etcd is not None, "a response from etcd, although the log is not in etcd"

@@ -18,6 +18,7 @@ from bulletin.core.limits import MIB
 from bulletin.core.log.interface import Log
 from bulletin.core.store.interface import Store
 from bulletin.core.store.snapshots import SnapshotChunk
+from bulletin.core.wire.peers import PeerMessage, SnapshotData, SnapshotRequest
 
 CHUNK_TIMEOUT_SECONDS: Final = 3.0
 """The timeout of a request for a chunk. The sender may have to create the snapshot first."""
@@ -43,7 +44,7 @@ class TransferContext:
 
     log: Log
     store: Store
-    send: Callable[..., object]
+    send: Callable[[bytes, PeerMessage], object]
     dispatch: Callable[..., object]
     events: Counter[str]
 
@@ -77,7 +78,7 @@ class SnapshotSender:
             return
         self.sent_bytes += len(chunk.data)
         self._context.events["snapshot_parts_sent"] += 1
-        self._context.send(peer, "piece", chunk.encode())
+        self._context.send(peer, SnapshotData(chunk.encode()))
 
 
 class SnapshotReceiver:
@@ -133,7 +134,7 @@ class SnapshotReceiver:
     def _request(self) -> None:
         if self._source is not None and not self._missing_room():
             self._requested_at = self._now
-            self._context.send(self._source, "copy", self._offset, self._context.log.snapshot_index)
+            self._context.send(self._source, SnapshotRequest(self._offset, self._context.log.snapshot_index))
 
     def on_chunk(self, peer: bytes, encoded: bytes) -> None:
         """Write a received chunk to disk, if it is the next one."""

@@ -1,57 +1,127 @@
 """The messages between servers. One frame carries all messages of one turn for one peer.
 
-A message is a tuple of its kind and the fields listed in :data:`KINDS`.
+On the wire, a message is an array of its kind (see :data:`KINDS`) and its fields in order of declaration.
 """
 
-from typing import Any, Final
+from collections.abc import Sequence
+from typing import Any, Final, get_origin
 
+import attrs
 import msgpack
 
 from bulletin.core.board.hash_chain import HASH_BYTES
 from bulletin.core.limits import CLOCK_MAX
+from bulletin.core.log import messages
 from bulletin.core.log.membership import ID_BYTES
+from bulletin.core.log.messages import LogMessage
 from bulletin.core.value import value
 
 NUMBER_MAX: Final = 2**63 - 1
 
-Message = tuple[Any, ...]
 
-KINDS: Final[dict[str, tuple[type, ...]]] = {
-    # Raft. The first field is always the sender's term.
-    "canvass": (int, int, int),  # Pre-vote request: the index and term of the sender's last entry
-    "support": (int,),  # Pre-vote granted
-    "candidate": (int, int, int),  # Vote request: the index and term of the sender's last entry
-    "vote": (int,),  # Vote granted
-    "append": (int, int, int, int, int, int, list),
-    # AppendEntries: the index and term of the preceding entry; the commit index; the receiver's last
-    # acknowledged index; the last index that no server needs any more; the new entries, as records
-    "appended": (int, int),  # The sender has the leader's log on disk up to this index
-    "refused": (int, int),  # The sender lacks the preceding entry: the last index that may match
-    # The index and term after which the leader's log starts. A receiver without that entry needs a snapshot
-    "far": (int, int, int),
-    "lead": (int,),  # Leadership transfer to the receiver
-    "outdated": (int,),  # The receiver's term is outdated
-    "question": (int, int),  # ReadIndex request: a request number
-    "confirm": (int, int),  # Leadership check for reads: a round number
-    "confirmed": (int, int),  # The sender still follows this leader: the round number
-    "answer": (int, int, int),  # ReadIndex reply: the request number, and the commit index
-    # Requests forwarded to the leader, each with the broker's id, the attempt, the milliseconds left and the
-    # client's body
-    "requests": (list,),
-    # Their replies, if the leader cannot reach the broker, each with the broker's id, the attempt, the result
-    # and the body
-    "replies": (list,),
-    # Snapshot transfer: a request (the offset of the next chunk, and an index that the snapshot must cover),
-    # and a chunk
-    "copy": (int, int),
-    "piece": (bytes,),
-    # Administration: a membership query or change for the leader, and its answer, each with a request number
-    "asked": (int, bytes),
-    "ordered": (int, bytes),
-    "told": (int, bytes),
+@value
+class ForwardedRequests:
+    """Clients' requests that a follower forwards to the leader.
+
+    :param requests: each has the fields of :class:`bulletin.core.wire.broker.ForwardedRequest`.
+    """
+
+    requests: list[Sequence[Any]]
+
+
+@value
+class ForwardedReplies:
+    """The leader's replies to forwarded requests, if it cannot reach their broker itself.
+
+    :param replies: each has the fields of :class:`bulletin.core.wire.broker.ForwardedReply`.
+    """
+
+    replies: list[Sequence[Any]]
+
+
+@value
+class SnapshotRequest:
+    """Asks for the chunk at ``offset`` of a snapshot that covers the log at least up to ``index``."""
+
+    offset: int
+    index: int
+
+
+@value
+class SnapshotData:
+    """Carries an encoded :class:`bulletin.core.store.snapshots.SnapshotChunk`."""
+
+    chunk: bytes
+
+
+@value
+class MembershipRequest:
+    """An administrator's membership query or change, forwarded to the leader."""
+
+    request_id: int
+    body: bytes
+
+
+@value
+class AdminRequest:
+    """A write from a follower's control socket, forwarded to the leader."""
+
+    request_id: int
+    body: bytes
+
+
+@value
+class LeaderReply:
+    """Answers a :class:`MembershipRequest` or an :class:`AdminRequest`."""
+
+    request_id: int
+    body: bytes
+
+
+PeerMessage = (
+    LogMessage
+    | ForwardedRequests
+    | ForwardedReplies
+    | SnapshotRequest
+    | SnapshotData
+    | MembershipRequest
+    | AdminRequest
+    | LeaderReply
+)
+
+KINDS: Final[dict[str, type]] = {
+    "canvass": messages.PreVoteRequest,
+    "support": messages.PreVoteGranted,
+    "candidate": messages.VoteRequest,
+    "vote": messages.VoteGranted,
+    "append": messages.AppendEntries,
+    "appended": messages.AppendAccepted,
+    "refused": messages.AppendRejected,
+    "far": messages.LogTrimmed,
+    "lead": messages.TimeoutNow,
+    "outdated": messages.StaleTerm,
+    "question": messages.ReadIndexRequest,
+    "confirm": messages.LeaderCheck,
+    "confirmed": messages.LeaderConfirmed,
+    "answer": messages.ReadIndexReply,
+    "requests": ForwardedRequests,
+    "replies": ForwardedReplies,
+    "copy": SnapshotRequest,
+    "piece": SnapshotData,
+    "asked": MembershipRequest,
+    "ordered": AdminRequest,
+    "told": LeaderReply,
+}
+"""The class of each kind of message. The kinds must not change: servers of two versions talk during an upgrade."""
+
+KIND_OF: Final = {cls: kind for kind, cls in KINDS.items()}
+
+FIELD_TYPES: Final = {
+    kind: tuple(get_origin(field.type) or field.type for field in attrs.fields(cls))
+    for kind, cls in KINDS.items()
 }
 
-_REQUEST: Final = [bytes, int, int, bytes]
+_FORWARDED_TYPES: Final = [bytes, int, int, bytes]
 
 
 @value
@@ -70,7 +140,7 @@ class Frame:
     should_step_down: bool
     entry: int
     digest: bytes
-    messages: list[Message]
+    messages: list[PeerMessage]
 
 
 def encode(frame: Frame) -> bytes:
@@ -83,7 +153,7 @@ def encode(frame: Frame) -> bytes:
             frame.should_step_down,
             frame.entry,
             frame.digest,
-            frame.messages,
+            [_to_array(message) for message in frame.messages],
         )
     )
     return packed
@@ -96,21 +166,24 @@ def decode(data: bytes) -> Frame:
     """
     try:
         fields = msgpack.unpackb(data, max_map_len=0, max_ext_len=0)
-        cluster, sender, receiver, clock, should_step_down, entry, digest, messages = fields
+        cluster, sender, receiver, clock, should_step_down, entry, digest, arrays = fields
         has_types = [*map(type, fields)] == [bytes, bytes, bytes, int, bool, int, bytes, list]
         has_sizes = [*map(len, (cluster, sender, receiver))] == [ID_BYTES] * 3
         is_valid = has_types and has_sizes and len(digest) in {0, HASH_BYTES}
         if not (is_valid and 0 <= clock <= CLOCK_MAX and 0 <= entry <= NUMBER_MAX):
             raise ValueError("wrong fields")
-        for message in messages:
-            _check(*message)
+        decoded = [_from_array(*array) for array in arrays]
     except (TypeError, KeyError, msgpack.UnpackException) as error:
-        raise ValueError(f"no frame: {error}") from error
-    return Frame(cluster, sender, receiver, clock, should_step_down, entry, digest, messages)
+        raise ValueError(f"invalid frame: {error}") from error
+    return Frame(cluster, sender, receiver, clock, should_step_down, entry, digest, decoded)
 
 
-def _check(kind: str, *fields: Any) -> None:
-    types = KINDS[kind]
+def _to_array(message: PeerMessage) -> list[Any]:
+    return [KIND_OF[type(message)], *[getattr(message, name) for name in message.__match_args__]]
+
+
+def _from_array(kind: str, *fields: Any) -> PeerMessage:
+    types = FIELD_TYPES[kind]
     if tuple(map(type, fields)) != types:
         raise ValueError(f"wrong fields in {kind}")
     for field in fields:
@@ -118,5 +191,7 @@ def _check(kind: str, *fields: Any) -> None:
             raise ValueError(f"wrong number in {kind}")
     if types[-1] is list:
         for item in fields[-1]:
-            if type(item) is not bytes if kind == "append" else [*map(type, item)] != _REQUEST:
+            if type(item) is not bytes if kind == "append" else [*map(type, item)] != _FORWARDED_TYPES:
                 raise ValueError(f"wrong list in {kind}")
+    message: PeerMessage = KINDS[kind](*fields)
+    return message

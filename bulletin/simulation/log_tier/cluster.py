@@ -8,6 +8,8 @@ from typing import Any
 
 from bulletin.core.log.interface import Entry, EntryKind, encode_batch
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, Membership
+from bulletin.core.log.messages import LogMessage
+from bulletin.core.wire.peers import KIND_OF
 from bulletin.simulation.log_tier.options import LogOptions
 from bulletin.simulation.log_tier.server import RaftServer, Sent
 from bulletin.simulation.network import Network
@@ -183,15 +185,15 @@ class LogCluster(Run):
             self.acknowledged[key] = entry.index
             self.schedule_request()
 
-    def send(self, sender: RaftServer, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
-        self.counts[kind] += 1
-        self.network.dispatch(Sent(sender.number, self.by_member[receiver].number, (kind, term, *fields)))
+    def send(self, sender: RaftServer, receiver: bytes, message: LogMessage) -> None:
+        self.counts[KIND_OF[type(message)]] += 1
+        self.network.dispatch(Sent(sender.number, self.by_member[receiver].number, message))
 
     def deliver(self, sent: Sent) -> None:
         server, sender = self.servers[sent.recipient], self.servers[sent.sender]
-        self.step(f"{sent.sender} -> {sent.recipient}:", *sent.fields)
+        self.step(f"{sent.sender} -> {sent.recipient}:", sent.message)
         if self._digest is not None:
             self._digest.update(repr((self.time.now, sent)).encode())
         if server.is_running:
-            server.last_received[sent.sender, sent.fields[0]] = sent
-            server.later(0, server.turn, partial(server.node.received, sender.member.id, *sent.fields))
+            server.last_received[sent.sender, type(sent.message)] = sent
+            server.later(0, server.turn, partial(server.node.received, sender.member.id, sent.message))

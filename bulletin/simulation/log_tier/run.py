@@ -2,10 +2,10 @@
 
 from functools import partial
 from random import Random
-from typing import Any
 from unittest.mock import patch
 
 from bulletin.core.log.interface import Entry
+from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft import leader as leaders
 from bulletin.simulation.log_tier.cluster import LogCluster
 from bulletin.simulation.log_tier.faults import LogFaults
@@ -51,9 +51,9 @@ class LogRun(LogCluster):
     def read(self, server: RaftServer) -> None:
         server.turn(partial(server.node.barrier, partial(self.safety.check_read, self.safety.committed[0])))
 
-    def send(self, sender: RaftServer, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
-        self.safety.check_message(sender, receiver, kind, term, *fields)
-        super().send(sender, receiver, kind, term, *fields)
+    def send(self, sender: RaftServer, receiver: bytes, message: LogMessage) -> None:
+        self.safety.check_message(sender, receiver, message)
+        super().send(sender, receiver, message)
 
     def on_started(self, server: RaftServer) -> None:
         self.safety.check_started(server)

@@ -3,10 +3,11 @@
 They inspect the messages that servers send, and what each disk would hold after a power loss.
 """
 
-from typing import Any, Final
+from typing import Final
 
 from bulletin.core.log.interface import Entry, EntryKind
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, Membership
+from bulletin.core.log.messages import AppendAccepted, AppendEntries, LogMessage, VoteGranted, VoteRequest
 from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.leader import Leader
 from bulletin.simulation.log_tier.cluster import LogCluster
@@ -138,25 +139,26 @@ class LogSafety:
         assert index >= committed, "S9: a read missed an entry that was committed before it began"
         self._cluster.count_event("reads")
 
-    def check_message(self, sender: RaftServer, receiver: bytes, kind: str, term: int, *fields: Any) -> None:
+    def check_message(self, sender: RaftServer, receiver: bytes, message: LogMessage) -> None:
         """Check the vote, acknowledgement or entries in an outgoing message."""
-        if kind == "appended":
-            sender.acknowledged = max(sender.acknowledged, (term, fields[0]))
-        match kind:
-            case "vote" | "candidate":
-                vote = receiver if kind == "vote" else sender.member.id
+        term = message.term
+        if isinstance(message, AppendAccepted):
+            sender.acknowledged = max(sender.acknowledged, (term, message.match))
+        match message:
+            case VoteGranted() | VoteRequest():
+                vote = receiver if isinstance(message, VoteGranted) else sender.member.id
                 known = self._votes.setdefault((sender.number, term), vote)
                 assert known == vote, f"S10: server {sender.number} voted twice in term {term}"
                 assert self._skips_sample() or sender.has_vote(term, vote), (
                     "S11: a vote was sent before its fsync"
                 )
-            case "appended" if fields[0] and term == sender.node.term and not self._skips_sample():
-                index = fields[0]
+            case AppendAccepted(match=index) if (
+                index and term == sender.node.term and not self._skips_sample()
+            ):
                 assert index < sender.node.journal.first or sender.has_entry(
                     index, sender.node.journal.term_of(index)
                 ), "S11: an entry was acknowledged before its fsync"
-            case "append":
-                before, term_before, *_, records = fields
+            case AppendEntries(prev_index=before, prev_term=term_before, records=records):
                 for record in records:
                     entry = journals.verify_record(record)
                     known_entry = self._entries.setdefault(entry, (term_before, record))

@@ -4,13 +4,14 @@ from collections.abc import Callable
 from functools import partial
 from hashlib import blake2b
 from random import Random
-from typing import Any, Protocol
+from typing import Protocol
 
 import attrs
 
 from bulletin.core.limits import LOG_RETENTION_SECONDS
 from bulletin.core.log.interface import Entry, EntryKind
 from bulletin.core.log.membership import BOOTSTRAP_INDEX, BOOTSTRAP_TERM, Member, Membership
+from bulletin.core.log.messages import LogMessage
 from bulletin.core.raft.node import TICK_SECONDS, Node
 from bulletin.core.raft.write_ahead_log import Journal, JournalDamaged
 from bulletin.simulation.disk import SimulatedFiles
@@ -25,7 +26,7 @@ from bulletin.storage.tables import log_continues_from
 class Sent(Packet[int]):
     """A message between two servers."""
 
-    fields: tuple[Any, ...]
+    message: LogMessage
 
 
 @attrs.frozen
@@ -48,7 +49,7 @@ class ServerCluster(FaultTarget, Protocol):
     @property
     def options(self) -> LogOptions: ...
 
-    def send(self, sender: "RaftServer", receiver: bytes, kind: str, term: int, *fields: Any) -> None: ...
+    def send(self, sender: "RaftServer", receiver: bytes, message: LogMessage) -> None: ...
 
     def on_started(self, server: "RaftServer") -> None: ...
 
@@ -82,7 +83,7 @@ class RaftServer(ServerMachine):
         """The term and index of the last entry that this server acknowledged."""
         self.may_need_snapshot = number >= cluster.options.servers
         """Whether this server was ever outside the membership, so that no log was retained for it."""
-        self.last_received: dict[tuple[int, str], Sent] = {}
+        self.last_received: dict[tuple[int, type], Sent] = {}
         """The last message received, by sender and kind."""
         Journal(self.files).reset(BOOTSTRAP_INDEX, BOOTSTRAP_TERM)
 

@@ -8,6 +8,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Member, Membership
+from bulletin.core.log.messages import AppendEntries, LogMessage, LogTrimmed, ReadIndexRequest, VoteGranted
 from bulletin.core.raft.node import Node
 from bulletin.core.raft.write_ahead_log import Journal, pack_record
 from bulletin.simulation.disk import SimulatedFiles
@@ -39,7 +40,7 @@ class NodeTests(SynchronousTestCase):
                 member, journal, membership, 1, Random(seed + member[0]), lambda: self.time, send
             )
 
-    def send(self, sender: bytes, receiver: bytes, *message: Any) -> None:
+    def send(self, sender: bytes, receiver: bytes, message: LogMessage) -> None:
         self.sent.append((sender, receiver, message))
 
     def deliver(self) -> None:
@@ -51,7 +52,7 @@ class NodeTests(SynchronousTestCase):
             if self.partitioned in {sender, receiver}:
                 self.delayed.append((sender, receiver, message))
             else:
-                self.nodes[receiver].received(sender, *message)
+                self.nodes[receiver].received(sender, message)
                 self.nodes[receiver].turn_ended()
 
     def run_for(self, seconds: float) -> None:
@@ -78,7 +79,7 @@ class NodeTests(SynchronousTestCase):
             ANA, Journal(ana.journal.files), ana.membership, 1, Random(1), lambda: self.time, self.send
         )
         for voter in (BIA, CAIO):  # one vote is delayed, and the other is a duplicate
-            restarted.received(voter, "vote", restarted.term)
+            restarted.received(voter, VoteGranted(restarted.term))
         self.assertFalse(restarted.is_leader)
 
     def test_restored_backup_whose_entries_differ_from_the_acknowledged_ones_is_detected(self) -> None:
@@ -136,7 +137,7 @@ class NodeTests(SynchronousTestCase):
         self.partitioned = ANA
         bia.barrier(lambda index: None)
         self.deliver()
-        (request,) = (each for each in self.delayed if each[2][0] == "question")
+        (request,) = (each for each in self.delayed if isinstance(each[2], ReadIndexRequest))
         self.run_for(1.6)
         self.assertTrue(ana.is_leader)
         new = bia if bia.is_leader else caio
@@ -148,7 +149,7 @@ class NodeTests(SynchronousTestCase):
         read_indexes: list[int] = []
         ana.barrier(read_indexes.append)
         ana.turn_ended()
-        ana.received(request[0], *request[2])
+        ana.received(request[0], request[2])
         ana.turn_ended()
         self.assertEqual(read_indexes, [], "ana does not know what was acknowledged")
 
@@ -159,7 +160,7 @@ class NodeTests(SynchronousTestCase):
         term, self.partitioned = ana.term, ANA
         self.run_for(3.0)
         self.assertEqual((ana.is_leader, ana.term), (False, term))
-        ana.received(CAIO, "vote", term)
+        ana.received(CAIO, VoteGranted(term))
         self.assertFalse(ana.is_leader)
 
     def test_follower_that_has_the_last_trimmed_entry_needs_no_snapshot(self) -> None:
@@ -167,8 +168,8 @@ class NodeTests(SynchronousTestCase):
         self.start_cluster(ANA, BIA, CAIO)
         bia = self.nodes[BIA]
         records = [pack_record(index, 2, bytes([EntryKind.NOOP])) for index in range(2, 10)]
-        bia.received(ANA, "append", 2, 1, 1, 1, 0, 0, records)
-        bia.received(CAIO, "far", 3, 5, 2)
+        bia.received(ANA, AppendEntries(2, 1, 1, 1, 0, 0, records))
+        bia.received(CAIO, LogTrimmed(3, 5, 2))
         self.assertIsNone(bia.snapshot_source)
-        bia.received(CAIO, "far", 3, 9, 3)
+        bia.received(CAIO, LogTrimmed(3, 9, 3))
         self.assertEqual(bia.snapshot_source, CAIO)

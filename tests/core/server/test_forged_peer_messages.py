@@ -17,9 +17,9 @@ REQUESTS = st.tuples(st.binary(max_size=16), NUMBERS, NUMBERS, st.binary(max_siz
 FIELDS = {int: NUMBERS, bytes: st.binary(max_size=40)}
 
 
-def _message(kind: str) -> st.SearchStrategy[peers.Message]:
+def _message(kind: str) -> st.SearchStrategy[peers.PeerMessage]:
     lists = st.lists(RECORDS if kind == "append" else REQUESTS, max_size=3)
-    return st.tuples(st.just(kind), *[FIELDS.get(type_, lists) for type_ in peers.KINDS[kind]])
+    return st.builds(peers.KINDS[kind], *[FIELDS.get(type_, lists) for type_ in peers.FIELD_TYPES[kind]])
 
 
 MESSAGES = st.sampled_from(sorted(peers.KINDS)).flatmap(_message)
