@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from queue import SimpleQueue
 from threading import Thread
@@ -45,9 +46,7 @@ class SystemLogFiles:
         self._dirty: dict[int, None] = {}
         """These files have unsynced writes. The dict serves as an ordered set."""
         self._is_directory_dirty = True  # a killed process may have left unsynced directory entries
-        self._sync_requests: Final[SimpleQueue[tuple[list[int], bool, Callable[[], object]] | None]] = (
-            SimpleQueue()
-        )
+        self._jobs: Final[SimpleQueue[Callable[[], object] | None]] = SimpleQueue()
         self._thread: Thread | None = None
         self.syncs = 0
         self.seconds = 0.0
@@ -88,16 +87,20 @@ class SystemLogFiles:
         self._dirty[number] = None
 
     def remove(self, number: int) -> None:
-        os.close(self._descriptors.pop(number))
         self._dirty.pop(number, None)
         self._path(number).unlink()
+        # A pending sync may still use the descriptor, so close it after that one.
+        self._run_in_thread(partial(os.close, self._descriptors.pop(number)))
         self._is_directory_dirty = True
 
     def sync(self, done: Callable[[], object]) -> None:
+        self._run_in_thread(partial(self._sync_and_report, *self._drain_dirty(), done))
+
+    def _run_in_thread(self, job: Callable[[], object]) -> None:
         if self._thread is None:
             self._thread = Thread(target=self._run, name="bulletin-log", daemon=True)
             self._thread.start()
-        self._sync_requests.put((*self._drain_dirty(), done))
+        self._jobs.put(job)
 
     def sync_now(self) -> None:
         self._sync(*self._drain_dirty())
@@ -105,36 +108,36 @@ class SystemLogFiles:
     def close(self) -> None:
         """Wait for the pending syncs, and close the files."""
         if self._thread is not None:
-            self._sync_requests.put(None)
+            self._jobs.put(None)
             self._thread.join()
         for number in list(self._descriptors):
             os.close(self._descriptors.pop(number))
 
     def _drain_dirty(self) -> tuple[list[int], bool]:
-        # Duplicate the descriptors, because a file may be removed and closed during the sync.
-        files = [os.dup(self._descriptors[number]) for number in self._dirty]
+        files = [self._descriptors[number] for number in self._dirty]
         is_directory_dirty, self._is_directory_dirty = self._is_directory_dirty, False
         self._dirty = {}
         return files, is_directory_dirty
 
     def _sync(self, files: list[int], is_directory_dirty: bool) -> None:
         for file in files:
-            try:
-                os.fdatasync(file)
-            finally:
-                os.close(file)
+            os.fdatasync(file)
         if is_directory_dirty:
             sync(self._directory.path)
 
+    def _sync_and_report(
+        self, files: list[int], is_directory_dirty: bool, done: Callable[[], object]
+    ) -> None:
+        started_at = monotonic()
+        self._sync(files, is_directory_dirty)
+        self.syncs += 1
+        self.seconds += monotonic() - started_at
+        self._call_from_thread(done)
+
     def _run(self) -> None:
-        while request := self._sync_requests.get():
-            files, is_directory_dirty, done = request
-            started_at = monotonic()
+        while job := self._jobs.get():
             try:
-                self._sync(files, is_directory_dirty)
+                job()
             except OSError as error:
                 self._call_from_thread(self._failed, self._directory.to_store_error(error))
                 return
-            self.syncs += 1
-            self.seconds += monotonic() - started_at
-            self._call_from_thread(done)

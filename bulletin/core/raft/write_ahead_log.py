@@ -23,6 +23,7 @@ memory to each disk.
 import zlib
 from array import array
 from bisect import bisect_left, bisect_right
+from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -156,6 +157,8 @@ class Journal:
         """The total bytes of the records in all files."""
         self._terms, self._offsets, self._sizes = array("Q"), array("Q"), array("I")
         """Term, offset and size of each entry's record. Element 0 stands for the entry before :attr:`first`."""
+        self._recent: deque[tuple[int, bytes]] = deque(maxlen=4)
+        """The latest records with their offsets. They are sent and applied right away, so this saves reading them."""
         self._is_dirty = False
         self._sync_callbacks: list[Callable[[], object]] = []
         self.dispatch: Callable[..., object] = lambda function, *arguments: function(*arguments)
@@ -272,11 +275,14 @@ class Journal:
         return self.first - 2 + bisect_left(self._offsets, self._end - size, 1)
 
     def record(self, index: int) -> bytes:
-        """Read an entry's record from its file.
+        """Return an entry's record.
 
         :raises JournalDamaged: the record is corrupt.
         """
         offset, size = self._offsets[index + 1 - self.first], self._sizes[index + 1 - self.first]
+        for recent_offset, record in self._recent:
+            if recent_offset == offset:  # offsets are never reused, even after a truncation
+                return record
         file = self._segments[bisect_right(self._segments, offset, key=attrgetter("start")) - 1]
         record = self.files.read(file.number, offset - file.start, size)
         verify_record(record)
@@ -357,6 +363,7 @@ class Journal:
             self._start_file(after, size=len(record))
             file = self._segments[-1]
         self.files.write(file.number, self._end - file.start, record)
+        self._recent.append((self._end, record))
         self._is_dirty = True
         self._index_record(record)
 

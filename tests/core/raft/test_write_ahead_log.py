@@ -110,6 +110,8 @@ class JournalTests(SynchronousTestCase):
         (number,) = self.files.numbers()
         self.files.write(number, 150, b"X")
         self.assertRaises(JournalDamaged, Journal, self.files)
+        self.assertNotIn(b"X", self.journal.data(START_INDEX + 1))  # recent entries are served from memory
+        self.add(20)
         self.assertRaises(JournalDamaged, lambda: self.entries(self.journal))
 
     def test_any_flipped_bit_is_detected(self) -> None:
