@@ -88,9 +88,7 @@ async def clocks(client: CommandRunner, reference: str | None, *, once: bool, wa
     if connection.has_wrong_key:
         show.notice(N_("It needs the board's key file: --keys FILE"))
     else:
-        show.notice(
-            N_("Check that it is running. Its address is on the screen of the board: --reference ADDRESS")
-        )
+        show.notice(N_("Check that it is running, or pass its address: --reference ADDRESS"))
     return EXIT_NO_ANSWER
 
 
@@ -111,7 +109,7 @@ def _draw(show: Printer, reply: ClocksReply, stale_seconds: float, lines_drawn: 
     width = shutil.get_terminal_size().columns - 1 if terminal else None
     lines = list(format_table(reply, show.language, show.zone, width))
     if stale_seconds:
-        message = N_("The reference has not answered for {seconds:.0f} s. These are its last values:")
+        message = N_("The reference has not answered for {seconds:.0f} s. Last known values:")
         lines[0] = show.language.translate(message, seconds=stale_seconds)
     if width is not None:
         lines = [wcwidth.clip(line, 0, width) for line in lines]
@@ -129,8 +127,8 @@ def format_table(
         would mislead.
     """
     yield language.count(
-        "The board's time is {time}, after {number} round.",
-        "The board's time is {time}, after {number} rounds.",
+        "The board's time is {time}, after {number} synchronization round.",
+        "The board's time is {time}, after {number} synchronization rounds.",
         reply.rounds,
         time=format_time(reply.time, zone),
     )

@@ -40,10 +40,10 @@ HINTS: Final = {
     Code.WRONG_INVITE: N_("To log in with the code, run: {login} --invite CODE"),
     Code.NO_SUCH_POST: N_("To see the numbers of the posts, run: {history}"),
     Code.UNKNOWN_OPERATION: N_(
-        "Its servers are older than this command. Ask the administrator to upgrade them."
+        "The servers are too old for this command. Ask the administrator to upgrade them."
     ),
-    Code.NO_LEADER: N_("If this goes on, start the servers that have stopped."),
-    Code.NO_SERVERS: N_("If this goes on, start the servers that have stopped."),
+    Code.NO_LEADER: N_("If this persists, start the servers that have stopped."),
+    Code.NO_SERVERS: N_("If this persists, start the servers that have stopped."),
 }
 """The hint for each error code, shown unless a similar name is suggested instead.
 

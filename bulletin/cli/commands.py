@@ -49,20 +49,20 @@ NUMBER: Final = Argument(
 
 def _parse_emoji(text: str) -> str:
     if text.isascii():
-        raise UsageError(N_("{given} is no emoji, such as 👍"), given=quote_input(text))
+        raise UsageError(N_("{given} is not an emoji, such as 👍"), given=quote_input(text))
     return text
 
 
 EMOJI: Final = Argument("EMOJI", "emoji", OptionType(_parse_emoji))
 
-SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("begin after the post with this number"))
-BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("the last posts before this number"))
-LOCAL: Final = Option(
-    "local", FLAG, N_("ask one server, which may lack the newest posts, but needs no majority")
+SINCE: Final = Option("since", integer(0, CLOCK_MAX), N_("show the posts after this number"))
+BEFORE: Final = Option("before", integer(0, CLOCK_MAX), N_("show the last posts before this number"))
+LOCAL: Final = Option("local", FLAG, N_("read from one server, without a quorum; may miss the newest posts"))
+ID: Final = Option("id", TEXT, N_("idempotency key: a retry with the same id never posts twice"))
+RECEIPT: Final = Option(
+    "receipt", FLAG, N_("also print a receipt, which can later prove that the post is unchanged")
 )
-ID: Final = Option("id", TEXT, N_("the id of an earlier try, or one of your own: no id is posted twice"))
-RECEIPT: Final = Option("receipt", FLAG, N_("also show what can prove later that the post was not changed"))
-REPLY: Final = Option("reply", integer(1, COUNT_MAX), N_("the number of the post that this one answers"))
+REPLY: Final = Option("reply", integer(1, COUNT_MAX), N_("the number of the post to reply to"))
 
 
 def _parse_readable_paths(text: str) -> tuple[Path, ...]:
@@ -78,7 +78,7 @@ def _parse_readable_paths(text: str) -> tuple[Path, ...]:
 
 
 FILE: Final = Option(
-    "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to send with it; may be repeated")
+    "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to attach; may be repeated")
 )
 _PASSWORD_FLAG: Final = OptionType(bool, flag=True)
 """A flag that any value sets, because the variable of ``--password`` holds the password itself."""
@@ -86,7 +86,7 @@ _PASSWORD_FLAG: Final = OptionType(bool, flag=True)
 
 def limit_option(default: int) -> Option:
     """Return the ``--limit`` option with this default."""
-    return Option("limit", integer(1, PAGE_POSTS_MAX), N_("how many posts at most"), str(default))
+    return Option("limit", integer(1, PAGE_POSTS_MAX), N_("the maximum number of posts"), str(default))
 
 
 COMMANDS: Final[list[Command]] = []
@@ -97,8 +97,8 @@ command = partial(table.command, COMMANDS)
 
 @command(
     "interactive",
-    N_("open a session to read and write in"),
-    N_("What you type is posted, and /help lists the commands. A script writes lines to standard input."),
+    N_("start an interactive chat"),
+    N_("What you type is posted, and /help lists the commands. Scripts can pipe lines to standard input."),
     short="chat",
     needs_proxy=True,
 )
@@ -113,35 +113,34 @@ command(
     "login",
     N_("register a user, or log in"),
     N_(
-        "Registers a user, or logs one in. With --password, you are asked for it. A script writes it to standard input, or into the variable."
+        "Registers a user, or logs in. --password prompts for the password. Scripts can pass it on "
+        "standard input or in the environment variable."
     ),
     USER,
     options=(
-        Option(
-            "password", _PASSWORD_FLAG, N_("ask for your password; if your name has none, you choose one")
-        ),
+        Option("password", _PASSWORD_FLAG, N_("prompt for your password, or set one if you have none")),
         Option("new-password", FLAG, N_("change your password; other devices are logged out")),
-        Option("invite", TEXT, N_("the invitation code, if the board wants one")),
+        Option("invite", TEXT, N_("the invitation code, if the board requires one")),
     ),
     too_many_arguments=N_(
-        "too many arguments for {wanted}. Type a password when you are asked for it, not in the command"
+        "too many arguments for {wanted}. Type the password at the prompt, not on the command line"
     ),
 )(login.login)
 
 
 @command(
     "users",
-    N_("list the users, the oldest first"),
+    N_("list the users, oldest first"),
     "",
     options=(LOCAL,),
-    too_many_arguments=N_("this command only lists the users. For administrators there is: {admin}"),
+    too_many_arguments=N_("this command only lists the users. To manage them, use: {admin}"),
 )
 async def users(client: CommandRunner, *, local: bool) -> None:
     for user in await client.board.users(local=local):
         client.show.result([escape_controls(user)], user=user)
 
 
-@command("channels", N_("list the channels, the oldest first"), "", options=(LOCAL,))
+@command("channels", N_("list the channels, oldest first"), "", options=(LOCAL,))
 async def channels(client: CommandRunner, *, local: bool) -> None:
     for channel in await client.board.channels(local=local):
         client.show.result([escape_controls(channel)], channel=channel)
@@ -151,14 +150,14 @@ async def channels(client: CommandRunner, *, local: bool) -> None:
 async def create(client: CommandRunner, channel: str) -> None:
     is_new = await client.board.create(channel)
     name = client.board.spelled(channel)
-    message = N_("Channel {channel} created.") if is_new else N_("Channel {channel} exists already.")
+    message = N_("Channel {channel} created.") if is_new else N_("Channel {channel} already exists.")
     client.show.say(message, channel=escape_controls(name))
     client.show.record(channel=name, existente=not is_new)
 
 
 @command(
     "publish",
-    N_("publish a text in a channel"),
+    N_("post a message in a channel"),
     "",
     CHANNEL,
     POST_TEXT,
@@ -168,7 +167,7 @@ async def create(client: CommandRunner, channel: str) -> None:
 )
 async def publish(client: CommandRunner, channel: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.publish, channel, text, reply=reply or 0)
-    await _post(client, post, channel, N_("Published as number {seq} of {stream}."), **options)
+    await _post(client, post, channel, N_("Posted in {stream} as #{seq}."), **options)
 
 
 @command(
@@ -182,7 +181,7 @@ async def publish(client: CommandRunner, channel: str, text: str, reply: int | N
 )
 async def send(client: CommandRunner, user: str, text: str, reply: int | None, **options: Any) -> None:
     post = partial(client.board.send, user, text, reply=reply or 0)
-    await _post(client, post, user, N_("Sent to {stream} as number {seq}."), **options)
+    await _post(client, post, user, N_("Sent to {stream} as #{seq}."), **options)
 
 
 async def _post(
@@ -201,8 +200,8 @@ async def _post(
 
 @command(
     "history",
-    N_("show posts of a channel"),
-    N_("Shows posts of a channel. Without --since and --before, these are the last ones."),
+    N_("show the posts in a channel"),
+    N_("Shows the posts in a channel. Without --since or --before, shows the latest ones."),
     CHANNEL,
     options=(SINCE, BEFORE, limit_option(PAGE_POSTS_DEFAULT), LOCAL),
     short="read",
@@ -214,9 +213,13 @@ async def history(client: CommandRunner, channel: str, **page: Any) -> None:
 @command(
     "inbox",
     N_("show your private messages"),
-    N_("Shows private messages to you. Without --since and --before, these are the last ones."),
+    N_("Shows the private messages you received. Without --since or --before, shows the latest ones."),
     options=(
-        Option("with", TEXT, N_("your conversation with this user; --since and --before are clock values")),
+        Option(
+            "with",
+            TEXT,
+            N_("show your conversation with this user; --since and --before then take Lamport clock values"),
+        ),
         SINCE,
         BEFORE,
         limit_option(PAGE_POSTS_DEFAULT),
@@ -254,8 +257,8 @@ async def _show_page(
 
 @command(
     "tail",
-    N_("show new posts as they come"),
-    N_("Shows the last posts of one or more channels, then each new one. Ctrl-C ends it."),
+    N_("show new posts as they arrive"),
+    N_("Shows the latest posts in one or more channels, then follows new ones. Press Ctrl-C to stop."),
     Argument(N_("CHANNEL"), "channels", many=True),
     options=(
         SINCE,
@@ -274,7 +277,7 @@ async def tail(
         raise UsageError(N_("this command takes at most {most} channels"), most=TAIL_CHANNELS_MAX)
     if since is not None and len(channels) > 1:
         raise UsageError(N_("--since works with one channel only"))
-    outage_hint = N_("New posts are shown when it is back.")
+    outage_hint = N_("New posts will be shown when it is back.")
     monitor = OutageMonitor(client.link, client.now, client.show.notice, client.show.language, outage_hint)
     client.link.on_link_change = monitor.on_link_change
     client.every(1.0, monitor.tick)
@@ -325,14 +328,17 @@ def _show_event(show: Printer, event: Event, *, several: bool) -> None:
 
 @command(
     "search",
-    N_("find posts that have all these words"),
+    N_("find posts that contain all these words"),
     N_(
-        "Finds posts that have all these words, the newest at the end. With your password, your private messages are searched, too."
+        "Finds posts that contain all these words, newest last. If you are logged in with a password, "
+        "your private messages are searched too."
     ),
     Argument(N_("WORD"), "words", many=True),
     options=(
         Option("channel", TEXT, N_("search only this channel")),
-        attrs.evolve(BEFORE, doc=N_("go on with older posts; the search before says how")),
+        attrs.evolve(
+            BEFORE, doc=N_("continue with older results, from the cursor that the previous search printed")
+        ),
         limit_option(20),
         LOCAL,
     ),
@@ -345,13 +351,13 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
     if page.more and page.posts:
         host.show.next_page_hint("--before", page.posts[-1].clock)
     elif not page.posts:
-        host.show.notice(N_("No post was found."))
+        host.show.notice(N_("No posts found."))
 
 
 @command(
     "edit",
-    N_("change a post"),
-    N_("Changes the text of a post. For a private message, give its receiver in place of CHANNEL."),
+    N_("edit a post"),
+    N_("Edits the text of a post. For a private message, use its recipient as CHANNEL."),
     CHANNEL,
     NUMBER,
     POST_TEXT,
@@ -359,14 +365,15 @@ async def search(host: CommandContext, words: tuple[str, ...], **options: Any) -
 )
 async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None:
     await client.board.edit(channel, seq, text)
-    _confirm_change(client, N_("Number {seq} of {stream} has the new text."), channel, seq)
+    _confirm_change(client, N_("Edited #{seq} in {stream}."), channel, seq)
 
 
 @command(
     "delete",
     N_("delete a post"),
     N_(
-        "Deletes a post: your own, or any if you are a moderator. For a private message, give its receiver in place of CHANNEL."
+        "Deletes one of your posts, or anybody's if you are a moderator. For a private message, use its "
+        "recipient as CHANNEL."
     ),
     CHANNEL,
     NUMBER,
@@ -374,7 +381,7 @@ async def edit(client: CommandRunner, channel: str, seq: int, text: str) -> None
 )
 async def delete(client: CommandRunner, channel: str, seq: int) -> None:
     await client.board.delete(channel, seq)
-    _confirm_change(client, N_("Number {seq} of {stream} is deleted."), channel, seq)
+    _confirm_change(client, N_("Deleted #{seq} in {stream}."), channel, seq)
 
 
 def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int) -> None:
@@ -385,20 +392,20 @@ def _confirm_change(client: CommandRunner, message: str, channel: str, seq: int)
 @command(
     "react",
     N_("react to a post with an emoji"),
-    N_("Reacts to a post. For a message to you, write your own name in place of CHANNEL."),
+    N_("Reacts to a post. For a private message that you received, use your own name as CHANNEL."),
     CHANNEL,
     NUMBER,
     EMOJI,
-    options=(Option("remove", FLAG, N_("take it back")),),
+    options=(Option("remove", FLAG, N_("remove the reaction")),),
     needs_user=True,
 )
 async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, remove: bool) -> None:
     await client.board.react(channel, seq, emoji, remove=remove)
     _confirm_change(
         client,
-        N_("Number {seq} of {stream} no longer has your reaction.")
+        N_("Removed your reaction from #{seq} in {stream}.")
         if remove
-        else N_("Number {seq} of {stream} has your reaction."),
+        else N_("Added your reaction to #{seq} in {stream}."),
         channel,
         seq,
     )
@@ -406,17 +413,18 @@ async def react(client: CommandRunner, channel: str, seq: int, emoji: str, *, re
 
 @command(
     "download",
-    N_("save the files of a post"),
+    N_("download the attachments of a post"),
     N_(
-        "Saves the files of a post. For a private message, give its receiver in place of CHANNEL. A name that is unsafe or taken is changed."
+        "Downloads the attachments of a post. For a private message, use its recipient as CHANNEL. A "
+        "file is renamed if its name is unsafe or already taken."
     ),
     CHANNEL,
     NUMBER,
-    options=(Option("to", DIRECTORY, N_("where to; by default the current directory")),),
+    options=(Option("to", DIRECTORY, N_("where to save the files; by default the current directory")),),
 )
 async def download(host: CommandContext, channel: str, seq: int, to: Path | None = None) -> None:
     def renamed(name: str, path: Path) -> None:
-        message = N_("{name} is saved as {file}, because its name is unsafe, too long or taken.")
+        message = N_("{name} was saved as {file}, because its name is unsafe, too long or already taken.")
         host.show.notice(message, name=name, file=path.name)
 
     try:
@@ -427,20 +435,21 @@ async def download(host: CommandContext, channel: str, seq: int, to: Path | None
     for path in paths:
         host.show.result([escape_controls(str(path))], file=str(path), size=path.stat().st_size)
     if not paths:
-        raise UserError(N_("This post has no files."))
+        raise UserError(N_("This post has no attachments."))
 
 
 command(
     "webhook",
     N_("let another program post in a channel"),
     N_(
-        "Prints an address that takes messages in Slack's format, such as those of Alertmanager, Grafana and Jenkins. It can post to this channel, and do nothing else."
+        "Creates an incoming webhook and prints its URL. It accepts messages in Slack's format, as sent "
+        "by Alertmanager, Grafana and Jenkins, and can only post to this channel."
     ),
     CHANNEL,
     options=(
-        Option("name", TEXT, N_("the name under which it posts"), "webhook"),
+        Option("name", TEXT, N_("the name that the webhook posts as"), "webhook"),
         Option("list", FLAG, N_("show the webhooks of the channel")),
-        Option("revoke", TEXT, N_("end the webhook with this id, as --list shows it")),
+        Option("revoke", TEXT, N_("revoke the webhook with this id (see --list)")),
         Option("invite", TEXT, N_("ignored: a webhook needs no invitation code")),
         YES,
     ),
@@ -449,9 +458,9 @@ command(
 
 @command(
     "channel",
-    N_("show or change its topic and members"),
+    N_("show or change a channel's settings"),
     N_(
-        "Shows what a channel is about, and who can read and write. With one of these commands, it changes that first."
+        "Shows a channel's topic, members and permissions. With one of these commands, applies that change first."
     ),
     CHANNEL,
     Argument(N_("COMMAND"), "words", optional=True, many=True),
@@ -463,11 +472,11 @@ async def channel(client: CommandRunner, channel: str, words: tuple[str, ...], *
         setting, value, user = parse_subcommand(words, client.options)
         if setting == REMOVED and not yes:
             await client.confirm(
-                N_("Delete {channel} with all its posts, for good? [y/N]"), channel=escape_controls(channel)
+                N_("Permanently delete {channel} and all its posts? [y/N]"), channel=escape_controls(channel)
             )
         await client.board.set(setting, value, channel=channel, which=user)
         if setting == REMOVED:
-            client.show.say(N_("{channel} is deleted."), channel=escape_controls(channel))
+            client.show.say(N_("{channel} was deleted."), channel=escape_controls(channel))
             client.show.record(channel=channel, removido=True)
             return
     settings = await client.board.settings(channel)
@@ -478,7 +487,7 @@ async def channel(client: CommandRunner, channel: str, words: tuple[str, ...], *
 command(
     "devices",
     N_("show where you are logged in"),
-    N_("Shows where you are logged in with your password. The command logout ends a login."),
+    N_("Lists the devices on which you are logged in with your password. Use logout to end a session."),
     needs_user=True,
     portuguese="aparelhos",
 )(login.devices)
@@ -487,7 +496,7 @@ command(
 command(
     "logout",
     N_("log out, here or on a lost device"),
-    N_("Logs you out here, or on DEVICE: write its name or number as the command devices shows it."),
+    N_("Logs you out here, or on DEVICE, which is a name or number listed by the devices command."),
     Argument(N_("DEVICE"), "device", optional=True),
     needs_user=True,
     portuguese="desconectar",
@@ -496,17 +505,21 @@ command(
 
 @command(
     "clocks",
-    N_("show how exact the servers' clocks are"),
+    N_("show the accuracy of the servers' clocks"),
     N_(
-        "Shows how far each server's clock is from the board's time. On a terminal, the table is updated every second. Ctrl-C ends it."
+        "Shows each server's clock offset from the board's time. In a terminal, the table refreshes "
+        "every second. Press Ctrl-C to stop."
     ),
     options=(
         Option(
-            "reference", endpoint(listen=False), N_("the reference; by default --broker, port + 5"), port=5560
+            "reference",
+            endpoint(listen=False),
+            N_("the reference's address; by default --broker, port + 5"),
+            port=5560,
         ),
-        attrs.evolve(KEYS, doc=N_("the board's key file, if its roles have one")),
-        Option("once", FLAG, N_("show it once, even on a terminal")),
-        Option("watch", FLAG, N_("update it every second, even without a terminal")),
+        attrs.evolve(KEYS, doc=N_("the board's key file, if it uses encryption")),
+        Option("once", FLAG, N_("print the table once, even in a terminal")),
+        Option("watch", FLAG, N_("refresh every second, even without a terminal")),
     ),
 )
 async def clocks(client: CommandRunner, **options: Any) -> int:
@@ -521,8 +534,8 @@ class Options(CommandParser):
     commands: ClassVar[Sequence[Command]] = COMMANDS
     table: ClassVar = (*CONNECTION_OPTIONS, LANG, JSON, EXACT)
     epilog: ClassVar[str] = N_(
-        "Exit status: 0 done, 1 refused by the board, 2 wrong usage, 3 no answer in time, 130 interrupted. "
-        "COMMAND --help explains a command."
+        "Exit status: 0 success, 1 refused by the board, 2 usage error, 3 timeout, 130 interrupted. See "
+        "COMMAND --help for details."
     )
     missing_user_message: ClassVar[str] = N_("--user NAME is required for {command} (or set BULLETIN_USER)")
     """The error message for a command that requires ``--user``."""

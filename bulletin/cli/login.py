@@ -26,7 +26,7 @@ PASSWORD_CHARACTERS_MIN: Final = 8
 _REPROMPT_CODES: Final = (Code.WRONG_PASSWORD, Code.TOO_MANY_TRIES, Code.WRONG_INVITE, Code.INVALID_FIELD)
 """The refusals after which an interactive user is prompted again."""
 
-_NO_PASSWORD: Final = N_("{user} has no password, so there is no login on any device.")
+_NO_PASSWORD: Final = N_("{user} has no password, so there are no logged-in devices.")
 
 _SHORT_ID_DIGITS: Final = 6
 """How many digits of a login's id are shown. That is enough, because a user has few logins."""
@@ -70,7 +70,7 @@ class LoginPrompt:
             if refused.refusal.code is not Code.NOT_AUTHORIZED or not self._prompter.is_interactive:
                 raise
             if not await self._board.has_password():
-                self._prompter.report_progress(N_("This board asks everybody for a password. Choose one."))
+                self._prompter.report_progress(N_("This board requires a password. Choose one."))
             result = await self.log_in_with_password()
             if result is None:
                 raise
@@ -112,7 +112,7 @@ class LoginPrompt:
                 if has_password:
                     return await self._change_password(password) if change else result
                 prompter.report_progress(
-                    N_("The name {user} has a password now."), user=escape_controls(board.user)
+                    N_("A password is now set for {user}."), user=escape_controls(board.user)
                 )
                 return result
         return None
@@ -122,12 +122,14 @@ class LoginPrompt:
         if not new:
             return None
         result = await self._board.login(password, new_password=new)
-        self._prompter.report_progress(N_("The password is changed. Your other devices are logged out."))
+        self._prompter.report_progress(
+            N_("Your password was changed, and your other devices were logged out.")
+        )
         return result
 
     async def _ask_current_password(self) -> str:
         return await self._prompter.ask_secret(
-            N_("Password of {user}:"), user=escape_controls(self._board.user)
+            N_("Password for {user}:"), user=escape_controls(self._board.user)
         )
 
     async def _ask_new_password(self) -> str:
@@ -141,7 +143,7 @@ class LoginPrompt:
             elif _normalize(new) == _normalize(await self._prompter.ask_secret(N_("Type it again:"))):
                 break
             else:
-                self._prompter.report_error(N_("You typed two different passwords."))
+                self._prompter.report_error(N_("The passwords do not match."))
         return new
 
 
@@ -167,7 +169,7 @@ class TerminalPrompter:
         if self._passwords:
             return self._passwords.pop(0)
         if not can_prompt():
-            raise UserError(N_("Standard input has no password. Write it there, on a line of its own."))
+            raise UserError(N_("No password was found on standard input. Pass it on a line of its own."))
         password = ""
         while not password:
             data = await self._read_without_echo(self._client.show.language.translate(template, **values))
@@ -215,9 +217,7 @@ async def login(
     token = "" if is_saved else result.token
     if token and not show.json:  # print only the token on standard output, for use in $(…)
         show.notice(message, user=name)
-        show.notice(
-            N_("This token proves your name. Other commands take it from the variable BULLETIN_TOKEN:")
-        )
+        show.notice(N_("This is your access token. Other commands read it from the variable BULLETIN_TOKEN:"))
         show.line(token)
     else:
         show.say(message, user=name)
@@ -277,11 +277,9 @@ async def logout(host: CommandContext, device: str | None) -> None:
     ]
     if len(matches) != 1:
         message = (
-            N_("{device} means several devices. Use the number that the list of your devices shows.")
+            N_("{device} matches several devices. Use the number from your device list instead.")
             if matches
-            else N_(
-                "You are not logged in on {device}. Write its name or number as the list of your devices shows it."
-            )
+            else N_("You are not logged in on {device}. Use a name or number from your device list.")
         )
         raise UserError(message, device=escape_controls(device or ""))
     await host.board.set(TOKEN, None, which=matches[0])

@@ -52,8 +52,9 @@ _OWN_COMMANDS: Final[list[Command]] = []
     "connect",
     N_("use this board from now on"),
     N_(
-        "Connects to a board, and remembers its address for the other commands. With --user, it also logs you in, as the command login "
-        "does. Options and variables still win over that. Without ADDRESS, it shows what is remembered."
+        "Connects to a board and saves its address for later commands. With --user, also logs you in. "
+        "Options and environment variables override the saved values. Without ADDRESS, shows the saved "
+        "values."
     ),
     Argument(N_("ADDRESS"), "address", optional=True),
 )
@@ -78,7 +79,7 @@ async def connect(client: CommandRunner, address: str | None) -> None:
         ",".join(options["broker"]),
     )
     if "broker" not in saved:
-        message = N_("No board is remembered. Commands use {broker}. To change that: {command} ADDRESS")
+        message = N_("No board is saved, so commands use {broker}. To change that, run: {command} ADDRESS")
         command = invocation.command(invocation.CLIENT, "connect")
         lines = [say(message, broker=current_broker, command=command)]
     else:
@@ -87,7 +88,7 @@ async def connect(client: CommandRunner, address: str | None) -> None:
             if "user" in saved
             else N_("Your board is {broker}.")
         )
-        lines = [say(message, **saved), say(N_("This is kept in {file}"), file=options.config.path)]
+        lines = [say(message, **saved), say(N_("Saved in {file}"), file=options.config.path)]
     remembered = {name: saved[name] for name in SAVED_OPTIONS if name in saved}
     client.show.result(lines, **{"broker": None, "user": None, **remembered}, file=str(options.config.path))
 
@@ -150,7 +151,7 @@ class Options(ClientOptions):
             say(N_("Usage: {words}"), words=f"{self.command_line} {words}"),
             say(N_("To begin, run: {command}"), command=invocation.command(invocation.BOARD)),
             say(
-                N_("Then talk, in another terminal: {command}"),
+                N_("Then chat, in another terminal: {command}"),
                 command=invocation.command(invocation.CLIENT, "chat"),
             ),
         )

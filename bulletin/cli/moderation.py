@@ -35,28 +35,28 @@ from bulletin.transport.endpoints import quote_input
 _USER: Final = (N_("USER"),)
 
 CHANNEL_SUBCOMMANDS: Final[dict[str, tuple[tuple[str, ...], str]]] = {
-    "topic": ((N_("TEXT"),), N_("say what the channel is about; '' removes that")),
-    "title": ((N_("TEXT"),), N_("show another name for the channel; '' removes that")),
+    "topic": ((N_("TEXT"),), N_("set the channel's topic; '' removes it")),
+    "title": ((N_("TEXT"),), N_("set the channel's display name; '' removes it")),
     "archive": ((), N_("make the channel read-only")),
-    "unarchive": ((), N_("let people write again")),
+    "unarchive": ((), N_("make the channel writable again")),
     "delete": ((), N_("delete the channel with all its posts")),
     "private": ((), N_("only members can read and write")),
     "public": ((), N_("everybody can read and write")),
-    "member": (_USER, N_("make somebody a member")),
-    "moderator": (_USER, N_("let somebody also delete posts, mute others, and set the topic")),
-    "owner": (_USER, N_("let somebody also choose members, moderators and owners")),
-    "remove": (_USER, N_("take somebody's membership or role away")),
-    "mute": ((N_("USER"), N_("TIME")), N_("don't let somebody write for a time, such as 10m, 2h or 1d")),
-    "ban": (_USER, N_("don't let somebody write any more")),
-    "unmute": (_USER, N_("let somebody write again")),
-    "unban": (_USER, N_("let somebody write again")),
+    "member": (_USER, N_("add a user as a member")),
+    "moderator": (_USER, N_("make a user a moderator, who can delete posts, mute users and set the topic")),
+    "owner": (_USER, N_("make a user an owner, who can also manage members and roles")),
+    "remove": (_USER, N_("remove a user's membership or role")),
+    "mute": ((N_("USER"), N_("TIME")), N_("mute a user for a time, such as 10m, 2h or 1d")),
+    "ban": (_USER, N_("ban a user from posting")),
+    "unmute": (_USER, N_("let a muted or banned user post again")),
+    "unban": (_USER, N_("let a muted or banned user post again")),
     "keep-days": (
         (N_("NUMBER"),),
-        N_("keep posts for so many days, then delete them for good; 0: keep them all"),
+        N_("permanently delete posts after this many days; 0 keeps all posts"),
     ),
     "keep-posts": (
         (N_("NUMBER"),),
-        N_("keep so many of the newest posts, and delete the others for good; 0: keep them all"),
+        N_("keep only this many of the newest posts, and permanently delete the rest; 0 keeps all posts"),
     ),
 }
 """The arguments and the description of each subcommand."""
@@ -139,7 +139,7 @@ def parse_duration(text: str) -> int:
     """
     match = re.fullmatch(f"([1-9][0-9]{{0,4}})({'|'.join(_SECONDS_PER_UNIT)})", text.strip().lower())
     if match is None:
-        raise UsageError(N_("{given} is not a time. Write it like 10m, 2h or 1d"), given=quote_input(text))
+        raise UsageError(N_("{given} is not a duration such as 10m, 2h or 1d"), given=quote_input(text))
     return int(match[1]) * _SECONDS_PER_UNIT[match[2]]
 
 
@@ -168,7 +168,7 @@ def describe_channel(
     if posts := settings.get(KEEP_POSTS):
         yield language.count("Only the last post is kept.", "Only the last {number} posts are kept.", posts)
     if OWNER not in settings[ROLE].values():
-        yield say(N_("This channel has no owner. An administrator of the board can choose one."))
+        yield say(N_("This channel has no owner. An administrator can assign one."))
     for role, message in (
         (OWNER, N_("Owners: {users}")),
         (MODERATOR, N_("Moderators: {users}")),

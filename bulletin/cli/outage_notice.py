@@ -136,7 +136,7 @@ class OutageMonitor:
             return
         self._reported.remove(kind)
         if kind is OutageKind.PROXY:
-            self._notify(N_("New posts arrive at once again."))
+            self._notify(N_("New posts are arriving without delay again."))
         elif self._has_answered:  # a first connection needs no notice
             self._notify(N_("The connection is back."))
 
@@ -151,7 +151,7 @@ class OutageMonitor:
             self._notify(unreachable_message(self._link), brokers=", ".join(reach.brokers))
         else:
             say = self._language.translate
-            lost = N_("The connection to the board is lost.")
+            lost = N_("The connection to the board was lost.")
             # Drop the refusal's second sentence, which says to try again: the client retries by itself.
             why = (
                 say(lost)

@@ -234,9 +234,9 @@ def describe_refusal(
         else attrs.evolve(refusal, similar=None).sentence(language.code)
     )
     if refusal.code is Code.TIMED_OUT:  # the standard message mentions an id, which not every command has
-        text = language.translate(N_("The board could not confirm it in time."))
+        text = language.translate(N_("The board did not confirm the request in time."))
     if near is not None:
-        text += " " + language.translate(N_("Do you mean {near}?"), near=escape_controls(near))
+        text += " " + language.translate(N_("Did you mean {near}?"), near=escape_controls(near))
     if not refusal.definite:
         text += " " + unknown_outcome_advice(language, again)
     return text
@@ -245,12 +245,10 @@ def describe_refusal(
 def crash_message(language: Language, program: str = invocation.CLIENT) -> str:
     """Return the message for an unexpected exception, which explains how to get a log."""
     rerun = invocation.command(program, "…", twistd_options="--logfile FILE")
-    return language.translate(
-        N_("The command has failed. To see why, run it again as: {command}"), command=rerun
-    )
+    return language.translate(N_("The command failed. To see why, run: {command}"), command=rerun)
 
 
-BOARD_RESET_NOTICE: Final = N_("This is a new board. Its posts are shown from the first one on.")
+BOARD_RESET_NOTICE: Final = N_("This is a new board, so its posts are shown from the beginning.")
 
 
 def unknown_outcome_advice(language: Language, again: str | None) -> str:
@@ -259,9 +257,11 @@ def unknown_outcome_advice(language: Language, again: str | None) -> str:
     :param again: the full command that retries it safely, or None if the same command can be run again.
     """
     if again is None:
-        return language.translate(N_("It may have taken effect. To be sure, run the same command again."))
+        return language.translate(
+            N_("The request may have succeeded. To be sure, run the same command again.")
+        )
     message = N_(
-        "It may have been posted. To be sure, run this command (it is never posted twice): {command}"
+        "The message may have been posted. To be sure, run this command (it never posts twice): {command}"
     )
     # Keep tabs and newlines: escaping them would change the text, and the board would reject the id.
     escaped = re.sub(r"[^\t\n]+", lambda part: escape_controls(part[0]), again)

@@ -31,7 +31,7 @@ EXIT_INTERRUPTED: Final = 130
 
 JSON: Final = Option("json", FLAG, N_("print one JSON object per line"))
 
-YES: Final = Option("yes", FLAG, N_("do it without asking"))
+YES: Final = Option("yes", FLAG, N_("do not ask for confirmation"))
 
 
 @attrs.frozen
@@ -125,7 +125,7 @@ class Command:
         )
         if self.takes_text:
             about += " " + language.translate(
-                N_("With - as TEXT, it is read from standard input. Options go first.")
+                N_("If TEXT is -, it is read from standard input. Put options before arguments.")
             )
         return about
 
@@ -154,7 +154,8 @@ class Command:
             admin = invocation.command(invocation.ADMIN, self.name)
             message = (
                 N_(
-                    "too many arguments for {wanted}. Put what has spaces in straight quotes ('…'), after all options"
+                    "too many arguments for {wanted}. Put options first, and use straight quotes ('…') "
+                    "around arguments with spaces"
                 )
                 if arguments
                 else N_("this command takes no arguments, but got {given}")

@@ -22,7 +22,7 @@ async def webhook(client: "CommandRunner", channel: str, *, revoke: str | None, 
         raise UsageError(N_("use either --list or --revoke, not both"))
     if revoke:
         await client.board.revoke_webhook(channel, revoke.strip().lower())
-        client.show.result([client.show.translate(N_("The webhook is revoked."))], id=revoke)
+        client.show.result([client.show.translate(N_("The webhook was revoked."))], id=revoke)
     elif options["list"]:
         await _list(client, channel)
     else:
@@ -33,14 +33,13 @@ async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed
     board = client.board
     if not (await board.settings()).get(PAGE_URL):
         raise UserError(
-            N_(
-                "The board doesn't know the address of its page. An administrator sets it with the command page."
-            )
+            N_("The URL of the web UI is not set. An administrator can set it with the 'page' command.")
         )
     if not confirmed and name in await board.users():  # the webhook would lock out a user without a password
         await client.confirm(
             N_(
-                "{name} is a user already. If you go on, only this webhook can post under the name. Go on? [y/N]"
+                "The user {name} already exists. If you continue, only this webhook can post under that "
+                "name. Continue? [y/N]"
             ),
             name=escape_controls(name),
         )
@@ -51,8 +50,8 @@ async def _create(client: "CommandRunner", channel: str, name: str, *, confirmed
             raise
         raise UserError(
             N_(
-                "The name {name} has a password already. Choose another --name. Or have an administrator free it, which also ends the "
-                "webhooks that it has: {command}"
+                "The name {name} already has a password. Choose another --name, or ask an administrator "
+                "to free the name, which also revokes its webhooks: {command}"
             ),
             name=escape_controls(name),
             command=invocation.command(invocation.ADMIN, "users", shlex.quote(name), "free"),

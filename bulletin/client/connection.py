@@ -38,7 +38,9 @@ BACKLOG_REQUESTS_MAX: Final = 256
 IDLE_TICK_SECONDS: Final = 1.0
 """The timer's interval while no request is pending and no stream is followed."""
 
-NO_ANSWER_MESSAGE: Final = N_("The board does not answer. Check that it is running, and --broker.")
+NO_ANSWER_MESSAGE: Final = N_(
+    "The board does not answer. Check that it is running and that --broker is correct."
+)
 
 AnyResult = TypeVar("AnyResult", bound=Result)
 
@@ -278,7 +280,9 @@ class BoardConnection:
             self._dealers[broker].send(body)
         except QueueFull:
             # The dealer counts the dropped request, and the caller retries it.
-            self._role.rate_limited_log.info("broker full", "A broker takes nothing at the moment.")
+            self._role.rate_limited_log.info(
+                "broker full", "A broker is not accepting requests at the moment."
+            )
 
 
 def unreachable_message(link: BoardConnection) -> str:
@@ -290,7 +294,8 @@ def unreachable_message(link: BoardConnection) -> str:
         )
     if link.has_wrong_key:
         return N_(
-            "The --board-key for {brokers} is missing or wrong. Ask the board's administrator for it: the command keys shows it."
+            "The --board-key for {brokers} is missing or wrong. Ask the board's administrator, who can "
+            "print it with the 'keys' command."
         )
     return N_(
         "The board does not answer at {brokers}. Check that it is running (for other machines, with --open), and that "

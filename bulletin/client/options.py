@@ -38,12 +38,15 @@ CONNECTION_OPTIONS: Final = (
         "tcp://127.0.0.1:5555",
     ),
     Option(
-        "proxy", endpoints(listen=False), N_("delivers new posts; by default --broker, port + 3"), port=5558
+        "proxy",
+        endpoints(listen=False),
+        N_("the proxy's address, for live updates; by default --broker, port + 3"),
+        port=5558,
     ),
     BOARD_KEY,
     Option("user", TEXT, N_("your name")),
-    Option("token", TEXT, N_("what login --password printed; safer as a variable")),
-    Option("timeout", real(0.1, 3600), N_("seconds to wait for an answer"), "5"),
+    Option("token", TEXT, N_("the token printed by login --password; safer as an environment variable")),
+    Option("timeout", real(0.1, 3600), N_("request timeout, in seconds"), "5"),
 )
 
 LANG: Final = Option("lang", choice(*LANGUAGES), N_("en or pt; by default the language of LANG"))

@@ -63,7 +63,7 @@ class Code(Enum):
     UNKNOWN_OPERATION = _Definition(
         "operacao_desconhecida",
         "O mural não conhece essa operação.",
-        "The board does not know this operation.",
+        "Unknown operation.",
     )
     INVALID_FIELD = _Definition(
         "campo_invalido",
@@ -78,7 +78,7 @@ class Code(Enum):
     REPLICATED_FORBIDDEN = _Definition(
         "replicado_proibido",
         "Só servidores podem enviar o campo replicado.",
-        "Only servers may send the field replicado.",
+        "Only servers may send the field 'replicado'.",
     )
     RESERVED_NAME = _Definition(
         "nome_reservado",
@@ -113,7 +113,7 @@ class Code(Enum):
     ID_EXPIRED = _Definition(
         "id_expirado",
         "Este id é antigo demais: o mural não sabe mais se atendeu o pedido. Confira no histórico.",
-        "This id is too old: the board no longer knows whether it carried out the request. Check the history.",
+        "This id has expired, so the outcome of the request is unknown. Check the history.",
         definite=False,
     )
     FULL = _Definition(
@@ -124,7 +124,7 @@ class Code(Enum):
     NOT_AUTHORIZED = _Definition(
         "nao_autorizado",
         "Este nome tem senha, ou aqui é preciso ter uma. Entre com a senha.",
-        "This name has a password, or one is needed here. Log in with the password.",
+        "A password is required. Log in with your password.",
     )
     WRONG_PASSWORD = _Definition(
         "senha_errada",
@@ -145,7 +145,7 @@ class Code(Enum):
     FORBIDDEN = _Definition(
         "sem_permissao",
         "Você não tem permissão para isso. Peça a um moderador ou a quem administra o mural.",
-        "You are not allowed to do this. Ask a moderator or the board's administrator.",
+        "You do not have permission to do this. Ask a moderator or the board's administrator.",
     )
     NO_PASSWORD = _Definition(
         "sem_senha",
@@ -155,7 +155,7 @@ class Code(Enum):
     MUTED = _Definition(
         "silenciado",
         "Um moderador não deixa você escrever aqui por enquanto.",
-        "A moderator does not let you write here for now.",
+        "A moderator has muted you, so you cannot post here for now.",
     )
     NO_SUCH_POST = _Definition(
         "mensagem_inexistente",
@@ -192,19 +192,19 @@ class Code(Enum):
     NO_LEADER = _Definition(
         "sem_lider",
         "A maioria dos servidores não responde. Tente de novo em instantes.",
-        "A majority of the servers does not answer. Try again shortly.",
+        "Most of the servers are unreachable. Try again shortly.",
         retry_after=1.0,
     )
     DISK_FULL = _Definition(
         "disco_cheio",
         "Os discos dos servidores estão cheios. Avise quem administra o mural.",
-        "The disks of the servers are full. Tell the board's operator.",
+        "The servers' disks are full. Tell the board's administrator.",
         retry_after=5.0,
     )
     TIMED_OUT = _Definition(
         "tempo_esgotado",
         "O resultado não chegou a tempo. Repita o pedido com o mesmo id.",
-        "The outcome was not known in time. Send the request again with the same id.",
+        "The request timed out, and its outcome is unknown. Retry it with the same id.",
         definite=False,
         retry_after=1.0,
     )
@@ -242,7 +242,7 @@ class Reason(Enum):
     UNKNOWN_VALUE = (
         "valor",
         "O mural não conhece o valor do campo {campo}.",
-        "The board does not know the value of the field {campo}.",
+        "The field {campo} has an unknown value.",
     )
     NOT_DECODABLE = (
         "codificacao",
@@ -290,7 +290,7 @@ class Reason(Enum):
 _NAME: Final = f"{NAME_BYTES_MAX} bytes"
 _TEXT: Final = ("O texto", "The text", f"{MESSAGE_BYTES_MAX // KIB} KiB")
 _USER: Final = ("O nome do usuário", "The user's name", _NAME)
-_RECEIVER: Final = ("O nome do destinatário", "The receiver's name", _NAME)
+_RECEIVER: Final = ("O nome do destinatário", "The recipient's name", _NAME)
 _CHANNEL: Final = ("O nome do canal", "The channel's name", _NAME)
 
 _FIELD_DESCRIPTIONS: Final[dict[str | None, tuple[str, str, str]]] = {

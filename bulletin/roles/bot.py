@@ -52,16 +52,26 @@ POSTS: Final = (
 METRICS: Final = (
     (counter, "posts_total", "Posts acknowledged.", "posts"),
     (counter, "private_sent_total", "Private messages acknowledged.", "sent"),
-    (counter, "refused_total", "Posts and private messages refused for good.", "refused"),
-    (counter, "read_total", "Posts read in its channels, its own included.", "read"),
+    (counter, "refused_total", "Posts and private messages that were permanently refused.", "refused"),
+    (counter, "read_total", "Posts received in the bot's channels, including its own.", "read"),
     (counter, "private_received_total", "Private messages read.", "received"),
-    (counter, "retries_total", "Sendings of a request above its first.", "retries"),
-    (counter, "round_trip_seconds_total", "Seconds until each acknowledgement, summed.", "waited"),
-    (gauge, "round_trip_seconds_max", "The longest such wait in this second.", "longest"),
-    (gauge, "in_flight", "Posts and private messages without a known result.", "in_flight"),
-    (gauge, "writing", "Whether it will write again: it has a rate, and its time is not up.", "writing"),
-    (counter, "healed_total", "Posts that came from the history.", "healed"),
-    (gauge, "lamport_clock", "Its Lamport clock.", "clock"),
+    (counter, "retries_total", "Request retries.", "retries"),
+    (
+        counter,
+        "round_trip_seconds_total",
+        "Total time spent waiting for acknowledgements, in seconds.",
+        "waited",
+    ),
+    (
+        gauge,
+        "round_trip_seconds_max",
+        "Longest wait for an acknowledgement in the current second.",
+        "longest",
+    ),
+    (gauge, "in_flight", "Posts and private messages in flight.", "in_flight"),
+    (gauge, "writing", "1 if the bot is still posting, 0 if it only reads.", "writing"),
+    (counter, "healed_total", "Missed posts that were recovered from the history.", "healed"),
+    (gauge, "lamport_clock", "The bot's Lamport clock.", "clock"),
 )
 
 _log = Logger()
@@ -74,20 +84,26 @@ class Options(ProgramOptions):
         BROKER,
         PROXY,
         BOARD_KEY,
-        Option("name", NAME, "the bot's name; the seed chooses one if not given"),
-        Option("token", TEXT, "what proves the name, if it has a password; safer as a variable"),
-        Option("rate", real(0, 1000), "posts per second; with 0 it only reads", "1"),
+        Option("name", NAME, "the bot's user name; by default derived from --seed"),
+        Option(
+            "token", TEXT, "the access token, if the user has a password; safer as an environment variable"
+        ),
+        Option("rate", real(0, 1000), "posts per second; 0 makes the bot read-only", "1"),
         Option(
             "seed",
             integer(0, 10**18 - 1),
-            "a number to repeat an earlier run, whose log has it; a random one if not given",
+            "the random seed, to repeat an earlier run (see its log); random by default",
         ),
         Option(
             "seconds",
             real(0, 1e9),
-            "for how many seconds it writes; then it only reads. No limit if not given",
+            "stop posting after this many seconds, and only read; no limit by default",
         ),
-        Option("journal", FILE, "a file for all that it writes and reads, one JSON object per line"),
+        Option(
+            "journal",
+            FILE,
+            "a file that records everything the bot sends and receives, one JSON object per line",
+        ),
         HTTP,
     )
 
@@ -169,7 +185,7 @@ class Bot(Role):
             return Health(False, "The bot is stopping.")
         if not self._joined or self._oldest_in_flight_seconds() > READINESS_TIMEOUT_SECONDS:
             return Health(False, NO_ANSWER_MESSAGE)
-        return Health(True, "The bot is at work.")
+        return Health(True, "The bot is running.")
 
     def samples(self) -> Iterable[Sample]:
         statistics = self._statistics()

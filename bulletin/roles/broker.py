@@ -31,23 +31,23 @@ _REFUSALS: Final = dict.fromkeys((REFUSED_BY_SERVER, *(code.value.code for code 
 _COUNTER_HELP: Final = {
     "taken": "Requests accepted.",
     "succeeded": "Requests that succeeded.",
-    "handed_out": "Requests given to servers, repeated ones included.",
-    "handed_on": "Requests given to another server because the first one was lost.",
-    "later": "Requests that a server gave back because it could not handle them.",
+    "handed_out": "Requests dispatched to servers, including retries.",
+    "handed_on": "Requests retried on another server because the first one failed.",
+    "later": "Requests that a server returned because it could not handle them.",
     "stray": "Replies that came too late.",
-    "malformed": "Invalid messages at the port for servers.",
+    "malformed": "Invalid messages received on the server port.",
     "unsent": "Messages that could not be sent to a server.",
     "answered": "Accepted requests that were answered.",
-    "latency_seconds": "Total time from accepted requests to their answers.",
+    "latency_seconds": "Total latency of answered requests, in seconds.",
 }
 
 _WARNINGS: Final = {
-    "junk": "Invalid messages at the port for servers: {count} so far. Check which programs connect to it.",
+    "junk": "Invalid messages on the server port: {count} so far. Check which programs connect to it.",
     Code.MALFORMED.value.code: "Requests without a body frame, or with several: {count} so far. Find the program that sends them.",
     Code.TOO_LARGE.value.code: "Requests of more than 1 MiB, which were refused: {count} so far. Find the client that sends them.",
-    Code.OVERLOADED.value.code: "Requests refused because too many were waiting: {count} so far. Find the client that sends so many, or raise --pending.",
+    Code.OVERLOADED.value.code: "Requests refused because too many were pending: {count} so far. Find the client that causes the load, or raise --pending.",
     Code.NO_SERVERS.value.code: "Requests refused because no server was ready: {count} so far. Start the servers, and check their --broker.",
-    Code.NO_LEADER.value.code: "Requests refused because most servers cannot be reached: {count} so far. Start them, or check the network.",
+    Code.NO_LEADER.value.code: "Requests refused because there is no quorum: {count} so far. Start the missing servers, or check the network.",
     Code.DISK_FULL.value.code: "Requests refused because the disks of most servers are full: {count} so far. Free some space on them.",
     Code.TIMED_OUT.value.code: "Requests that no server answered in time: {count} so far. Check the servers, their disks and the network.",
 }
@@ -61,8 +61,18 @@ class Options(ServingOptions):
     table: ClassVar = (
         listening("clients", "clients", 5555),
         listening("servers", "servers", 5556),
-        Option("pending", integer(1, 1_000_000), "requests that may wait; for one client, a quarter", "8192"),
-        Option("pending-mib", integer(2, 65_536), "MiB that they may have; for one client, a quarter", "64"),
+        Option(
+            "pending",
+            integer(1, 1_000_000),
+            "the maximum number of pending requests; one client may use a quarter",
+            "8192",
+        ),
+        Option(
+            "pending-mib",
+            integer(2, 65_536),
+            "the maximum size of pending requests, in MiB; one client may use a quarter",
+            "64",
+        ),
         KEYS,
         ENCRYPTED_ONLY,
         HTTP,
@@ -113,7 +123,9 @@ class Broker(Role):
             return Health(ready=False, reason="The broker is stopping.")
         ready = sum(server.accepts for server in self._dispatcher.servers.values())
         if not ready:
-            return Health(ready=False, reason=N_("No server is ready. If servers run, check their --broker."))
+            return Health(
+                ready=False, reason=N_("No server is ready. If servers are running, check their --broker.")
+            )
         return Health(ready=True, reason=f"Ready. Servers ready: {ready}.")
 
     def samples(self) -> Iterable[Sample]:
@@ -133,9 +145,9 @@ class Broker(Role):
             yield gauge("broker_in_flight", working_on, len(server.requests), server=str(index))
         yield from counters("broker", dispatcher.counters, _COUNTER_HELP)
         for code, count in sorted((_REFUSALS | dispatcher.counters.refused).items()):
-            refused = "Refused requests by code; servidor: a server refused them."
+            refused = 'Refused requests by error code; "servidor" counts those refused by a server.'
             yield counter("broker_refused_total", refused, count, code=code)
-        undelivered = "Answers whose client was gone or did not read."
+        undelivered = "Replies dropped because the client had disconnected or was not reading."
         yield counter("broker_undelivered_total", undelivered, self._undelivered)
         yield counter("broker_crowded_total", "Always 0. Earlier versions limited the number of servers.", 0)
 

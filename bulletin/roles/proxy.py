@@ -13,7 +13,7 @@ from bulletin.runtime.service import Role
 if TYPE_CHECKING:
     from bulletin.transport.sockets import BackXPub, FrontXSub
 
-_COUNTER_HELP: Final = {"cut": "Clients disconnected because they subscribed to too much."}
+_COUNTER_HELP: Final = {"cut": "Clients disconnected for having too many subscriptions."}
 
 
 class Options(ServingOptions):

@@ -31,14 +31,14 @@ LOG_LINES_PER_MINUTE: Final = 60
 """Limits logging, so that a program that keeps registering new names cannot flood the log."""
 
 _COUNTER_HELP: Final = {
-    "answered": "Replies given.",
-    "malformed": "Requests that could not be read.",
+    "answered": "Replies sent.",
+    "malformed": "Malformed requests.",
     "refused": "Valid requests that were refused.",
 }
 _CLOCK_COUNTER_HELP: Final = {
-    "rounds": "Rounds in which the clocks were compared.",
-    "early": "Rounds that a server asked for.",
-    "refused": "Answers that came too late, or to no question.",
+    "rounds": "Clock synchronization rounds.",
+    "early": "Clock synchronization rounds requested by a server.",
+    "refused": "Clock probe replies that were late or unsolicited.",
 }
 
 _log = Logger()
@@ -49,7 +49,7 @@ class Options(ProgramOptions):
 
     table: ClassVar = (
         listening("listen", "servers", 5560),
-        Option("data", DIRECTORY, "its data directory", "bulletin-reference-data"),
+        Option("data", DIRECTORY, "the data directory", "bulletin-reference-data"),
         KEYS,
         HTTP,
     )
@@ -104,11 +104,11 @@ class Reference(Role):
     def samples(self) -> Iterable[Sample]:
         status = self._coordinator.status()
         clocks = self._coordinator.rounds.status(self.now())
-        known = "1 if the reference knows a cluster."
-        result = "Servers by the result of the latest round."
-        ahead = "How far the board's time is ahead of this machine's own."
+        known = "1 if a cluster is registered with the reference."
+        result = "Servers by their result in the latest clock synchronization round."
+        ahead = "Offset of the board's time from this machine's clock, in seconds."
         yield gauge("reference_names", "Servers that have ever registered.", status.names)
-        yield gauge("reference_alive", "Servers heard within three seconds.", status.alive)
+        yield gauge("reference_alive", "Servers that sent a heartbeat in the last 3 seconds.", status.alive)
         yield gauge("reference_cluster_known", known, float(status.cluster is not None))
         yield from counters("reference", status, _COUNTER_HELP)
         yield counter(
@@ -117,12 +117,25 @@ class Reference(Role):
         yield from counters("reference_clock", clocks, _CLOCK_COUNTER_HELP)
         for standing, number in clocks.standings.items():
             yield gauge("reference_clock_servers", result, number, standing=standing.name.lower())
-        yield gauge("reference_clock_spread_seconds", "How far the averaged clocks differ.", clocks.spread)
+        yield gauge(
+            "reference_clock_spread_seconds",
+            "Spread of the clocks included in the average, in seconds.",
+            clocks.spread,
+        )
         yield gauge("clock_correction_seconds", ahead, clocks.correction)
-        yield gauge("clock_left_seconds", "What is left to correct in the board's time.", clocks.left)
+        yield gauge(
+            "clock_left_seconds",
+            "Correction still to be applied to the board's time, in seconds.",
+            clocks.left,
+        )
         for state in SyncState:
             current = float(clocks.state is state)
-            yield gauge("clock_state", "1 for the current state.", current, state=state.name.lower())
+            yield gauge(
+                "clock_state",
+                "1 for the current clock synchronization state.",
+                current,
+                state=state.name.lower(),
+            )
 
     def _received(self, envelope: tuple[bytes, ...], body: list[bytes]) -> None:
         self._coordinator.receive(envelope, body, self.now())

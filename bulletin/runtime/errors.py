@@ -28,4 +28,4 @@ def write_execute_error_message(option: str, unit: str) -> str:
     advice = (
         f"With systemd, run 'sudo systemctl edit {unit}', and add MemoryDenyWriteExecute=no below [Service]"
     )
-    return f"{option} needs to make code at run time, and this system doesn't allow it. {advice}"
+    return f"{option} needs writable and executable memory, which this system forbids. {advice}"

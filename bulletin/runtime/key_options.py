@@ -28,7 +28,7 @@ _SHELL_SAFE_KEY: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
 
 _KEY_FILE_TEMPLATE: Final = """\
 # The keys of a BulletInBoard. Every role of the board needs this file. Keep it secret:
-# whoever has it can join the board as a server. Clients need only the public key.
+# anyone who has it can join the board as a server. Clients need only the public key.
 public-key = "{public}"
 secret-key = "{secret}"
 """
@@ -73,7 +73,8 @@ def _parse_public_key(text: str) -> CurveKeys:
         if len(z85.decode(key.encode("ascii"))) == 32:
             return CurveKeys(key.encode())
     template = N_(
-        "{given} is not the public key of a board. Ask the board's administrator for it: the command keys shows it"
+        "{given} is not a valid public key. Ask the board's administrator, who can print it with the "
+        "'keys' command"
     )
     raise UsageError(template, given=quote_input(text))
 
@@ -81,18 +82,19 @@ def _parse_public_key(text: str) -> CurveKeys:
 KEYS: Final = Option(
     "keys",
     OptionType(lambda text: read_key_file(FILE.parse(text))),
-    "the board's key file, which the administrators' command keys creates: only roles with the same keys connect, and connections are encrypted",
+    "the board's key file, created by the 'keys' command; encrypts connections and admits only roles "
+    "with the same keys",
 )
 """The ``--keys`` option of the board's roles, which need the secret key."""
 
 BOARD_KEY: Final = Option(
     "board-key",
     OptionType(_parse_public_key),
-    N_("encrypt, with the board's public key; the ports are those of --broker and --proxy + 100"),
+    N_("the board's public key; enables encryption, on the ports of --broker and --proxy + 100"),
 )
 """The ``--board-key`` option of clients, which need only the public key."""
 
-ENCRYPTED_ONLY: Final = Option("encrypted-only", FLAG, "close the port for clients without encryption")
+ENCRYPTED_ONLY: Final = Option("encrypted-only", FLAG, "accept only encrypted client connections")
 
 
 class ServingOptions(ProgramOptions):

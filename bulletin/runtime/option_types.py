@@ -144,7 +144,9 @@ def choice(*words: str) -> OptionType:
 def _parse_name(text: str) -> str:
     if text == text.strip() and text.isprintable() and 0 < len(text.encode()) <= NAME_BYTES_MAX:
         return text
-    template = N_("{given} must have 1 to {most} bytes, without spaces around it or invisible characters")
+    template = N_(
+        "{given} must be 1 to {most} bytes long, without leading or trailing spaces or invisible characters"
+    )
     raise UsageError(template, given=quote_input(text), most=NAME_BYTES_MAX)
 
 
@@ -164,7 +166,7 @@ def _parse_directory(text: str) -> Path:
     except PermissionError:
         template = N_("permission denied: {given}")
     except (OSError, ValueError, RuntimeError):
-        template = N_("{given} cannot be a directory")
+        template = N_("{given} is not a valid directory path")
     raise UsageError(template, given=quote_input(text))
 
 
@@ -173,7 +175,7 @@ def _parse_file(text: str) -> Path:
         path = _parse_path(text)
         if path.parent.is_dir() and not path.is_dir():
             return path
-    raise UsageError(f"{quote_input(text)} cannot be a file, or its directory does not exist")
+    raise UsageError(f"{quote_input(text)} is not a valid file path, or its directory does not exist")
 
 
 def _parse_bool(text: str) -> bool:

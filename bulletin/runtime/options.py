@@ -36,13 +36,15 @@ _TYPOGRAPHIC_DASH_OPTION: Final = re.compile(
 
 def listening(name: str, peers: str, port: int) -> Option:
     """Return an option for the endpoints on which a role listens. ``peers`` says who connects, for the help."""
-    doc = f"where {peers} connect: endpoints separated by commas"
+    doc = f"the endpoints that {peers} connect to, separated by commas"
     return Option(name, endpoints(listen=True), doc, f"{TCP}127.0.0.1:{port}")
 
 
 HTTP: Final = Option("http", HOST_PORT, "HOST:PORT for /healthz, /readyz and /metrics")
 BROKER: Final = Option("broker", endpoints(listen=False), "addresses of the brokers", f"{TCP}127.0.0.1:5555")
-PROXY: Final = Option("proxy", endpoints(listen=False), "by default the brokers, port + 3", port=5558)
+PROXY: Final = Option(
+    "proxy", endpoints(listen=False), "addresses of the proxies; by default the brokers, port + 3", port=5558
+)
 
 
 def _prepare_pid_file(twistd: Any) -> None:

@@ -41,10 +41,10 @@ CLOSE_TIMEOUT_SECONDS: Final = 1.5
 _SOCKET_COUNTER_HELP: Final = {
     "sent": "Messages sent.",
     "received": "Messages received.",
-    "dropped": "Messages dropped because the peer was gone or did not read.",
+    "dropped": "Messages dropped because the peer had disconnected or was not reading.",
     "malformed": "Messages with the wrong number or size of frames.",
     "failed": "Messages that caused an internal error.",
-    "cut": "Clients disconnected because they subscribed to too much.",
+    "cut": "Clients disconnected for having too many subscriptions.",
 }
 
 _log = Logger()
@@ -120,7 +120,7 @@ class Role(Service):
             try:
                 self.transport.turn(function)
             except Exception:  # noqa: BLE001 - logged; an exception would stop the LoopingCall
-                message = "Internal error in a timer of the {label}, which goes on; please report it"
+                message = "Internal error in a timer of the {label}, which keeps running; please report it"
                 self.rate_limited_log.failure("timer", message, label=self.label)
 
         timer = LoopingCall(call)
@@ -188,22 +188,22 @@ class Role(Service):
             try:
                 await maybeDeferred(step).addTimeout(seconds, self.reactor)
             except (DeferredTimeoutError, CancelledError):
-                message = "The {label} stops with unfinished requests. Nothing acknowledged is lost."
+                message = "The {label} is stopping with unfinished requests. No acknowledged writes are lost."
                 _log.warn(message, label=self.label)
             except Exception:  # noqa: BLE001 - logged; the rest must still be closed
-                _log.failure("Internal error in a {label} that stops; please report it", label=self.label)
+                _log.failure("Internal error while stopping the {label}; please report it", label=self.label)
         listener, self._http_listener = self._http_listener, None
         if listener is not None:
             await maybeDeferred(listener.stopListening)
         self._close_timers_and_sockets()
 
     def _samples(self) -> Iterator[Sample]:
-        waiting = "Messages that wait because a queue is full."
+        waiting = "Messages waiting because a send queue is full."
         for name, connection in self._watched.items():
             yield from counters("socket", connection.counters, _SOCKET_COUNTER_HELP, socket=name)
             yield gauge("socket_backlog", waiting, connection.counters.backlog, socket=name)
         yield gauge("ready", "Whether the role is ready.", float(self.health().ready))
-        yield gauge("build_info", "1, with the version of the program.", 1, version=version())
+        yield gauge("build_info", "Always 1; the label holds the program's version.", 1, version=version())
         yield from self.samples()
 
     def _close_timers_and_sockets(self) -> None:

@@ -95,7 +95,10 @@ def text_from_argument(argument: str) -> str:
     """
     if argument == "--help":
         raise UsageError(
-            N_("--help would be posted here. For help, put it first. To post it, use - and standard input")
+            N_(
+                "--help would be posted as text here. For help, put it before the arguments. To post "
+                "it, use - and standard input"
+            )
         )
     return read_standard_input() if argument == "-" else argument
 

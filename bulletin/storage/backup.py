@@ -43,7 +43,7 @@ def back_up(directory: Path, file: Path, progress: ProgressCallback) -> PostSumm
     ):
         with open_offline_data(directory) as offline_data:
             if offline_data.unreadable_entries:
-                raise RowDamaged("the end of the log")
+                raise RowDamaged("invalid end of the log")
             connection, contents = copy_and_verify(offline_data, draft, progress)
         with database.close_on_failure(connection):
             connection.pragma("application_id", database.BACKUP_APPLICATION_ID)
@@ -79,9 +79,9 @@ def _atomic_backup_file(file: Path) -> Iterator[Path]:
 
 def _require_absent(file: Path) -> None:
     if file.is_dir():
-        raise UserError(N_("{file} is a directory. Add the name of a file."), file=file)
+        raise UserError(N_("{file} is a directory. Specify a file name."), file=file)
     if file.exists():
-        raise UserError(N_("{file} exists already. Choose another name, or delete it first."), file=file)
+        raise UserError(N_("{file} already exists. Choose another name, or delete it first."), file=file)
 
 
 def _remove_journals(draft: Path) -> None:

@@ -203,7 +203,7 @@ def check_header(path: Path, files: Files) -> None:
         flipped_bits
         or header[_FORMAT_FIELDS_OFFSET : _FORMAT_FIELDS_OFFSET + len(_FORMAT_FIELDS)] != _FORMAT_FIELDS
     ):
-        raise RowDamaged(f"the header of {path.name}")
+        raise RowDamaged(f"invalid header in {path.name}")
 
 
 def check_version(connection: apsw.Connection, path: Path) -> int:
@@ -218,8 +218,8 @@ def check_version(connection: apsw.Connection, path: Path) -> int:
         raise RowDamaged(f"{path.name} has no version number")
     if version < OLDEST_VERSION:
         raise StoreError(
-            f"{path} is from before the first release (format {version}; this version reads {OLDEST_VERSION} to {SCHEMA_VERSION}). Choose another"
-            " --data."
+            f"{path} has a pre-release format (format {version}; this version reads {OLDEST_VERSION} to "
+            f"{SCHEMA_VERSION}). Choose another --data."
         )
     if compatible > SCHEMA_VERSION:
         raise StoreError(

@@ -86,7 +86,7 @@ def lock_file(path: Path, *, wait: bool = False) -> int:
         os.close(descriptor)
         if isinstance(error, BlockingIOError):
             raise StoreBusy(
-                f"Another process uses {path.parent}. Stop it, or choose another --data."
+                f"Another process is using {path.parent}. Stop it, or choose another --data."
             ) from error
         raise StoreError(f"Cannot lock {path.parent}: {error.strerror}. Use a local disk.") from error
     return descriptor

@@ -66,7 +66,7 @@ def _check_sequence(posts: Iterator[Post], expected: range) -> Iterator[Post]:
     for seq in expected:
         post = next(posts, None)
         if post is None or post.seq != seq:
-            raise RowDamaged(f"a post {seq} in table posts")
+            raise RowDamaged(f"post {seq} in table posts")
         yield post
 
 

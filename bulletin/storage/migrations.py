@@ -95,7 +95,7 @@ def load_legacy_log(
 
     log = read_legacy_log(read, names)
     if not (log.is_complete or salvage):
-        raise RowDamaged("the end of the log")
+        raise RowDamaged("invalid end of the log")
     return log
 
 

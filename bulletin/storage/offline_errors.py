@@ -19,8 +19,8 @@ FREE_BYTES_MIN: Final = 64 * MIB
 """A backup or restore leaves this much disk space free, because a server may need it."""
 
 DAMAGED_SERVER_MESSAGE: Final = N_(
-    "The data in {place} is damaged ({why}). Use another server's data. To repair this server, start it with an empty directory, and "
-    "replace the old one."
+    "The data in {place} is damaged ({why}). Use another server's data. To repair this server, start it "
+    "with an empty directory, then use the 'replace' command."
 )
 
 DAMAGED_BACKUP_MESSAGE: Final = N_(
@@ -41,7 +41,7 @@ def disk_full_error(place: Path, missing_bytes: int = FREE_BYTES_MIN) -> UserErr
 
 def no_data_error(*directories: Path) -> UserError:
     """Return the error for directories in which no server's data was found, possibly for lack of permissions."""
-    message = N_("There is no server's data in {directories}. Choose another --data, or use sudo.")
+    message = N_("No server data was found in {directories}. Choose another --data, or use sudo.")
     return UserError(message, directories=", ".join(map(str, directories)))
 
 

@@ -91,6 +91,6 @@ class ReferenceStore:
         except ValueError:
             is_intact = False
         raise StoreError(
-            f"{self._path} is damaged. Move it away, and start the reference again while the servers run: it learns "
-            "everything from them."
+            f"{self._path} is damaged. Move it away, and restart the reference while the servers are "
+            "running: it rebuilds its state from them."
         )

@@ -96,7 +96,7 @@ def most_up_to_date(disks: Sequence[SurvivingData]) -> SurvivingData:
     for disk in disks:
         if disk.document.cluster != first.document.cluster:
             raise UserError(
-                N_("{one} and {other} belong to two boards. Name the directories of one board only."),
+                N_("{one} and {other} belong to different boards. Specify directories of one board only."),
                 one=first.directory,
                 other=disk.directory,
             )

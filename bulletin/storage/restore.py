@@ -63,7 +63,7 @@ def _open_backup(file: Path) -> Iterator[OfflineData]:
     :raises UserError: the file is not a backup, or is truncated.
     """
     if file.is_dir():
-        raise UserError(N_("{file} is a directory. Name the file of the backup."), file=file)
+        raise UserError(N_("{file} is a directory. Specify the backup file."), file=file)
     with report_io_errors(file), report_damage(file, DAMAGED_BACKUP_MESSAGE):
         _check_header(file)
         uri = f"file:{quote(str(file))}?immutable=1"  # immutable: SQLite creates no journal files
@@ -73,7 +73,7 @@ def _open_backup(file: Path) -> Iterator[OfflineData]:
             connection.execute("BEGIN")
             document = read_bootstrap_document(connection)
             if document is None:
-                raise RowDamaged("the founding document")
+                raise RowDamaged("invalid bootstrap document")
             offline_data = OfflineData(connection, document, last_entry(connection))
     with closing(connection):
         yield offline_data
@@ -84,11 +84,11 @@ def _check_header(file: Path) -> None:
         head = opened_file.read(_HEADER.size)
     magic, page_size, page_count, application = _HEADER.unpack(head.ljust(_HEADER.size, b"\0"))
     if magic != b"SQLite format 3\0" or application != database.BACKUP_APPLICATION_ID:
-        message = N_("{file} is not a backup of a board. If it is packed, unpack it first.")
+        message = N_("{file} is not a backup of a board. If it is compressed, decompress it first.")
         raise UserError(message, file=file)
     size, expected_size = file.stat().st_size, page_count * (page_size if page_size > 1 else 1 << 16)
     if size < expected_size:
-        message = N_("{file} is not complete: {size} of {whole} bytes are there. Copy it again.")
+        message = N_("{file} is incomplete: it has {size} of {whole} bytes. Copy it again.")
         raise UserError(message, file=file, size=size, whole=expected_size)
 
 

@@ -316,7 +316,8 @@ class Searcher:
             return False
         if self._indexed > NOTICE_THRESHOLD_POSTS:
             self._notify_once(
-                f"The server makes a new search index in {self._directory.path}. Until it is complete, searches miss posts."
+                f"Building a new search index in {self._directory.path}. Search results are incomplete "
+                "until it is finished."
             )
         return True
 
@@ -358,8 +359,8 @@ class Searcher:
         if self._directory.has_free_space(FREE_BYTES_MIN):
             return True
         self._notify_once(
-            f"There is too little room in {self._directory.path} for the search index, so searches miss the latest posts. Free"
-            f" {FREE_BYTES_MIN // MIB} MiB there."
+            f"There is not enough disk space in {self._directory.path} for the search index, so searches "
+            f"miss the latest posts. Free {FREE_BYTES_MIN // MIB} MiB there."
         )
         return False
 
@@ -398,7 +399,7 @@ class Searcher:
         """Delete the index. It is rebuilt at once, or after a delay if it has failed before."""
         self._retry_at = self._monotonic() + (REBUILD_DELAY_SECONDS if self._active_notice else 0.0)
         self._notify_once(
-            f"The search index in {self._directory.path} cannot be used ({error}). The server makes a new one."
+            f"The search index in {self._directory.path} cannot be used ({error}). Rebuilding it."
         )
         self._close_index()
         with contextlib.suppress(OSError):  # reopening will fail too, and retry the removal

@@ -150,15 +150,17 @@ class ServerDirectory:
         target = self.path / QUARANTINE_DIRECTORY
         if self.files.exists(target):
             raise StoreError(
-                f"The data in {self.path} is damaged ({reason}), like that in {target} before. The disk may be failing: check it. To"
-                f" go on, move {target} away, and start the server again."
+                f"The data in {self.path} is damaged again ({reason}); the previously damaged data is in "
+                f"{target}. Check the disk, which may be failing. To continue, move {target} away and "
+                "restart the server."
             )
         self.files.make_directory(self.path / _QUARANTINE_IN_PROGRESS)
         self.files.sync(self.path)
         self.finish_quarantine()
         return (
-            f"The data in {self.path} was damaged ({reason}). It is in {target} now. The server begins anew, and copies everything from"
-            f" the others. Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor', data=self.path)}"
+            f"The data in {self.path} was damaged ({reason}) and has been moved to {target}. The server "
+            "starts empty and fetches the data from the others. To check whether it must be made a "
+            f"voter again, run: {invocation.command(invocation.ADMIN, 'doctor', data=self.path)}"
         )
 
     def finish_quarantine(self) -> None:

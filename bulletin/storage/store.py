@@ -173,8 +173,10 @@ class SqliteStore:
                 membership = Membership.from_stored(document, read_applied_state(connection).membership)
                 if len(membership.voters) == 1:
                     raise StoreError(
-                        f"The data in {self._directory.path} is damaged ({reason}), and no other server has a vote. If others have a copy,"
-                        f" go on from it: {invocation.command(invocation.ADMIN, 'rescue', '--help', data=self._directory.path)}. Otherwise, restore a backup."
+                        f"The data in {self._directory.path} is damaged ({reason}), and this server is the only "
+                        "voter. To recover from another server's data, see: "
+                        f"{invocation.command(invocation.ADMIN, 'rescue', '--help', data=self._directory.path)}. "
+                        "Otherwise, restore a backup."
                     )
 
     def _open(self) -> OpenedStore:
@@ -247,7 +249,7 @@ class SqliteStore:
         journal, old = Journal(files), load_legacy_log(connection, self._directory)
         if read_bootstrap_document(connection) is None:
             if journal.last > 0 or (old is not None and old.last):
-                raise RowDamaged("the tables lack what the log has")
+                raise RowDamaged("the database is empty, but the log has entries")
             return journal
         if old is not None:
             import_legacy_log(old, connection, journal)
@@ -256,7 +258,7 @@ class SqliteStore:
         index, term = read_last_applied(connection)
         if not log_continues_from(journal, index, term):
             if not needs_new_journal(connection):
-                raise RowDamaged("the log lacks what the tables have")
+                raise RowDamaged("the log lacks entries that the database has")
             journal.reset(index, term)
         if needs_new_journal(connection):
             self._mark_journal_created(connection)
@@ -295,14 +297,15 @@ class SqliteStore:
             return error
         if isinstance(error, database.DAMAGE_ERRORS):
             return StoreDamaged(
-                f"The data in {path} is damaged ({error}). Start the server again: it copies everything from the others."
-                f" Then see whether it needs a vote: {invocation.command(invocation.ADMIN, 'doctor', data=path)}"
+                f"The data in {path} is damaged ({error}). Restart the server: it will fetch the data "
+                "from the others. To check whether it must be made a voter again, run: "
+                f"{invocation.command(invocation.ADMIN, 'doctor', data=path)}"
             )
         if is_disk_full(error, getattr(self, "_connection", None)):
             return self._directory.disk_full_error()
         if isinstance(error, apsw.BusyError):
             return StoreBusy(
-                f"Another program uses the database in {path}. Stop it, then start the server again."
+                f"Another program is using the database in {path}. Stop it, then start the server again."
             )
         if isinstance(error, OSError):
             return self._directory.to_store_error(error)

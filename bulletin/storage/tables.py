@@ -354,14 +354,14 @@ def read_board(
         decode_stream(number, body, heads.pop(number, None)) for number, body in _rows(connection, "streams")
     )
     if heads or [stream.number for stream in streams] != list(range(1, len(streams) + 1)):
-        raise RowDamaged("the rows of table streams")
+        raise RowDamaged("invalid rows in table streams")
     evicted = last_evicted_block(applied_state.ordinal, window)
     blocks = _rows(connection, "operations")
     operations = tuple(decode_operations(number, body) for number, body in blocks if number > evicted)
     try:
         check_blocks(operations, applied_state.ordinal, evicted)
     except ValueError:
-        raise RowDamaged("the rows of table operations") from None
+        raise RowDamaged("invalid rows in table operations") from None
     sessions = tuple(decode_sessions(key, body) for key, body in _rows(connection, "sessions"))
     has_settings = (
         connection.pragma("user_version") != 4
@@ -449,7 +449,7 @@ def verify_tables(
         raise RowDamaged(str(result))
     document, applied_state = read_bootstrap_document(connection), read_applied_state(connection)
     if document is None:
-        raise RowDamaged("the founding document")
+        raise RowDamaged("invalid bootstrap document")
     read_member(connection)
     read_last_applied(connection)
     posts = private = 0
@@ -472,4 +472,4 @@ def verify_tables(
         if (seq, chain) != (stream.seq, stream.chain):
             raise RowDamaged(f"the last post of {stream.name}")
     if connection.execute("SELECT count(*) FROM conversations").get != private:
-        raise RowDamaged("the rows of table conversations")
+        raise RowDamaged("invalid rows in table conversations")

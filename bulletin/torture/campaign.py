@@ -266,7 +266,7 @@ class Campaign:
             "disks_read": self._disks_read,
             "judged_s": round(self._check_seconds, 2),
             "states_compared": self.monitor.compared,
-            "took_over": sum(log.count("copied all data") for log in logs),
+            "took_over": sum(log.count("installed a snapshot") for log in logs),
             "ended_by_themselves": self.nemesis.exit_count,
             "peak_mib": {name: peak >> 20 for name, peak in self.monitor.peaks.items()},
             "broken": len(violations),

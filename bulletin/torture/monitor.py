@@ -21,7 +21,7 @@ MEMORY_MAX_BYTES: Final = {
 """The memory limit of each kind of role, as documented and as set in deploy/systemd."""
 
 ALARMING_LOG_PATTERN: Final = re.compile(
-    r"Traceback|Unhandled|AssertionError|could not be handled|Reading from a socket failed", re.IGNORECASE
+    r"Traceback|Unhandled|AssertionError|while handling a message|Reading from a socket failed", re.IGNORECASE
 )
 """Matches text that must never appear in a log, even after faults."""
 

@@ -159,7 +159,9 @@ class Transport(ZmqFactory):
         try:
             function(*arguments)
         except Exception:  # noqa: BLE001 - logged
-            message = "A message could not be handled. Please report this with the lines that follow"
+            message = (
+                "Internal error while handling a message. Please report it with the traceback that follows"
+            )
             self.log.failure("handler", message)
             return False
         return True
@@ -449,6 +451,6 @@ class ZapAuthenticator(Connection):
         self._send(version, request, b"400", b"", b"", b"")
         self._log.warn(
             "not a role",
-            "A client at {address} tried to connect to a port that is only for roles of this board. Correct its --broker",
+            "A client at {address} tried to connect to an internal port of this board. Correct its --broker",
             address=address.decode(),
         )

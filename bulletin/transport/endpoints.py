@@ -60,7 +60,7 @@ def parse_endpoint(text: str, *, listen: bool) -> str:
     endpoints = parse_endpoints(text, listen=listen)
     if len(endpoints) > 1:
         raise EndpointError(
-            N_("{given} is a list; only one address is possible here"), given=quote_input(text)
+            N_("{given} is a list, but only one address is allowed here"), given=quote_input(text)
         )
     return endpoints[0]
 
@@ -81,7 +81,7 @@ def endpoint_at_offset(broker: str, port_offset: int, option: str) -> str:
     """
     prefix, _, port = broker.rpartition(":")
     if not broker.startswith(TCP) or int(port) + port_offset > 65535:
-        message = N_("{broker} does not say where the other roles are; add {option} ADDRESS")
+        message = N_("cannot derive the other roles' addresses from {broker}; add {option} ADDRESS")
         raise EndpointError(message, broker=broker, option=option)
     return f"{prefix}:{int(port) + port_offset}"
 
@@ -172,7 +172,7 @@ def _check_host(host: str, text: str, *, listen: bool) -> None:
     if _is_wildcard(host):
         if not listen:
             raise EndpointError(
-                N_("{given} means every address of a machine; name the host to connect to"),
+                N_("{given} is a wildcard address; specify the host to connect to"),
                 given=quote_input(text),
             )
         return

@@ -154,8 +154,8 @@ class ReconnectingConnection(Connection):
         if target not in self._connected_endpoints and not self._has_handshake_failed:
             self._log.warn(
                 "wrong port",
-                "{endpoint} is not the right kind of port, or it broke the protocol; connecting again ({socket}). If this repeats, correct"
-                " the option that names this address",
+                "{endpoint} is the wrong kind of port, or violated the protocol; reconnecting "
+                "({socket}). If this repeats, correct the option that specifies this address",
                 socket=type(self).__name__,
                 endpoint=target,
             )
@@ -188,8 +188,8 @@ class ReconnectingConnection(Connection):
             event == _PROTOCOL_MISMATCH or value in {errno.EPIPE, errno.ECONNRESET}
         ):
             message = (
-                "{endpoint} has another key than this role, or none. Start all roles of the board with the same --keys, and clients with"
-                " the --board-key that belongs to it"
+                "{endpoint} uses a different key than this role, or none. Start all roles with the same "
+                "--keys, and clients with the matching --board-key"
             )
         else:
             return
@@ -243,7 +243,7 @@ class ListeningConnection(Connection):
         if event == _HANDSHAKE_FAILED and value in _WRONG_KEY_ERRORS:
             self._log.warn(
                 "wrong key",
-                "A program with another key, or without one, tried to connect to {endpoint}. If it is a role of this board, give it"
-                " the same --keys. If it is a client, correct its --board-key",
+                "A program with a wrong or missing key tried to connect to {endpoint}. If it is a role "
+                "of this board, give it the same --keys. If it is a client, correct its --board-key",
                 endpoint=endpoint.decode(),
             )

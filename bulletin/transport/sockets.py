@@ -185,8 +185,8 @@ class BackXPub(ListeningConnection):
         self.counters.cut += 1
         self._log.warn(
             "cut",
-            "Closed the connection of a subscriber, which had subscribed to {topics} topics. Clients of the board reconnect and read"
-            " what they missed",
+            "Disconnected a subscriber that had subscribed to {topics} topics. The board's clients "
+            "reconnect automatically and fetch what they missed",
             topics=len(self._topics_by_descriptor[descriptor]),
         )
         with suppress(OSError):  # the connection has already closed

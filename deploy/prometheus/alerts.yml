@@ -7,23 +7,23 @@ groups:
         expr: |-
           count by (machine) (label_replace(up{job="bulletin"} == 0, "machine", "$1", "instance", "(.*):[0-9]+"))
         for: 1m
-        annotations: {summary: "{{ $labels.machine }} does not answer; roles lost: {{ $value }}"}
+        annotations: {summary: "{{ $labels.machine }} is unreachable; roles down: {{ $value }}"}
       - alert: BulletinRoleNotReady
         # Suppressed while a machine is down, because roles that depend on it are then not ready either.
         expr: 'bulletin_ready == 0 unless on() up{job="bulletin"} == 0'
         for: 1m
-        annotations: {summary: a role does not do its work}
+        annotations: {summary: a role is not ready}
       - alert: BulletinNoLeader
         expr: max(bulletin_log_leader_known) == 0
         for: 10s
         annotations: {summary: there is no leader}
       - alert: BulletinLeadersChange
         expr: max(changes(bulletin_log_term[15m])) > 3
-        annotations: {summary: leaders do not last}
+        annotations: {summary: the leader is changing frequently}
       - alert: BulletinServerFallsBehind
         expr: scalar(max(bulletin_log_commit)) - bulletin_log_commit > 10000
         for: 5m
-        annotations: {summary: a server falls behind}
+        annotations: {summary: a server is lagging behind the leader}
       - alert: BulletinFollowerCutOff
         # Detects partitions between servers that Prometheus can still scrape.
         expr: 'max by (follower) (bulletin_log_follower_silent_seconds) > 10 unless on() up{job="bulletin"} == 0'
@@ -32,45 +32,45 @@ groups:
       - alert: BulletinServerAwayTooLong
         expr: bulletin_log_behind == 1
         for: 10m
-        annotations: {summary: a server was away too long}
+        annotations: {summary: a server has needed a snapshot for 10 minutes}
       - alert: BulletinLogNotTrimmed
         expr: bulletin_log_bytes > 600e6
-        annotations: {summary: a log is not trimmed}
+        annotations: {summary: a server's replicated log exceeds 600 MB}
       - alert: BulletinDiskSlow
         expr: rate(bulletin_server_disk_seconds_total[5m]) / rate(bulletin_server_disk_writes_total[5m]) > 0.1
         annotations: {summary: a disk is slow}
       - alert: BulletinDiskSilent
         expr: bulletin_log_stalled == 1
-        annotations: {summary: a disk does not answer}
+        annotations: {summary: a disk has stalled}
       - alert: BulletinOldDirectory
         expr: bulletin_log_quarantined == 1
-        annotations: {summary: "a server lacks what it had confirmed: an old copy, or a bad disk"}
+        annotations: {summary: "a server has lost acknowledged data: stale data directory or bad disk"}
       - alert: BulletinDiskFull
         expr: bulletin_server_disk_full == 1
-        annotations: {summary: "a disk is nearly full: its server takes no writes"}
+        annotations: {summary: "a disk is nearly full: its server refuses writes"}
       - alert: BulletinTablesDiffer
         expr: 'count by (value) (count_values by (digest) ("value", bulletin_board_digest)) > 1'
-        annotations: {summary: tables differ}
+        annotations: {summary: the servers' data has diverged}
       - alert: BulletinClientsRefused
         expr: |-
           sum by (code) (rate(bulletin_broker_refused_total{code=~"disco_cheio|sem_lider|sem_servidores|sobrecarregado|tempo_esgotado"}[5m])) > 0
           or sum by (code) (rate(bulletin_server_refused_total{code=~"disco_cheio|sem_lider|sem_servidores|sobrecarregado|tempo_esgotado"}[5m])) > 0
-        annotations: {summary: clients are refused}
+        annotations: {summary: client requests are failing}
       - alert: BulletinReadersLosePosts
         expr: bulletin_proxy_slow_subscribers > 0
         for: 5m
-        annotations: {summary: "readers do not keep up, and fetch posts from the history"}
+        annotations: {summary: "slow subscribers are missing live posts and falling back to the history"}
       - alert: BulletinReadersCut
         expr: rate(bulletin_proxy_cut_total[5m]) > 0
-        annotations: {summary: readers are cut}
+        annotations: {summary: the proxy is disconnecting clients with too many subscriptions}
       - alert: BulletinRubbish
         expr: 'rate(bulletin_socket_malformed_total[5m]) > 1 or rate(bulletin_socket_cut_total{socket!="subscribers"}[5m]) > 0'
-        annotations: {summary: somebody sends rubbish}
+        annotations: {summary: a port is receiving malformed messages}
       - alert: BulletinReactorHeld
         expr: bulletin_server_tick_gap_seconds > 0.5
-        annotations: {summary: a server is kept from its work}
+        annotations: {summary: a server's event loop was blocked for more than 0.5 s}
       - alert: BulletinClockUncertain
         expr: |-
           (bulletin_clock_bound_seconds > 0.5 or bulletin_clock_state{state="never"} == 1) unless on() up{job="bulletin"} == 0
         for: 1m
-        annotations: {summary: a clock is uncertain}
+        annotations: {summary: a server's clock may be off by more than 0.5 s}

@@ -97,8 +97,8 @@ class ClocksTests(CommandTestCase):
         self.reference.body = attrs.evolve(REPLY, rounds=13)
         self.pass_time(1.0)
         first, second = self.out.getvalue().decode().split("\x1b[5F\x1b[J")
-        self.assertIn("after 12 rounds", first)
-        self.assertIn("after 13 rounds", second)
+        self.assertIn("after 12 synchronization rounds", first)
+        self.assertIn("after 13 synchronization rounds", second)
         self.assertEqual(first.count("\n"), 5)
         self.assertEqual(self.statuses, [])
         self.stop()
@@ -158,7 +158,10 @@ class ClocksTests(CommandTestCase):
 class TableTests(SynchronousTestCase):
     def test_columns_are_aligned_with_their_headings(self):
         lines = list(format_table(REPLY, Language(), UTC))
-        self.assertEqual(lines[0], "The board's time is 2023-11-14 22:13:20, after 12 rounds.")
+        self.assertEqual(
+            lines[0],
+            "The board's time is 2023-11-14 22:13:20, after 12 synchronization rounds.",
+        )
         self.assertEqual(lines[1].index("state"), lines[2].index("synchronized"))
         self.assertEqual(lines[1].index("latest round"), lines[4].index("no answer"))
 
@@ -186,4 +189,4 @@ class TableTests(SynchronousTestCase):
     def test_out_of_range_time_is_shown_as_a_number(self):
         """Otherwise the command would wait forever although it has a reply."""
         (first, *_) = format_table(attrs.evolve(REPLY, time=-1e11), Language(), UTC)
-        self.assertEqual(first, "The board's time is -1e+11, after 12 rounds.")
+        self.assertEqual(first, "The board's time is -1e+11, after 12 synchronization rounds.")

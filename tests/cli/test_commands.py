@@ -72,7 +72,7 @@ class OneShotCommandTests(CommandTestCase):
 
     def test_publish_stores_the_post_and_prints_its_number(self):
         self.board.channels = ["geral"]
-        self.assertEqual(self.run_command("publish", "geral", "oi"), ["Published as number 1 of geral."])
+        self.assertEqual(self.run_command("publish", "geral", "oi"), ["Posted in geral as #1."])
         (post,) = self.board.posts[Stream(StreamKind.CHANNEL, "geral")]
         self.assertEqual((post.user, post.message, post.id), ("ana", "oi", "00" * 7 + "01:1"))
 

@@ -17,7 +17,7 @@ from bulletin.language import Language
 from tests.support.fake_board import CapturedConsole
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
-PUBLISHED = "Published as number {seq} of {stream}."
+PUBLISHED = "Posted in {stream} as #{seq}."
 PROPERTY_SETTINGS = settings(deadline=None, max_examples=200, derandomize=True)
 HOSTILE = st.text(
     st.characters() | st.sampled_from("\x1b\x07\x9b\r\n\t\x00\u202e\u2066\u200b\u2028\ufeff"), max_size=40

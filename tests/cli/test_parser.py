@@ -163,7 +163,7 @@ class ParserTests(SynchronousTestCase):
             (["—user", "ana", "users"], "type --user."),
             (["history", "–limit", "3", "geral"], "type --limit."),
             (["create", "\udcff"], "UTF-8"),
-            (["login", "ana", "--password", "secret"], "when you are asked"),
+            (["login", "ana", "--password", "secret"], "at the prompt"),
             (["--user", "ana", "delete", "geral", "last"], "'last'"),
             (["channel"], "CHANNEL is missing"),
         ):
@@ -191,7 +191,7 @@ class ParserTests(SynchronousTestCase):
             (["users", "--json=1"], "--json não aceita valor."),
             (["history", "--l", "geral"], "--lang, --limit, --local"),
             (["--timeout", "0", "users"], "--timeout: '0' não é um número de 0.1 a 3600."),
-            (["--broker", "tcp://*:1", "users"], "quer dizer todos os endereços"),
+            (["--broker", "tcp://*:1", "users"], "é um endereço curinga"),
             (["inbox"], "--user NOME"),
         ):
             with self.subTest(arguments=arguments):

@@ -134,7 +134,7 @@ class MemoryServer:
     @property
     def installs(self) -> int:
         """The number of snapshots that this server has installed."""
-        return sum("copied all data" in text for text in self.events)
+        return sum("installed a snapshot" in text for text in self.events)
 
     @property
     def is_leader(self) -> bool:

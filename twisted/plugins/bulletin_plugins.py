@@ -41,7 +41,7 @@ client = ServiceMaker(
 bot = ServiceMaker(
     "BulletInBoard bot",
     "bulletin.roles.bot",
-    "Posts and reads by itself, to keep a board busy.",
+    "Posts and reads automatically, to generate load.",
     "bulletin-bot",
 )
 web = ServiceMaker(
@@ -53,6 +53,6 @@ web = ServiceMaker(
 admin = ServiceMaker(
     "BulletInBoard administration",
     "bulletin.cli.admin",
-    "Looks after a board: its servers and their data.",
+    "Manages a board's servers, users and data.",
     "bulletin-admin",
 )

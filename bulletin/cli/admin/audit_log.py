@@ -21,51 +21,52 @@ _BANNED: Final = "silenciado-para-sempre"
 _LEGACY_WEBHOOK: Final = "gancho-sem-canal"
 
 _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
-    (settings.POLICY, True): N_("{by} changed who may use the board: {value}"),
+    (settings.POLICY, True): N_("{by} changed the access policy to {value}"),
     (settings.INVITE, True): N_("{by} changed the invitation code"),
     (settings.INVITE, False): N_("{by} removed the invitation code"),
     (settings.ADMINISTRATOR, True): N_("{by} made {whom} an administrator"),
-    (settings.ADMINISTRATOR, False): N_("{by} took the rights of an administrator from {whom}"),
-    (settings.PASSWORD, True): N_("{by} gave {whom} a new password"),
-    (settings.PASSWORD, False): N_("{by} freed the name {whom}"),
-    (settings.PAGE_URL, True): N_("{by} changed the address of the page: {value}"),
+    (settings.ADMINISTRATOR, False): N_("{by} revoked the administrator rights of {whom}"),
+    (settings.PASSWORD, True): N_("{by} reset the password of {whom}"),
+    (settings.PASSWORD, False): N_("{by} removed the password of {whom}"),
+    (settings.PAGE_URL, True): N_("{by} changed the web UI's URL to {value}"),
     (settings.TITLE, True): N_("{by} changed the title of {channel}"),
     (settings.TITLE, False): N_("{by} removed the title of {channel}"),
     (settings.ARCHIVED, True): N_("{by} archived {channel}"),
-    (settings.ARCHIVED, False): N_("{by} opened {channel} again"),
+    (settings.ARCHIVED, False): N_("{by} unarchived {channel}"),
     (settings.REMOVED, True): N_("{by} deleted {channel}"),
     (settings.TOPIC, True): N_("{by} changed the topic of {channel}"),
     (settings.TOPIC, False): N_("{by} removed the topic of {channel}"),
     (settings.PRIVATE, True): N_("{by} made {channel} private"),
-    (settings.PRIVATE, False): N_("{by} opened {channel} to everybody"),
-    (settings.KEEP_DAYS, True): N_("{by} changed for how many days {channel} keeps messages: {value}"),
-    (settings.KEEP_DAYS, False): N_("{by} let {channel} keep messages of any age"),
-    (settings.KEEP_POSTS, True): N_("{by} changed how many messages {channel} keeps: {value}"),
-    (settings.KEEP_POSTS, False): N_("{by} let {channel} keep any number of messages"),
+    (settings.PRIVATE, False): N_("{by} made {channel} public"),
+    (settings.KEEP_DAYS, True): N_("{by} set the retention period of {channel} (days): {value}"),
+    (settings.KEEP_DAYS, False): N_("{by} removed the retention period of {channel}"),
+    (settings.KEEP_POSTS, True): N_("{by} set the message limit of {channel} to {value}"),
+    (settings.KEEP_POSTS, False): N_("{by} removed the message limit of {channel}"),
     (settings.ROLE, settings.OWNER): N_("{by} made {whom} an owner of {channel}"),
     (settings.ROLE, settings.MODERATOR): N_("{by} made {whom} a moderator of {channel}"),
     (settings.ROLE, settings.MEMBER): N_("{by} made {whom} a member of {channel}"),
     (settings.ROLE, False): N_("{by} removed {whom} from {channel}"),
     (settings.MUTED, True): N_("{by} muted {whom} in {channel} until {time}"),
-    (settings.MUTED, False): N_("{by} let {whom} write in {channel} again"),
-    (_BANNED, True): N_("{by} banned {whom} in {channel}"),
+    (settings.MUTED, False): N_("{by} unmuted {whom} in {channel}"),
+    (_BANNED, True): N_("{by} banned {whom} from {channel}"),
     (_MUTED_EVERYWHERE, True): N_("{by} muted {whom} until {time}"),
-    (_MUTED_EVERYWHERE, False): N_("{by} let {whom} write again"),
+    (_MUTED_EVERYWHERE, False): N_("{by} unmuted {whom}"),
     (settings.WEBHOOK, True): N_("{by} created the webhook {whom} in {channel}"),
     (settings.WEBHOOK, False): N_("{by} revoked the webhook {whom} in {channel}"),
     (_LEGACY_WEBHOOK, False): N_("{by} revoked a legacy webhook of {whom}"),
-    (settings.EDITED, True): N_("{by} edited message {value} in {channel}, which {whom} wrote"),
-    (settings.DELETED, True): N_("{by} deleted message {value} in {channel}, which {whom} wrote"),
+    (settings.EDITED, True): N_("{by} edited message {value} by {whom} in {channel}"),
+    (settings.DELETED, True): N_("{by} deleted message {value} by {whom} in {channel}"),
 }
 """The message templates, keyed by action and value, or by action and whether there is a value."""
 
 
 @command(
     "log",
-    N_("list what administrators and moderators did"),
+    N_("show the audit log"),
     N_(
-        "Lists the last 1,000 changes of settings, passwords and roles, and the messages that somebody else than the author edited or "
-        "deleted. The latest is at the end. Changes by this program have the name bulletin-admin."
+        "Shows the last 1,000 actions of administrators and moderators, oldest first: changes to "
+        "settings, passwords and roles, and edits or deletions of other users' messages. Changes made "
+        "with this program appear as bulletin-admin."
     ),
 )
 async def log(admin: Admin) -> None:

@@ -34,16 +34,16 @@ FIRST_SERVER_NAME: Final = "server1"
 _FILE: Final = Argument(N_("FILE"), "file")
 
 _SERVER_NAME: Final = Option(
-    "name", NAME, N_("the name of the server that --data is for; without it, --data is for bulletin-board")
+    "name", NAME, N_("the server to restore as; omit it to restore a single-machine board (bulletin-board)")
 )
 
 
 @command(
     "backup",
-    N_("copy the whole board into a new file"),
+    N_("back up the board to a new file"),
     N_(
-        "Copies everything into FILE, and checks the copy. People can go on writing meanwhile. "
-        "--data is the directory of any server, or of several."
+        "Writes a full backup to FILE and verifies it. The board stays online. --data is the data "
+        "directory of any server, or of a whole board."
     ),
     _FILE,
 )
@@ -52,7 +52,7 @@ async def backup(admin: Admin, file: str) -> None:
     server = find_newest_server(admin.options["data"])
     contents = await admin.run_in_thread(partial(back_up, server, path))
     admin.show.say(
-        N_("{file} is complete: {contents}."), file=path, contents=_describe_contents(admin, contents)
+        N_("Backup saved to {file}: {contents}."), file=path, contents=_describe_contents(admin, contents)
     )
     admin.show.record(file=str(path), **_json_fields(contents))
 
@@ -61,8 +61,9 @@ async def backup(admin: Admin, file: str) -> None:
     "restore",
     N_("create a new board from a backup"),
     N_(
-        "Creates a board of one server in --data, a new directory. Start it with the same --data, and with the same --name if you "
-        "give one. Then start more servers with empty directories."
+        "Restores the backup as a single-server board in --data, which must be a new directory. Start "
+        "the server with the same --data and --name. Then start the other servers with empty data "
+        "directories."
     ),
     _FILE,
     options=(_SERVER_NAME,),
@@ -83,10 +84,11 @@ async def restore(admin: Admin, file: str, name: str | None) -> None:
 
 @command(
     "rescue",
-    N_("go on from one server when most are lost for good"),
+    N_("recover from a permanent loss of quorum"),
     N_(
-        "Compares the servers' data in --data and in each DIRECTORY, such as the disk of a dead "
-        "machine. Then it asks, and makes the best one the only server of a new board, in --data. Stop the whole board first."
+        "Compares the server data in --data and in each DIRECTORY, such as the disk of a failed "
+        "machine. After confirmation, creates a single-server board in --data from the most recent "
+        "data. Stop the whole board first."
     ),
     Argument(N_("DIRECTORY"), "others", optional=True, many=True),
     options=(_SERVER_NAME, YES),
@@ -108,25 +110,29 @@ async def rescue(admin: Admin, others: tuple[str, ...], name: str | None, *, yes
         except UserError as error:
             admin.print_item(error.template, **error.values)
     if not disks:
-        raise UserError(N_("No server's data is whole. Restore a backup."))
+        raise UserError(N_("No server has intact data. Restore a backup."))
     best = most_up_to_date(disks)
     _print_comparison(admin, disks, best)
     if not best.contents.posts:
         raise UserError(
-            N_("There is no post to go on with, so nothing was changed. Name the directory of another disk.")
+            N_("No posts were found, so nothing was changed. Specify another server's data directory.")
         )
     if not yes:
-        question = N_("Begin a new board with the data in {directory}? [y/N]")
+        question = N_("Create a new board from the data in {directory}? [y/N]")
         await admin.confirm(question, directory=best.directory)
     local_disks = [disk for disk in (best, *disks) if disk.directory in find_server_directories(data)]
     target, server_name = (
         (local_disks[0].directory, local_disks[0].name) if local_disks else _first_server(data, name)
     )
     old_directories = await admin.run_in_thread(partial(rescue_disk, best, target, server_name, data))
-    template = N_("Server {name} is the whole board now. Start it, then others with empty directories.")
+    template = N_(
+        "{name} is now the board's only server. Start it, then start the others with empty data directories."
+    )
     admin.print_item(template, name=server_name)
     for path in old_directories:
-        admin.print_item(N_("The old data is in {directory}. Delete it when all is well."), directory=path)
+        admin.print_item(
+            N_("The old data was moved to {directory}. Delete it once the new board works."), directory=path
+        )
     _print_next_steps(admin, is_single_server=target == data, has_voters=bool(best.membership.voters))
     admin.show.record(directory=str(target), name=server_name, aside=[str(path) for path in old_directories])
 
@@ -151,16 +157,18 @@ def _print_comparison(admin: Admin, disks: list[SurvivingData], best: SurvivingD
         best.membership.is_voter(disk.member) for disk in disks if disk.directory.name != QUARANTINE_DIRECTORY
     )
     template = N_(
-        "These are {here} of {members} servers that have a vote. What only the others had is lost: it can be posts of the last moments."
+        "Found the data of {here} of {members} voters. The most recent posts may be lost if only the "
+        "missing servers had them."
     )
     if not members:
         template = N_(
-            "The log of this board was in etcd. While that has it, start the servers instead: then nothing is lost. Else you lose what only "
-            "other servers had: it can be posts of the last moments."
+            "This board kept its log in etcd. If etcd still has it, start the servers instead, and "
+            "nothing is lost. A rescue may lose the most recent posts if only other servers had them."
         )
     elif available > members // 2:
         template = N_(
-            "These are {here} of {members} servers that have a vote, which is enough. Start them instead: then nothing is lost."
+            "Found the data of {here} of {members} voters, which is a quorum. Start these servers "
+            "instead, and nothing is lost."
         )
     admin.print_item(template, here=available, members=members)
 
@@ -190,7 +198,7 @@ def parse_path(text: str) -> Path:
         path = Path(text).expanduser().absolute()
         if text and path.parent.is_dir():
             return path
-    raise UserError(N_("{file} is in no directory. Create the directory first."), file=text or "''")
+    raise UserError(N_("The directory of {file} does not exist. Create it first."), file=text or "''")
 
 
 def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
@@ -215,13 +223,13 @@ def _print_next_steps(admin: Admin, *, is_single_server: bool, has_voters: bool 
     show = admin.show
     if is_single_server:
         show.say(
-            N_("A reference that knows the old board refuses the new one. Start it with an empty directory.")
+            N_("Restart the reference with an empty data directory. Otherwise it rejects the new board.")
         )
     if not has_voters:
         template = N_(
-            "Etcd may still have the old log. Start all servers with a new name in --log: etcd://HOST/NAME"
+            "The old log may still be in etcd. Start all servers with a new name in --log: etcd://HOST/NAME"
         )
         show.say(template)
         return
-    show.say(N_("The other servers join without a vote. When they are ready, give each one its vote:"))
+    show.say(N_("The other servers join as learners. When they are ready, promote each one to voter:"))
     show.line("  " + admin.command("add", show.language.translate(N_("SERVER"))))

@@ -16,11 +16,12 @@ from bulletin.language import Language, UserError
 from bulletin.runtime import key_options
 
 WRONG_KEYS: Final = N_(
-    "{server} and the {role} at {address} do not have the same keys. Start all roles of the board with the same --keys."
+    "{server} and the {role} at {address} use different keys. Start all roles with the same --keys."
 )
 
 NO_REFERENCE: Final = N_(
-    "The reference at {address} does not answer. Until you start it, the clocks are not compared, and servers that move are not found."
+    "The reference at {address} does not answer. Start it: without it, clocks are not synchronized and "
+    "servers that change address cannot be found."
 )
 
 

@@ -46,15 +46,15 @@ class Options(CommandParser):
 
     commands = COMMANDS
     table: ClassVar = (
-        Option("data", DIRECTORY, N_("the directory of a server, or of a whole board"), "bulletin-data"),
-        Option("timeout", real(0.1, 3600), N_("seconds to wait for an answer"), "5"),
+        Option("data", DIRECTORY, N_("the data directory of a server or of a whole board"), "bulletin-data"),
+        Option("timeout", real(0.1, 3600), N_("request timeout, in seconds"), "5"),
         LANG,
         JSON,
     )
     epilog: ClassVar[str] = N_(
-        "Run it on the machine of a server, as a user who can read the server's directory. "
-        "Exit status: 0 done, 1 refused or something is wrong, 2 wrong usage, 3 no answer in time, 130 interrupted. "
-        "COMMAND --help explains a command."
+        "Run this on a server's machine, as a user who can read its data directory. Exit status: 0 "
+        "success, 1 refused or problem found, 2 usage error, 3 timeout, 130 interrupted. See COMMAND "
+        "--help for details."
     )
 
 

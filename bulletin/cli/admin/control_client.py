@@ -51,7 +51,7 @@ async def _local_replies(admin: Admin, request: str, body: bytes = b"") -> Async
         raise UnavailableError(template, directory=timed_out, seconds=seconds)
     if not answered:
         template = N_(
-            "No server runs with its data in {data}. Start it, or name the directory of another one: --data"
+            "No server is running in {data}. Start it, or select another data directory with --data."
         )
         raise UserError(template, data=data)
 
@@ -73,7 +73,7 @@ def _socket_directories(data: Path) -> list[Path]:
         )
     except PermissionError:
         template = N_(
-            "You may not read {data}. Run this command as the user of the server, such as with: sudo -u bulletin"
+            "Permission denied: {data}. Run this command as the server's user, for example with: sudo -u bulletin"
         )
     raise UserError(template, data=data)
 

@@ -54,16 +54,17 @@ _HTTP_ADDRESSES: Final = OptionType(
 
 @command(
     "doctor",
-    N_("say what is wrong with the board, and what to do"),
+    N_("diagnose problems and suggest fixes"),
     N_(
-        "Looks at all servers, their disks, clocks and versions, and at the brokers, the proxies and the reference. Says what is wrong "
-        "and what to do, the worst first. The exit status is 0 if all is well, else 1."
+        "Checks the servers (including disks, clocks and versions), brokers, proxies and reference. "
+        "Lists the problems and their fixes, most severe first. The exit status is 0 if there are none, "
+        "otherwise 1."
     ),
     options=(
         Option(
             "http",
             _HTTP_ADDRESSES,
-            N_("ask these roles, too, such as the page for browsers: their --http addresses"),
+            N_("the --http addresses of other roles to check, such as the web role"),
         ),
     ),
 )
@@ -87,9 +88,9 @@ async def doctor(admin: Admin, http: tuple[HostPort, ...] | None) -> int:
     if findings:
         return EXIT_REFUSED
     servers = sum(server.answers is not False for server in cluster.servers)
-    template = N_("All is well. {leader} leads {servers} servers.")
+    template = N_("All is well. {leader} is the leader of {servers} servers.")
     if servers == 1:
-        template = N_("All is well, but {leader} is the only server. To be able to lose one, start more.")
+        template = N_("All is well, but {leader} is the only server. Add more servers for fault tolerance.")
     show.say(template, leader=escape_controls(cluster.leader or ""), servers=servers)
     return EXIT_OK
 
@@ -146,8 +147,9 @@ def _check_leader(cluster: ClusterView) -> Iterator[Finding]:
         return
     quorum = len(voters) // 2 + 1
     template = N_(
-        "The board has no leader, so nobody can post. It needs {needed} of its {voters} servers. Start those that are missing, and "
-        "check the network between them. If they are lost for good, see: {command}"
+        "The board has no leader, so nobody can post. A quorum needs {needed} of its {voters} servers. "
+        "Start the missing servers, and check the network between them. If they are permanently lost, "
+        "see: {command}"
     )
     values = {"needed": quorum, "voters": len(voters)}
     yield Finding("no_leader", "board", template, values, ("rescue", "--help"))
@@ -167,17 +169,20 @@ def _check_server(cluster: ClusterView, server: ServerRow) -> Iterator[Finding]:
         and not server.votes
         and 0 < sum(each.votes for each in cluster.servers) < FAULT_TOLERANT_VOTERS
     ):
-        template = N_("{server} has no vote, so it does not help when another server is lost. Run: {command}")
+        template = N_(
+            "{server} is a learner, so it does not count towards the quorum. To promote it, run: {command}"
+        )
         yield Finding("no_vote", name, template, command=("add", name))
     if server.free is not None and server.used is not None and server.free < server.used:
         template = N_(
-            "The disk of {server} has {free} MiB free, and the server's data takes {used} MiB. A repair may need as much again. Make room."
+            "The disk of {server} has {free} MiB free, but a snapshot of its data may need {used} MiB. "
+            "Free some disk space."
         )
         yield Finding("disk_space", name, template, {"free": server.free // MIB, "used": server.used // MIB})
     elif server.free is not None and server.free < UPLOAD_FREE_BYTES_MIN and server.problem is None:
         template = N_(
-            "The disk of {server} has {free} MiB free. While this server leads, the board takes no files. Free space until it has "
-            "{needed} MiB."
+            "The disk of {server} has {free} MiB free. Uploads are refused while this server is the "
+            "leader. Free disk space until {needed} MiB are available."
         )
         yield Finding(
             "disk_space", name, template, {"free": server.free // MIB, "needed": UPLOAD_FREE_BYTES_MIN // MIB}
@@ -194,15 +199,16 @@ def _check_silent_server(cluster: ClusterView, server: ServerRow) -> Iterator[Fi
     if not server.votes:
         if namesakes:  # it was replaced
             return
-        template = N_("{server} does not answer. It has no vote. Start it, unless you have removed it.")
+        template = N_("{server}, a learner, does not answer. Start it, unless you removed it on purpose.")
     elif any(each.answers for each in namesakes):
         template = N_(
-            "A new server {server} runs, but the lost one of that name still has a vote. Run: {command}"
+            "{server} is running with a new data directory, but its lost predecessor is still the "
+            "voter. Run: {command}"
         )
     else:
         template = N_(
-            "{server} does not answer. Read its log, and start it if it has stopped. If it is lost for good, start a new server, "
-            "then run: {command}"
+            "{server} does not answer. Check its log, and start it if it has stopped. If it is "
+            "permanently lost, start a new server, then run: {command}"
         )
     yield Finding("server_silent", server.name, template, command=("replace", server.name))
 
@@ -249,13 +255,14 @@ def _check_clocks(cluster: ClusterView) -> Iterator[Finding]:
         }
         if abs(clock.left) > CLOCK_ERROR_SECONDS_MAX:
             template = N_(
-                "The clock of {server} is {seconds:.1f} s wrong, and is corrected slowly. To correct it at once, restart the server. Then "
-                "find out why the clock of its machine was wrong."
+                "The clock of {server} is off by {seconds:.1f} s and is being corrected gradually. To "
+                "correct it immediately, restart the server. Also check the system clock of its machine."
             )
             yield Finding("clock", clock.name, template, {"seconds": abs(clock.left)})
         elif clock.state is not SyncState.IN_STEP and not is_new:
             template = N_(
-                "The clock of {server} is not checked. Check the network between its machine and the reference, and read the reference's log."
+                "The clock of {server} is not being synchronized. Check the network between its machine "
+                "and the reference, and the reference's log."
             )
             yield Finding("clock", clock.name, template)
 
@@ -270,6 +277,6 @@ def _check_versions(roles: Iterable[HealthReport | ServerRow]) -> Iterator[Findi
             f"{version}: {', '.join(sorted(names))}" for version, names in sorted(running.items())
         )
         template = N_(
-            "Not all roles run the same version ({versions}). Finish the upgrade, and restart those that are old."
+            "Not all roles run the same version ({versions}). Finish the upgrade, and restart the outdated roles."
         )
         yield Finding("versions", "board", template, {"versions": versions})

@@ -11,10 +11,11 @@ from bulletin.runtime import key_options as board_keys
 
 @command(
     "keys",
-    N_("create the keys for encryption, or show the one for clients"),
+    N_("create the encryption keys, or show the public key"),
     N_(
-        "Creates a file with the keys of a board, and shows the public key, which clients need. If the file exists, it only shows the key. "
-        "Without FILE, it is the file that bulletin-board uses, in --data."
+        "Creates the board's key file and prints the public key, which clients need. If the file "
+        "exists, only prints the key. FILE defaults to the key file in --data, which bulletin-board "
+        "uses."
     ),
     Argument(N_("FILE"), "file", optional=True),
 )

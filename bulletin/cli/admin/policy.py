@@ -26,10 +26,11 @@ _DESCRIPTIONS: Final = {
 
 @command(
     "policy",
-    N_("show or change who may use the board: open, accounts or invite"),
+    N_("show or set the access policy: open, accounts or invite"),
     N_(
-        "Shows who may use the board, or changes it. open: everybody can read and write. accounts: people need a password to write. invite: "
-        "they need one to read, too, and to choose one they need the invitation code. CODE is the new code; without it, one is made up."
+        "Shows or sets the access policy. open: everybody can read and write. accounts: writing "
+        "requires a password. invite: reading also requires a password, and new accounts need the "
+        "invitation code. CODE is the new invitation code; by default a random one is generated."
     ),
     Argument(N_("POLICY"), "new_policy", choice(*POLICY_NAMES.values()), optional=True),
     Argument(N_("CODE"), "code", optional=True),

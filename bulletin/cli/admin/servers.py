@@ -29,8 +29,8 @@ from bulletin.transport.endpoints import TCP
     "servers",
     N_("list the servers of the board"),
     N_(
-        "Lists the servers of the board: where they are, which of them votes and leads, and how far each is behind the leader. "
-        "Below the table stands what keeps a server from its work."
+        "Lists each server's address, whether it is a voter or the leader, and its replication lag. Any "
+        "problems are shown below the table."
     ),
 )
 async def servers(admin: Admin) -> None:
@@ -82,13 +82,14 @@ POLL_INTERVAL_SECONDS: Final = 0.25
 
 _REFUSAL_MESSAGES: Final = {
     VoteOutcome.NO_VOTES: N_(
-        "The log of this board is in etcd, so no server has a vote. Start and stop servers as you like: they join and leave by themselves."
+        "This board keeps its log in etcd, so it has no voters to manage. Servers join and leave "
+        "automatically when you start and stop them."
     ),
-    VoteOutcome.SILENT: N_("{server} does not answer, so it gets no vote. Start it first."),
+    VoteOutcome.SILENT: N_("{server} does not answer, so it cannot become a voter. Start it first."),
     VoteOutcome.MAJORITY: N_(
-        "Refused: the remaining servers would not form a majority. Start the missing ones first, or replace them."
+        "Refused: the remaining servers would not form a quorum. Start the missing ones first, or replace them."
     ),
-    VoteOutcome.UNKNOWN: N_("{server} has left the board. If it comes back, it joins again."),
+    VoteOutcome.UNKNOWN: N_("{server} has left the board. It rejoins if it is started again."),
 }
 
 
@@ -97,9 +98,10 @@ _SERVER: Final = Argument(N_("SERVER"), "server")
 
 @command(
     "add",
-    N_("give a new server a vote"),
+    N_("promote a new server to voter"),
     N_(
-        "Gives a server a vote, so that the board survives the loss of more servers. Start the new server first: it joins by itself."
+        "Promotes a server to voter, so that the board tolerates more server failures. Start the new "
+        "server first: it joins automatically as a learner."
     ),
     _SERVER,
 )
@@ -110,9 +112,10 @@ async def add(admin: Admin, server: str) -> None:
 
 @command(
     "remove",
-    N_("take a server's vote"),
+    N_("remove a server from the voters"),
     N_(
-        "Takes a server's vote. Afterwards you can stop the server for good. A server that is stopped leaves the list after a minute."
+        "Demotes a voter to learner, so that you can shut it down permanently. It disappears from the "
+        "server list a minute after it stops."
     ),
     _SERVER,
 )
@@ -120,7 +123,7 @@ async def remove(admin: Admin, server: str) -> None:
     cluster = await inspect_cluster(admin)
     leaving = _servers_named(cluster, server)[-1]
     if [each for each in cluster.servers if each.votes] == [leaving]:
-        template = N_("{server} is the only server with a vote. Give another one a vote first.")
+        template = N_("{server} is the only voter. Add another voter first.")
         raise UserError(template, server=leaving.name)
     await _change_vote(admin, leaving, votes=False)
     await _print_voters(admin)
@@ -128,10 +131,10 @@ async def remove(admin: Admin, server: str) -> None:
 
 @command(
     "replace",
-    N_("give a server's vote to a new one"),
+    N_("replace a voter with a new server"),
     N_(
-        "Gives the vote of the server OLD to the server NEW. Start the new server first: it joins by itself, and may have the name of the "
-        "old one. Without NEW, it is the only server that has no vote."
+        "Replaces the voter OLD with the server NEW. Start the new server first: it joins "
+        "automatically, and may reuse the old name. NEW can be omitted if there is only one learner."
     ),
     Argument(N_("OLD"), "old"),
     Argument(N_("NEW"), "new", optional=True),
@@ -140,7 +143,7 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
     cluster = await inspect_cluster(admin)
     leaving = _servers_named(cluster, old)[-1]
     if not leaving.votes:
-        raise UserError(N_("{server} has no vote to hand over."), server=leaving.name)
+        raise UserError(N_("{server} is not a voter, so it cannot be replaced."), server=leaving.name)
     others = [server for server in cluster.servers if server is not leaving and server.answers]
     if new is not None:
         candidates = [server for server in _servers_named(cluster, new)[:1] if server is not leaving]
@@ -148,19 +151,17 @@ async def replace(admin: Admin, old: str, new: str | None) -> None:
         candidates = [server for server in others if server.name == leaving.name]
         candidates = candidates or [server for server in others if not server.votes]
     if not candidates:
-        template = N_(
-            "There is no new server that could get the vote of {server}. Start one: it joins by itself."
-        )
+        template = N_("There is no new server to replace {server}. Start one: it joins automatically.")
         raise UserError(template, server=leaving.name)
     if len(candidates) > 1:
-        template = N_("Name the server that is to get the vote of {server}: {servers}")
+        template = N_("Specify which server should replace {server}: {servers}")
         raise UserError(template, server=leaving.name, servers=", ".join(each.name for each in candidates))
     if candidates[0].votes and sum(server.votes for server in cluster.servers) % 2:
         # An even number of voters may mean an unfinished replacement, which only needs to demote the old
         # server.
         template = N_(
-            "{new} has a vote already, so it can't take the place of {old}. Start a new server, and name that one. To take only the "
-            "vote of {old}, run: {command}"
+            "{new} is already a voter, so it cannot replace {old}. Start a new server and specify that "
+            "one. To remove {old} without a replacement, run: {command}"
         )
         command_ = admin.command("remove", leaving.name)
         raise UserError(template, new=candidates[0].name, old=leaving.name, command=command_)
@@ -201,11 +202,11 @@ async def _change_vote(admin: Admin, server: ServerRow, *, votes: bool) -> None:
             leader_seen_at = now
         elif now - leader_seen_at >= admin.options["timeout"]:
             raise UnavailableError(
-                N_("The board has no leader, so no vote can change. Start the missing servers.")
+                N_("The board has no leader, so its membership cannot be changed. Start the missing servers.")
             )
         if outcome is VoteOutcome.BEHIND and not reported_catch_up:
             reported_catch_up = True
-            template = N_("{server} copies the data first. You can wait, or run the command again later.")
+            template = N_("{server} is still catching up. You can wait, or run the command again later.")
             admin.show.notice(template, server=server.name)
         await deferLater(admin.reactor, POLL_INTERVAL_SECONDS)
 
@@ -217,8 +218,8 @@ async def _print_voters(admin: Admin) -> None:
     quorum = len(voters) // 2 + 1
     admin.show.record(voters=voters, spare=len(voters) - quorum)
     template = (
-        N_("These servers vote now: {servers}. The board goes on while {needed} of them run.")
+        N_("The voters are now {servers}. The board needs {needed} of them for a quorum.")
         if quorum < len(voters)
-        else N_("These servers vote now: {servers}. If one of them stops, the board stops.")
+        else N_("The voters are now {servers}. If any of them stops, the board loses its quorum.")
     )
     admin.show.say(template, servers=", ".join(voters), needed=quorum)

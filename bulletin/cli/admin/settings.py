@@ -20,17 +20,17 @@ def _parse_url(text: str) -> str:
     parts = urlsplit(text)
     if parts.scheme not in {"http", "https"} or not parts.hostname or parts.query or parts.fragment:
         raise UsageError(
-            N_("{given} is not an address such as https://board.example.org"), given=quote_input(text)
+            N_("{given} is not a URL such as https://board.example.org"), given=quote_input(text)
         )
     return text.rstrip("/")
 
 
 @command(
     "page",
-    N_("show or change the address of the page for browsers"),
+    N_("show or set the URL of the web UI"),
     N_(
-        "Links to files and for webhooks begin with this address. bulletin-board sets its own one at each start, until you choose one with a "
-        "name, such as https://board.example.org."
+        "Links to attachments and webhooks begin with this URL. bulletin-board sets it automatically at "
+        "each start, unless you set one with a host name, such as https://board.example.org."
     ),
     Argument(N_("ADDRESS"), "address", OptionType(_parse_url), optional=True),
 )
@@ -39,7 +39,7 @@ async def page(admin: Admin, address: str | None) -> None:
         await send_request(admin, SetSetting("", PAGE_URL, "", "", address))
     current = (await fetch_settings(admin))[PAGE_URL]
     admin.show.say(
-        N_("The address of the page is {address}") if current else N_("The page has no address yet."),
+        N_("The URL of the web UI is {address}") if current else N_("The URL of the web UI is not set."),
         address=current,
     )
     admin.show.record(page=current or None)
@@ -56,18 +56,19 @@ def _parse_size(text: str) -> int:
 
 
 _LIMITS: Final = {
-    "file-max": (FILE_SIZE_LIMIT, N_("a file")),
-    "account-space": (USER_QUOTA, N_("all files of a name with a password")),
-    "open-space": (SHARED_QUOTA, N_("all files of all other names together")),
+    "file-max": (FILE_SIZE_LIMIT, N_("a single file")),
+    "account-space": (USER_QUOTA, N_("all files of one user with a password")),
+    "open-space": (SHARED_QUOTA, N_("all files of users without a password, combined")),
 }
 """The setting and the description of each option of ``limits``."""
 
 
 @command(
     "limits",
-    N_("show or change how much space files may take"),
+    N_("show or set the size limits for attachments"),
     N_(
-        "Shows the limits of files, or changes those that you give, such as --file-max 500M. Files that are there already stay."
+        "Shows the size limits for attachments, or sets the ones you specify, such as --file-max 500M. "
+        "Existing files are kept."
     ),
     options=tuple(
         Option(name, OptionType(_parse_size), description) for name, (_, description) in _LIMITS.items()
@@ -83,5 +84,5 @@ async def limits(admin: Admin, **sizes: int | None) -> None:
     rows = [
         (say(description), f"{current[setting] / MIB:g} MiB") for setting, description in _LIMITS.values()
     ]
-    admin.print_table((N_("limit of"), N_("size")), rows)
+    admin.print_table((N_("limit for"), N_("size")), rows)
     admin.show.record(**{name.replace("-", "_"): current[setting] for name, (setting, _) in _LIMITS.items()})

@@ -62,12 +62,13 @@ def _parse_value(action: str | None, argument: str | None) -> Value:
 
 @command(
     "users",
-    N_("list users, or change one"),
+    N_("list or manage users"),
     N_(
-        "Without a name, it lists the users that have a password or are muted. The actions are: password (give the user a new one), token "
-        "(print a new token for a bot, which is BULLETIN_TOKEN there), free (take the password away, so that anybody can take the name), "
-        "admin (make the user an administrator), admin no (not any more), mute 2h (let the user write nothing for that time; also 30min or "
-        "7d), mute no (let the user write again)."
+        "Without NAME, lists the users who have a password or are muted. The actions are: password "
+        "(reset the password), token (print a new token, for a bot's BULLETIN_TOKEN), free (remove the "
+        "password, so that anybody can claim the name), admin (grant administrator rights), admin no "
+        "(revoke them), mute 2h (mute the user for that long; also 30min or 7d), mute no (unmute the "
+        "user)."
     ),
     Argument(N_("NAME"), "name", optional=True),
     Argument(N_("ACTION"), "action", choice("password", "token", "free", "admin", "mute"), optional=True),
@@ -99,7 +100,7 @@ async def users(
             return
         case "free":
             question = N_(
-                "Everybody can then take the name {name}, and read the private messages to it. Free it? [y/N]"
+                "Anybody will be able to claim the name {name} and read its private messages. Free it? [y/N]"
             )
             if not yes:
                 await admin.confirm(question, name=name)
@@ -128,8 +129,8 @@ async def _change_webhook_name(
     else:
         if not yes:
             question = N_(
-                "The webhooks that post as {name} will stop working. Everybody can then take the name, and read the private messages to it. "
-                "Free it? [y/N]"
+                "The webhooks that post as {name} will stop working. Anybody will be able to claim the "
+                "name and read its private messages. Free it? [y/N]"
             )
             await admin.confirm(question, name=name)
         for webhook in webhooks:
@@ -150,7 +151,7 @@ async def _new_token(admin: Admin, name: str, *, yes: bool) -> None:
     """Create a token for a bot, whose password is set to a random value that is never shown."""
     await send_request(admin, Login(name, careful=True))  # registers the name if it is new
     if (await _fetch_user(admin, name))["password"] and not yes:
-        question = N_("The password and the tokens that {name} has will not work any more. Go on? [y/N]")
+        question = N_("The current password and tokens of {name} will stop working. Continue? [y/N]")
         await admin.confirm(question, name=name)
     login = await send_request(
         admin, PasswordLogin(name, None, new_secret(), device=DEVICE_NAME, days=TOKEN_DAYS_MAX)

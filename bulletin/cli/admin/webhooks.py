@@ -16,8 +16,8 @@ from bulletin.runtime.option_types import Option, choice
     "webhooks",
     N_("list the webhooks of all channels, or revoke one"),
     N_(
-        "Lists the addresses at which other programs can post. One without a channel is a legacy webhook of an earlier version: it posts "
-        "wherever its name may. webhooks revoke ID revokes one permanently."
+        "Lists the incoming webhooks. A webhook without a channel was created by an earlier version, "
+        "and can post wherever its user can. To revoke a webhook permanently, run: webhooks revoke ID"
     ),
     Argument(N_("ACTION"), "action", choice("revoke"), optional=True),
     Argument("ID", "id_", optional=True),
@@ -63,5 +63,5 @@ async def _revoke(admin: Admin, reply: WebhookList, id_: str, channel: str) -> N
     channels = [webhook.channel for webhook in reply.webhooks if webhook.id == id_] or [channel]
     for webhook_channel in channels:
         await send_request(admin, RevokeWebhook("", webhook_channel, id_))
-    admin.show.say(N_("The webhook is revoked. Its address no longer works."))
+    admin.show.say(N_("The webhook was revoked. Its URL no longer works."))
     admin.show.record(revoked=id_)

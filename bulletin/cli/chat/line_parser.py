@@ -61,7 +61,7 @@ def find_command(word: str, language: Language) -> Command:
         return commands[folded]
     similar = closest_match(folded, commands)
     if similar is not None:
-        template = N_("There is no command {word}. Do you mean {near}?")
+        template = N_("There is no command {word}. Did you mean {near}?")
         raise UserError(template, word=f"/{word}", near=f"/{similar}")
     help_ = slash_name(commands["help"], language)
     raise UserError(N_("There is no command {word}. {help} lists the commands."), word=f"/{word}", help=help_)

@@ -66,7 +66,7 @@ class Outbox:
         :raises UserError: the user is not in a channel.
         """
         if self.channel is None:
-            template = N_("You are not in a channel. Enter one with {join}")
+            template = N_("You are not in a channel. Join one with {join}")
             raise UserError(template, join=self._renderer.usage("join"))
         return self.channel
 
@@ -80,7 +80,7 @@ class Outbox:
         if self.channel is not None:
             self.enqueue(Publish(self._board.user, self.channel, text))
             return
-        template = N_("Not posted, because you are not in a channel. Enter one with {join}")
+        template = N_("Not posted, because you are not in a channel. Join one with {join}")
         self._renderer.report_unsent(text, template, join=self._renderer.usage("join"))
 
     def adopt_unsent(self) -> None:
@@ -94,8 +94,8 @@ class Outbox:
         if entries:
             self._renderer.notice(
                 self._renderer.language.count(
-                    "{number} message from your last session is not sent yet. It is sent now.",
-                    "{number} messages from your last session are not sent yet. They are sent now.",
+                    "{number} message from your last session was not sent. Sending it now.",
+                    "{number} messages from your last session were not sent. Sending them now.",
                     len(entries),
                 )
             )
@@ -162,7 +162,7 @@ class Outbox:
         if not self._reported_save_error:
             self._reported_save_error = True
             template = N_(
-                "Unsent messages cannot be saved ({why}). They are lost if you quit before they are sent."
+                "Unsent messages cannot be saved ({why}). They will be lost if you quit before they are sent."
             )
             self._renderer.notice(template, why=error.strerror or str(error))
 
@@ -201,7 +201,7 @@ class Outbox:
 
     async def _on_created(self, channel: str, *, existing: bool) -> None:
         self._board.names.channels.add(channel)
-        template = N_("Channel {channel} exists already.") if existing else N_("Channel {channel} created.")
+        template = N_("Channel {channel} already exists.") if existing else N_("Channel {channel} created.")
         self._renderer.notice(template, channel=channel)
         is_followed = await self._board.run_and_report(self._subscriptions.follow(channel))
         if self.channel in {None, channel}:
@@ -238,7 +238,7 @@ class Outbox:
                 self.set_channel(None)
             if similar is not None and visible_form(similar) != visible_form(channel):
                 self._confirmed_channel = channel
-                template = N_("To create {channel} all the same, type the command again.")
+                template = N_("To create {channel} anyway, type the command again.")
                 self._renderer.notice(template, channel=channel)
         elif refusal.code is Code.MUTED and self._board.is_interactive:
             channel = request.channel if isinstance(request, Publish) else ""
@@ -252,5 +252,5 @@ class Outbox:
             case Send(_, name, text):
                 template = N_("Not sent to {name}. {why}")
             case CreateChannel(_, name):
-                template, text = N_("Channel {name} is not created. {why}"), ""
+                template, text = N_("Channel {name} was not created. {why}"), ""
         self._renderer.report_unsent(text, template if definite else "{why}", name=name, why=reason)

@@ -179,12 +179,11 @@ class Renderer(Printer):
             return describe_refusal(refusal, refused.sentence, self.language, near=near)
         advice = (
             N_(
-                "Your password was changed, or another device ended this login. To log in again, type {password}"
+                "Your password was changed, or you were logged out from another device. To log in "
+                "again, type {password}"
             )
             if self.is_authenticated
-            else N_(
-                "Only a name with a password can do this. To log in with yours, or to choose one, type {password}"
-            )
+            else N_("You need a password to do this. To log in or to choose one, type {password}")
         )
         return self.translate(advice, password=self.command("password"))
 

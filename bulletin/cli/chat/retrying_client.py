@@ -86,7 +86,9 @@ class RetryingClient(Board):
                 elif not reported_disk_full:  # reads still work, so this is not an outage
                     reported_disk_full = True
                     reason = self.renderer.explain(Refused(as_definite(refusal), ""))
-                    self.renderer.notice(N_("{why} What you write waits until there is room."), why=reason)
+                    self.renderer.notice(
+                        N_("{why} Your messages will be sent once there is space."), why=reason
+                    )
             else:
                 self.record_outcome(None)
                 return result
@@ -147,7 +149,7 @@ class RetryingClient(Board):
         near = users.closest(name)
         if near is None:
             raise UserError(N_("There is no user {user}."), user=name)
-        raise UserError(N_("There is no user {user}. Do you mean {near}?"), user=name, near=near)
+        raise UserError(N_("There is no user {user}. Did you mean {near}?"), user=name, near=near)
 
     # Coroutines
 
@@ -163,5 +165,5 @@ class RetryingClient(Board):
 
     def _on_failure(self, failure: Any) -> None:
         if failure.check(CancelledError) is None:
-            _log.failure("A part of the session failed", failure)
+            _log.failure("Unexpected error in the chat session", failure)
             self.renderer.error(crash_message(self.renderer.language))

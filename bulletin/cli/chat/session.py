@@ -133,7 +133,7 @@ class Session:
         )
         show.notice(welcome, user=self.board.user)
         if not result.existing and not show.is_authenticated and self.is_interactive:
-            hint = N_("To keep others from using your name, give it a password: {password}")
+            hint = N_("To keep others from using your name, set a password: {password}")
             show.notice(hint, password=show.command("password"))
         await self.board.retry(subscriptions.load_markers)
         await self.board.retry(partial(subscriptions.follow, None))
@@ -169,7 +169,7 @@ class Session:
             if news:
                 show.notice(N_("New messages in: {channels}"), channels=", ".join(news))
         if self.outbox.channel is None:
-            hint = N_("Type {join} to enter a channel, {channels} to list them, {help} for all commands.")
+            hint = N_("Type {join} to join a channel, {channels} to list them, {help} for all commands.")
             join, help_ = show.usage("join"), show.command("help")
             show.notice(hint, join=join, channels=show.command("channels"), help=help_)
 
@@ -190,14 +190,14 @@ class Session:
         try:
             self._token_file.save(token)
         except OSError as error:
-            _log.warn("Cannot keep the login for the next session: {why}", why=error)
+            _log.warn("Cannot save the login for the next session: {why}", why=error)
 
     def history_file(self) -> Path | None:
         """Return the path of the input history, or None if it can't be created."""
         try:
             return self._state.history_file()
         except OSError as error:
-            _log.warn("Cannot keep what is typed for the next session: {why}", why=error)
+            _log.warn("Cannot save the input history: {why}", why=error)
             return None
 
     def save_state(self) -> None:
@@ -205,7 +205,7 @@ class Session:
         try:
             self.subscriptions.save_state(self.outbox.channel)
         except OSError as error:
-            _log.warn("Cannot save how far was read: {why}", why=error)
+            _log.warn("Cannot save the read positions: {why}", why=error)
 
     async def close(self, seconds: float) -> None:
         """End the session, waiting up to ``seconds`` each for queued input, the outbox and the read markers."""
@@ -213,7 +213,7 @@ class Session:
             await self.board.wait_at_most(seconds, self._draining)
         await self.outbox.flush(seconds)
         for text in self._input_queue:
-            self.show.report_unsent(text, N_("You left before this line was carried out:"))
+            self.show.report_unsent(text, N_("You quit before this line was processed:"))
         self.subscriptions.mark_read()
         if not self.board.is_unreachable:
             await self.board.wait_at_most(seconds, self.board.start(self.subscriptions.save_markers()))
@@ -255,7 +255,7 @@ class Session:
     def post(self, text: str) -> None:
         """Post a text, unless it was meant for a channel that could not be joined."""
         if self._join_failed and self.is_interactive:
-            self.show.report_unsent(text, N_("Not posted, because you could not enter the channel:"))
+            self.show.report_unsent(text, N_("Not posted, because you could not join the channel:"))
         else:
             self.outbox.post(text)
 

@@ -71,7 +71,7 @@ _NUMBERED_TEXT: Final = re.compile(
 @command(
     "entrar",
     "join",
-    N_("enter a channel, to read and post in it"),
+    N_("join a channel, to read and post in it"),
     CHANNEL,
     aliases=("canal",),
     enters_channel=True,
@@ -92,7 +92,7 @@ async def join(session: Session, channel: str) -> None:
                 session.show.notice(N_("Topic of {channel}: {topic}"), channel=channel, topic=topic)
 
 
-@command("criar", "create", N_("create a channel and enter it"), CHANNEL, enters_channel=True)
+@command("criar", "create", N_("create a channel and join it"), CHANNEL, enters_channel=True)
 async def create(session: Session, channel: str) -> None:
     channel = normalize_name(
         channel.removeprefix("#")
@@ -117,7 +117,7 @@ async def leave(session: Session, channel: str | None) -> None:
         session.outbox.announce_channel()
 
 
-@command("canais", "channels", N_("list the channels, and count their new messages"), aliases=("list",))
+@command("canais", "channels", N_("list the channels and their unread counts"), aliases=("list",))
 async def channels(session: Session) -> None:
     await session.board.refresh_names()
     notes = {name: str(number) for name, number in (await session.subscriptions.unread_counts()).items()}
@@ -191,16 +191,16 @@ _add_channel_command("keep-posts", "guardar-posts")
 async def delete_channel(session: Session, channel: str) -> None:
     # Typing the exact name of the current channel is the confirmation.
     if channel != session.outbox.require_channel():
-        raise UserError(N_("Nothing was deleted. Enter the channel first, then type its exact name."))
+        raise UserError(N_("Nothing was deleted. Join the channel first, then type its exact name."))
     await session.board.set(REMOVED, True, channel=channel)
-    session.show.notice(N_("{channel} is deleted."), channel=channel)
+    session.show.notice(N_("{channel} was deleted."), channel=channel)
     await leave(session, channel)
 
 
 # Messages
 
 
-@command("dizer", "say", N_("post a text, even one that begins with /"), TEXT, echoed=False, listed=False)
+@command("dizer", "say", N_("post a message, even one that begins with /"), TEXT, echoed=False, listed=False)
 async def say(session: Session, text: str) -> None:
     session.post(text)
 
@@ -217,7 +217,11 @@ async def message(session: Session, user: str, text: str) -> None:
             command_ = session.show.command("msg")
             raise UserError(
                 N_(
-                    "Not sent, because two users may be meant.\nTo {one}, type:\n{first}\nTo {other}, type:\n{second}"
+                    "Not sent, because this could mean two users.\n"
+                    "To send it to {one}, type:\n"
+                    "{first}\n"
+                    "To send it to {other}, type:\n"
+                    "{second}"
                 ),
                 one=receiver,
                 first=f"{command_} @{receiver} {one_line(text)}",
@@ -227,7 +231,7 @@ async def message(session: Session, user: str, text: str) -> None:
     session.outbox.enqueue(Send(session.board.user, receiver, text))
 
 
-@command("responder", "reply", N_("answer message #NUMBER"), NUMBER, TEXT, echoed=False, listed=False)
+@command("responder", "reply", N_("reply to message #NUMBER"), NUMBER, TEXT, echoed=False, listed=False)
 async def reply(session: Session, seq: int, text: str, partner: str = "") -> None:
     if partner:
         original = await session.board.received(partner, seq)
@@ -239,7 +243,7 @@ async def reply(session: Session, seq: int, text: str, partner: str = "") -> Non
 @command(
     "reagir",
     "react",
-    N_("react to message #NUMBER; repeat it to take that back"),
+    N_("react to message #NUMBER; repeat to undo"),
     NUMBER,
     EMOJI,
     listed=False,
@@ -265,11 +269,11 @@ def _strip_variation_selector(emoji: str) -> str:
     return emoji.replace("\ufe0f", "")
 
 
-@command("arquivo", "file", N_("send a file, perhaps with a text"), PATH, OPTIONAL_TEXT, listed=False)
+@command("arquivo", "file", N_("send a file, with an optional message"), PATH, OPTIONAL_TEXT, listed=False)
 async def file(session: Session, paths: tuple[Path, ...], text: str | None, partner: str = "") -> None:
     if partner:
         posted = await session.board.send(partner, text or "", files=paths)
-        session.show.posted(N_("Sent to {stream} as number {seq}."), partner, posted)
+        session.show.posted(N_("Sent to {stream} as #{seq}."), partner, posted)
     else:
         await session.board.publish(session.outbox.require_channel(), text or "", files=paths)
 
@@ -350,8 +354,10 @@ def _reject_ambiguous_edit(session: Session, text: str) -> None:
         raise UserError(template, number=number, one=one, last=last)
     if any(known.resolve(name) for known in (session.board.names.channels, session.board.names.users)):
         template = N_(
-            "Nothing was changed. {edit} takes no name: it changes messages of the channel that you are in.\n"
-            "To change your last message to this text, type:\n{last}"
+            "Nothing was changed. {edit} does not take a name: it edits messages in the current "
+            "channel.\n"
+            "To change your last message to this text, type:\n"
+            "{last}"
         )
         raise UserError(template, edit=edit_, last=last)
 
@@ -370,7 +376,7 @@ async def _target_post(session: Session, seq: int | None, partner: str) -> tuple
         return Stream(StreamKind.CHANNEL, session.outbox.require_channel()), seq
     await session.outbox.flush(session.client.link.settings.timeout)
     if session.outbox.entries:
-        template = N_("Your last message is not sent yet. {discard} deletes it.")
+        template = N_("Your last message is not sent yet. To delete it, type {discard}")
         raise UserError(template, discard=session.show.command("discard"))
     last_own_post = session.show.last_own_post
     if last_own_post is None or last_own_post.deleted:
@@ -431,17 +437,17 @@ async def discard(session: Session) -> None:
     entries = list(session.outbox.entries.values())
     session.outbox.discard(entries)
     if not entries:
-        session.show.say(N_("Everything is sent."))
+        session.show.say(N_("There are no unsent messages."))
         return
     for entry in entries:
         session.show.say(N_("Deleted: {line}"), line=session.show.summary(entry.request))
-    session.show.say(N_("The first one may have reached the board before."))
+    session.show.say(N_("The first message may already have been posted."))
 
 
 # Users
 
 
-@command("quem", "who", N_("show who is here, and who wrote lately"))
+@command("quem", "who", N_("show who is here, and who posted recently"))
 async def who(session: Session) -> None:
     show, channel = session.show, session.outbox.channel
     if session.presence is not None:
@@ -466,12 +472,14 @@ async def users(session: Session) -> None:
 async def ignore(session: Session, user: str | None) -> None:
     ignored = session.show.ignored
     if not user:
-        session.show.say(N_("You ignore: {names}"), names=", ".join(sorted(ignored)) or "-")
+        session.show.say(N_("Ignored users: {names}"), names=", ".join(sorted(ignored)) or "-")
         return
     user = await session.board.resolve_user(user)
     ignored ^= {user}
-    hidden = N_("You no longer see what {user} writes. To see it again, repeat the command.")
-    session.show.notice(hidden if user in ignored else N_("You see what {user} writes again."), user=user)
+    hidden = N_("Messages from {user} are now hidden. To undo this, repeat the command.")
+    session.show.notice(
+        hidden if user in ignored else N_("Messages from {user} are visible again."), user=user
+    )
 
 
 @command("senha", "password", N_("log in again, or choose a new password"))
@@ -484,7 +492,7 @@ async def password(session: Session) -> None:
     finally:
         session.end_secret()
     if result is None:
-        raise UserError(N_("The password is not changed."))
+        raise UserError(N_("The password was not changed."))
     session.on_login(result)
     session.show.notice(N_("You are logged in."))
 
@@ -492,11 +500,11 @@ async def password(session: Session) -> None:
 # The session itself
 
 
-@command("relogios", "clocks", N_("show the Lamport clock of each message, or hide it again"), listed=False)
+@command("relogios", "clocks", N_("show or hide each message's Lamport clock"), listed=False)
 async def clocks(session: Session) -> None:
     session.show.shows_clocks = not session.show.shows_clocks
-    shown = N_("Messages show their Lamport clocks now, as in L42.")
-    session.show.notice(shown if session.show.shows_clocks else N_("Messages show no Lamport clocks now."))
+    shown = N_("Lamport clocks are now shown, such as L42.")
+    session.show.notice(shown if session.show.shows_clocks else N_("Lamport clocks are now hidden."))
 
 
 @command(
@@ -546,12 +554,12 @@ async def help_(session: Session, command_name: str | None) -> None:
     if max(map(len, page)) > show.width:
         page = [f"{usage}: {summary}" for usage, summary in listed]
     others = [slash_name(each, language) for each in COMMANDS if not each.listed and each.name != "help"]
-    show.say(N_("Type a text to post it in the channel that the prompt shows. Commands:"))
+    show.say(N_("Type a message to post it in the channel shown in the prompt. Commands:"))
     show.line("\n".join(page))
-    show.say(N_("{help} explains these, too: {others}"), help=show.usage("help"), others=" ".join(others))
-    show.say(N_("Type // to begin a text with /. Put quotes around a name that has spaces."))
+    show.say(N_("More commands (see {help}): {others}"), help=show.usage("help"), others=" ".join(others))
+    show.say(N_("Type // to begin a message with /. Put quotes around names with spaces."))
     show.say(N_("Tab completes a word. Up and Ctrl-R bring back earlier lines. Ctrl-D quits."))
-    show.say(N_("Alt-Enter starts a new line in your text. Ctrl-C clears it; twice, it quits."))
+    show.say(N_("Alt-Enter starts a new line. Ctrl-C clears the input; press it twice to quit."))
 
 
 @command("fim", "quit", N_("quit; unsent messages are sent next time"), aliases=("exit",))
@@ -571,13 +579,15 @@ async def _resolve_channel(session: Session, typed: str) -> str:
 def _no_such_channel_error(session: Session, channel: str) -> UserError:
     near = session.board.names.channels.closest(channel)
     if near is not None:
-        return UserError(N_("There is no channel {channel}. Do you mean {near}?"), channel=channel, near=near)
+        return UserError(
+            N_("There is no channel {channel}. Did you mean {near}?"), channel=channel, near=near
+        )
     template = N_("There is no channel {channel}. To create it, type {create}")
     return UserError(template, channel=channel, create=f"{session.show.command('create')} {channel}")
 
 
 def _not_in_channel_error() -> UserError:
-    return UserError(N_("You are not in a channel. Add the name of one to the command."))
+    return UserError(N_("You are not in a channel. Add a channel name to the command."))
 
 
 def _print_names(session: Session, names: KnownNames, notes: Mapping[str, str]) -> None:

@@ -156,7 +156,7 @@ class Subscriptions:
         missed = newest.head - max(since, newest.gone)
         if missed <= BACKLOG_POSTS_MAX:
             return since
-        template = N_("{stream} has {number} new posts. These are the last ones:")
+        template = N_("{stream} has {number} new posts. The latest are:")
         self._renderer.notice(template, number=missed, stream=stream.name)
         return None
 

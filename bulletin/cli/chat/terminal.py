@@ -83,7 +83,7 @@ class BestEffortHistory(FileHistory):
         try:
             super().store_string(string)
         except (OSError, UnicodeError) as error:
-            _log.warn("Cannot keep a line for the next session: {why}", why=error)
+            _log.warn("Cannot save a line to the input history: {why}", why=error)
 
 
 class SessionCompleter(Completer):

@@ -77,7 +77,7 @@ class Detail:
         try:
             return cls(*msgpack.unpackb(data, max_map_len=0, max_ext_len=0))
         except (TypeError, msgpack.UnpackException) as error:
-            raise ValueError(f"not a detail: {error!r}") from error
+            raise ValueError(f"invalid command detail: {error!r}") from error
 
 
 @value
@@ -184,7 +184,7 @@ class SettingChange(Detail):
         """Decode the detail, and raise ``ValueError`` if this version doesn't know the setting."""
         change = super().unpack(data)
         if change.setting not in RULES:
-            raise ValueError(f"there is no setting {change.setting!r}")
+            raise ValueError(f"unknown setting {change.setting!r}")
         return change
 
 
@@ -342,16 +342,16 @@ def decode(data: bytes) -> Command:
             fields[0] not in (FORMAT_PLAIN, FORMAT_WITH_DETAIL, FORMAT_WITH_REVISION)
             or len(fields) != 1 + _COMMON_FIELDS + fields[0]
         ):
-            raise ValueError(f"format {fields[0]}")
+            raise ValueError(f"unsupported format {fields[0]}")
         _, kind, scope, id_, user, auth_number, *rest = fields
         auth = auth_number if type(auth_number) is bytes else _AUTH_METHODS[auth_number]
         command = Command(_KINDS[kind], _SCOPES[scope], id_, user, auth, *rest)
         if not 0 <= command.clock <= CLOCK_MAX:
-            raise ValueError("a clock that can't be counted on from")
+            raise ValueError("the Lamport clock is out of range")
         if not 0 <= command.revision <= REVISION:
-            raise ValueError(f"revision {command.revision} of the rules")
+            raise ValueError(f"unsupported rules revision {command.revision}")
     except (TypeError, LookupError, msgpack.UnpackException) as error:
-        raise ValueError(f"not a command: {error!r}") from error
+        raise ValueError(f"invalid command: {error!r}") from error
     return command
 
 
@@ -364,5 +364,5 @@ def decode_detail(command: Command) -> Detail | None:
     if not command.detail and (kind <= CommandKind.SEND or kind is CommandKind.CANCEL_UPLOAD):
         return None
     if kind not in _DETAILS:
-        raise ValueError("a detail that is not known")
+        raise ValueError("unknown command detail")
     return _DETAILS[kind].unpack(command.detail)

@@ -69,13 +69,13 @@ def check_blocks(blocks: Sequence[OperationBlock], ordinal: int, last_evicted: i
     :raises ValueError: a block is missing, or has the wrong number of operations.
     """
     if [block.number for block in blocks] != list(range(last_evicted + 1, block_of(ordinal) + 1)):
-        raise ValueError("a block of the remembered operations is missing")
+        raise ValueError("a block of the deduplication window is missing")
     counts = [operation_count(block) for block in blocks]
     if (
         sum(counts) != ordinal - last_evicted * BLOCK_OPERATIONS
         or min(counts[:-1], default=BLOCK_OPERATIONS) < BLOCK_OPERATIONS
     ):
-        raise ValueError(f"the remembered operations do not end at {ordinal}")
+        raise ValueError(f"the deduplication window does not end at {ordinal}")
 
 
 def operation_count(block: OperationBlock) -> int:
@@ -91,7 +91,7 @@ def operation_count(block: OperationBlock) -> int:
         or len(block.ends) != count * _END_BYTES
         or len(block.records) != end
     ):
-        raise ValueError(f"block {block.number} of the remembered operations is none")
+        raise ValueError(f"block {block.number} of the deduplication window is invalid")
     return count
 
 
@@ -148,7 +148,7 @@ class DedupWindow:
         self._order: Final = deque(self._records)
         """The keys of the records, oldest first."""
         if len(self._records) != len(operations):
-            raise ValueError("a remembered operation is there twice")
+            raise ValueError("duplicate operation in the deduplication window")
 
     def __len__(self) -> int:
         return len(self._records)
@@ -267,7 +267,7 @@ class ClientSessions:
         self._packed: Final[dict[str, bytes]] = {}
         for row in rows:
             if row.user in self._packed:
-                raise ValueError("a user's sessions are there twice")
+                raise ValueError("duplicate session record for a user")
             self._packed[row.user] = row.packed
 
     def is_expired(self, session: SessionId) -> bool:

@@ -62,7 +62,9 @@ class StreamIndex:
         }
         for head in streams:
             if head.number != len(self.by_name) + 1 or head.name in self.by_name:
-                raise ValueError(f"stream {head.number} does not follow {len(self.by_name)} others")
+                raise ValueError(
+                    f"stream {head.number} is out of order: {len(self.by_name)} streams precede it"
+                )
             stream = self._add(head.kind, head.name, head.position)
             if head.seq:
                 stream.seq, stream.chain, stream.received = head.seq, head.chain, head.received

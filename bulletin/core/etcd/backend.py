@@ -30,18 +30,20 @@ COMPACTION_CHECK_SECONDS: Final = 4 * 3600.0
 """If revisions this old still exist, etcd is not being compacted. The usual retention is one hour."""
 
 NO_COMPACTION_MESSAGE: Final = (
-    "etcd keeps all old versions of its keys, so it will be full one day, and the board will stand still. Have etcd forget them: start it"
-    " with --auto-compaction-retention=1h"
+    "etcd is not compacting its history, so it will eventually fill up and block all writes. Start etcd "
+    "with --auto-compaction-retention=1h"
 )
 
 NO_DATA_MESSAGE: Final = (
-    "etcd has only the latest part of this board's log, and no server that runs has the rest. Start one that has data. If all data is lost,"
-    " restore a backup, or begin a new board; for both, add another name to --log, such as etcd://HOST:2379/NAME."
+    "etcd has only the latest part of this board's log, and no running server has the rest. Start a "
+    "server that has the data. If all data is lost, restore a backup or create a new board, in either "
+    "case with a new name in --log, such as etcd://HOST:2379/NAME."
 )
 
 NAME_TAKEN_MESSAGE: Final = (
-    "The board in etcd has a running server of the same name, so this one can't join. For another server, choose another --name. For another"
-    " board, add a name to --log, such as etcd://HOST:2379/NAME."
+    "This server can't join, because a running server of the board in etcd has the same name. To add a "
+    "server, choose another --name. To start a separate board, add a name to --log, such as "
+    "etcd://HOST:2379/NAME."
 )
 
 WARN_AFTER_SECONDS: Final = 3.0

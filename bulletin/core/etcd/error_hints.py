@@ -3,20 +3,16 @@
 from typing import Final
 
 _TLS_HINT: Final = "If this etcd uses TLS, --log must begin with etcds://, otherwise with etcd://."
-_PORT_HINT: Final = (
-    "Start etcd there, or correct --log. Clients of etcd use port 2379, unless it was given another one."
-)
+_PORT_HINT: Final = "Start etcd at that address, or correct --log. etcd's default client port is 2379."
 _GATEWAY_HINT: Final = (
-    "If etcd runs there, it has no JSON gateway: add the line 'enable-grpc-gateway: true' to its configuration file, or use etcd 3.5 or"
-    " newer. If something else runs there, correct --log."
+    "If this is etcd, its JSON gateway is disabled: add the line 'enable-grpc-gateway: true' to its "
+    "configuration file, or use etcd 3.5 or newer. Otherwise, correct --log."
 )
 _FULL_HINT: Final = (
-    "It is full. Compact and defragment it, then disarm its alarm. Start it with --auto-compaction-retention=1h, so that it doesn't"
-    " fill up again."
+    "The etcd database is full. Compact and defragment it, then disarm its alarm. Start etcd with "
+    "--auto-compaction-retention=1h, so that it doesn't fill up again."
 )
-_DEFAULT_HINT: Final = (
-    "Check that most members of etcd run and reach each other, then the network, and --log."
-)
+_DEFAULT_HINT: Final = "Check that etcd has a quorum, that it is reachable, and that --log is correct."
 
 _HINTS: Final = (
     ("refused", _PORT_HINT),
@@ -24,16 +20,19 @@ _HINTS: Final = (
     ("HTTP request to an HTTPS server", _TLS_HINT),
     ("lost", _TLS_HINT),
     ("wrong version number", _TLS_HINT),
-    ("bad certificate", "It wants a certificate of this server. Add it to --log: ?cert=FILE&key=FILE"),
-    ("certificate required", "It wants a certificate of this server. Add it to --log: ?cert=FILE&key=FILE"),
+    ("bad certificate", "etcd requires a client certificate. Add one to --log: ?cert=FILE&key=FILE"),
+    ("certificate required", "etcd requires a client certificate. Add one to --log: ?cert=FILE&key=FILE"),
     (
         "certificate",
-        "The certificate of etcd must be for this address, and from an authority that --log names: ?ca=FILE",
+        "The certificate of etcd must be valid for this address and signed by the CA in --log: ?ca=FILE",
     ),
-    ("user name is empty", "This etcd has users. Add one to --log: USER:PASSWORD@HOST"),
+    ("user name is empty", "etcd requires authentication. Add credentials to --log: USER:PASSWORD@HOST"),
     ("authentication failed", "Correct the user and the password in --log."),
-    ("authentication is not enabled", "This etcd has no users. Remove USER:PASSWORD@ from --log."),
-    ("permission denied", "Let the user in --log read and write all keys that begin with {prefix}/"),
+    (
+        "authentication is not enabled",
+        "Authentication is disabled in etcd. Remove USER:PASSWORD@ from --log.",
+    ),
+    ("permission denied", "Grant the user in --log read and write permission for the key prefix {prefix}/"),
     ("space exceeded", _FULL_HINT),
 )
 """Pairs of a substring of an error message and its hint. The first match wins."""

@@ -60,30 +60,30 @@ DISK_STALL_SECONDS: Final = 20.0
 """The disk counts as stalled if the tables have not been synced for this long."""
 
 OTHER_VOTERS_MESSAGE: Final = (
-    "This board has no log in etcd yet, and other servers of it have votes, too. To move it there, make a backup, restore it on one server,"
-    " and start that one with --log."
+    "This board has several voters, so its log cannot be moved to etcd directly. Make a backup, restore "
+    "it on one server, and start that server with --log."
 )
 
 OTHER_BOARD_MESSAGE: Final = (
-    "etcd has the log of another board there. Check --log and --data. For a second board in one etcd, or a restored one, add a name to"
-    " --log, such as etcd://HOST:2379/NAME."
+    "The log in etcd belongs to another board. Check --log and --data. For a second or restored board "
+    "in the same etcd, add a name to --log, such as etcd://HOST:2379/NAME."
 )
 
 
 def outdated_etcd_message(admin_command: str) -> str:
     """Return the error message for an etcd whose state is older than this server's."""
     return (
-        "etcd has lost entries that this server has, as after the restoration of a backup. Stop all servers. Make a new board from their"
-        f" data with '{admin_command} rescue', and start it with another name in --log, such as"
-        " etcd://HOST:2379/NAME."
+        "etcd has lost entries that this server has, perhaps because etcd was restored from a backup. "
+        f"Stop all servers, create a new board from their data with '{admin_command} rescue', and start "
+        "it with another name in --log, such as etcd://HOST:2379/NAME."
     )
 
 
 def missing_log_message(admin_command: str) -> str:
     """Return the error message for an etcd that does not have the log."""
     return (
-        "The log of this board is not in etcd. Check --log. If somebody has deleted it, stop all servers, and make a new board from their"
-        f" data with '{admin_command} rescue'."
+        "The log of this board is not in etcd. Check --log. If the log was deleted, stop all servers, "
+        f"and create a new board from their data with '{admin_command} rescue'."
     )
 
 

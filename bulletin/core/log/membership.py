@@ -98,9 +98,9 @@ class BootstrapDocument:
                 group=group,
             )
             if format_ != FORMAT or not document._is_valid() or document.encode() != data:
-                raise ValueError("the founding document is not one of this version")
+                raise ValueError("the bootstrap document has an unsupported format")
         except (TypeError, ValueError, msgpack.UnpackException) as error:
-            raise ValueError(f"the founding document is damaged: {error}") from error
+            raise ValueError(f"the bootstrap document is damaged: {error}") from error
         return document
 
     def _is_valid(self) -> bool:
@@ -200,7 +200,7 @@ class Membership:
             )
             membership = cls(tuple(Member(*row) for row in voters), tuple(Member(*row) for row in others))
             if format_ != FORMAT or not membership._is_valid() or membership.encode() != data:
-                raise ValueError("it is not one of this version")
+                raise ValueError("unsupported format")
         except (TypeError, ValueError, msgpack.UnpackException) as error:
             raise ValueError(f"The list of servers is damaged: {error}") from error
         return membership

@@ -237,7 +237,11 @@ class ClockRounds:
             self._log(
                 "board time",
                 f"The board's time is {abs(change):.0f} s {'behind' if change > 0 else 'ahead of'} the clocks of most machines. "
-                + ("It is set forward." if change > 0 else "All clocks run slower until it is right."),
+                + (
+                    "It is being stepped forward."
+                    if change > 0
+                    else "All clocks will run slower until it is correct."
+                ),
             )
         elif not is_first:
             limit = STEER_RATE_MAX * (now.monotonic - self._steered_at)
@@ -277,7 +281,7 @@ class ClockRounds:
         if previous is standing or (previous is None and standing is RoundResult.COUNTED):
             return
         messages = {
-            RoundResult.COUNTED: "is right again.",
+            RoundResult.COUNTED: "is synchronized again.",
             RoundResult.OUTLIER: f"is {abs(offset):.3f} s {'ahead of' if offset > 0 else 'behind'} the others. It is being corrected. Run an NTP client on its machine.",
             RoundResult.SLOW: "cannot be checked: the server answers too slowly. Check its CPU load and the network to it.",
             RoundResult.SILENT: "cannot be checked: the server does not answer.",

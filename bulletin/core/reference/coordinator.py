@@ -124,7 +124,7 @@ class Coordinator:
         body: ReferenceReply | Refusal
         if isinstance(request, Refusal):
             self._malformed += 1
-            self._log("malformed", "A request could not be read. Check which programs connect to this port.")
+            self._log("malformed", "Received a malformed request. Check which programs connect to this port.")
             body = request
         else:
             try:
@@ -143,7 +143,7 @@ class Coordinator:
             alive = server.is_alive(now)
             if alive != server.reported_alive:
                 server.reported_alive = alive
-                silent = f"No answer from {name} for 3 s. Check it, unless you stopped it."
+                silent = f"No heartbeat from {name} for 3 s. Check that server, unless you stopped it."
                 self._log_messages.append(f"The server {name} is back." if alive else silent)
         self._try_bootstrap()
         is_bootstrapping = self._document is None
@@ -239,7 +239,7 @@ class Coordinator:
                 raise Refusal(Code.FULL)
             self._ranks[name] = self._next_rank()
             self._changed = True
-            self._log_messages.append(f"The server {name} is new. Its rank is {self._ranks[name]}.")
+            self._log_messages.append(f"The server {name} has registered, with rank {self._ranks[name]}.")
         holder = self._servers.get(name)
         if holder is not None and holder.member == request.member:
             holder.request, holder.heard_at = request, self._now.monotonic
@@ -349,7 +349,8 @@ class Coordinator:
             other = f"it belongs to cluster {cluster.hex()}, and this reference serves cluster {self._cluster.hex()}"
             self._refuse(
                 name,
-                f"{other}. Start it with the --reference of its own board. If that board was restored from a backup, give the reference an empty directory.",
+                f"{other}. Start it with the --reference of its own board. If that board was restored "
+                "from a backup, restart the reference with an empty data directory.",
                 "cluster",
             )
 
@@ -363,9 +364,7 @@ class Coordinator:
         try:
             self._membership, self._membership_version = Membership.decode(request.membership), version
         except ValueError:
-            self._log(
-                "roster", "The list of servers cannot be read. Use one version of the software for all roles."
-            )
+            self._log("roster", "The list of servers cannot be read. Run the same version on all roles.")
 
     def _learn_document(self, name: str, data: bytes) -> None:
         """Adopt a server's bootstrap document if none is known yet. Refuse one that differs from the known one."""
@@ -374,12 +373,14 @@ class Coordinator:
         try:
             document = BootstrapDocument.decode(data)
         except ValueError:
-            explanation = "its list of members cannot be read. Use one version of the software for all roles."
+            explanation = "its list of members cannot be read. Run the same version on all roles."
             self._refuse(name, explanation, "documento", Reason.NOT_DECODABLE)
         self._learn_cluster(name, document.cluster)
         if self._document is not None:
             self._refuse(
-                name, "it names other members of this cluster. Start it with its own --data.", "documento"
+                name,
+                "its list of members differs from this cluster's. Start it with its own --data.",
+                "documento",
             )
         before, self._ranks = self._ranks, {member.name: member.rank for member in document.members}
         taken = {*self._ranks.values()}
@@ -391,7 +392,7 @@ class Coordinator:
                 self._servers.pop(other, None)  # its next heartbeat gets "unknown", so it registers again
         self._adopt(document)
         self._log_messages.append(
-            f"The server {name} named the members of cluster {document.cluster.hex()}: {_names_of(document)}."
+            f"The server {name} reported the members of cluster {document.cluster.hex()}: {_names_of(document)}."
         )
 
     def _refuse(
@@ -414,9 +415,9 @@ class Coordinator:
             self._bootstrap_blocker = None
             if self._document is None:
                 self._bootstrap_blocker = (
-                    f"A server of cluster {self._cluster.hex()} was here, but left before it named the other members. Start the"
-                    " servers of that cluster. If they no longer exist, stop the reference, delete its data directory, and start"
-                    " it again."
+                    f"A server of cluster {self._cluster.hex()} registered, but disconnected before it "
+                    "reported the other members. Start the servers of that cluster. If they no longer "
+                    "exist, stop the reference, delete its data directory, and start it again."
                 )
             return
         candidates = [
@@ -442,7 +443,7 @@ class Coordinator:
         )
         for request in candidates[expect:]:
             self._log_messages.append(
-                f"The server {request.user} joins without a vote, since --expect is {expect}."
+                f"The server {request.user} joins as a learner, because --expect is {expect}."
             )
 
 

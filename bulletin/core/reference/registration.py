@@ -49,7 +49,10 @@ def bootstrap_blocker(candidates: Sequence[RankRequest]) -> str | None:
     expect = candidates[0].expect
     if expect is None or any(request.expect != expect for request in candidates):
         values = ", ".join(f"{request.user} {request.expect or 'none'}" for request in candidates)
-        return f"The servers were started with different values of --expect: {values}. Start them again with the same one."
+        return (
+            f"The servers were started with different values of --expect: {values}. Restart them with "
+            "the same value."
+        )
     initial = candidates[:expect]
     names = ", ".join(request.user for request in initial)
     if len(initial) < expect:
@@ -57,13 +60,13 @@ def bootstrap_blocker(candidates: Sequence[RankRequest]) -> str | None:
             f"A new cluster needs {expect} servers, and {len(initial)} registered: {names}. Start the others."
         )
     if not all(request.endpoint for request in initial):
-        return f"One of {names} gave no address. It is not a server of this version: stop it."
+        return f"One of {names} registered without an address, so it runs an incompatible version. Stop it."
     if len({request.member for request in initial}) != expect:
         return (
             f"Two of {names} use copies of one data directory. Start each with an empty directory of its own."
         )
     if len({request.endpoint for request in initial}) != expect:
-        return f"Two of {names} gave the same address. Start each with an --advertise of its own."
+        return f"Two of {names} advertise the same address. Give each a different --advertise."
     return None
 
 

@@ -52,7 +52,7 @@ NAME_TAKEN: Final = N_(
     "Another server has this name, so this one can't join the board. Start it with another --name."
 )
 
-REFUSED: Final = N_("The reference refuses this server. The reference's log says why, and what to do.")
+REFUSED: Final = N_("The reference rejected this server. See the reference's log for the reason.")
 
 
 class Bootstrap:
@@ -168,7 +168,7 @@ class Bootstrap:
                 self.refusal = REFUSED
                 self._notices.add_rate_limited(
                     "refused",
-                    f"The reference refuses this server ({refusal.word}). See the log of the reference.",
+                    f"The reference rejected this server ({refusal.word}). See the reference's log for the reason.",
                     now,
                     urgent=True,
                 )
@@ -212,7 +212,7 @@ class Bootstrap:
             if encoded != self.document.encode():
                 self._notices.add_rate_limited(
                     "other cluster",
-                    "The reference belongs to another board. This server keeps to its own. Check --reference.",
+                    "The reference belongs to another board, so this server ignores it. Check --reference.",
                     now,
                     urgent=True,
                 )
@@ -222,7 +222,7 @@ class Bootstrap:
         except ValueError as error:
             self._notices.add_rate_limited(
                 "bad document",
-                f"This version cannot read what the reference sent ({error}). Run the same version everywhere.",
+                f"This version cannot read the reference's reply ({error}). Run the same version on all roles.",
                 now,
                 urgent=True,
             )
@@ -232,9 +232,9 @@ class Bootstrap:
         names = {member.name: member.id for member in document.members}
         if votes and names.get(self._name, self._member) != self._member:
             self._notices.add(
-                f"This server {self._name} is new, so it has no vote: another data directory has the vote of that name. If you still have"
-                " that directory undamaged, stop this server, and start it with the right --data. Otherwise, run:"
-                f" {self._admin_command} replace {shlex.quote(self._name)}",
+                f"This server joins as a learner, because the voter {self._name} has a different data "
+                "directory. If that directory is still intact, restart this server with the right "
+                f"--data. Otherwise, run: {self._admin_command} replace {shlex.quote(self._name)}",
                 urgent=True,
             )
 
@@ -254,8 +254,8 @@ class Bootstrap:
         self._reregistered_at = now.monotonic
         self._notices.add_rate_limited(
             "elsewhere",
-            f"Another server at {own.endpoint} says that it is {self._name}, which is this one, at {self.endpoint}. It may run"
-            " with a copy of the data directory. Stop it.",
+            f"Another server at {own.endpoint} claims to be this server ({self._name} at "
+            f"{self.endpoint}). It may be using a copy of the data directory. Stop it.",
             now,
             urgent=True,
         )
@@ -265,7 +265,8 @@ class Bootstrap:
         if self.is_reference_up(now):
             self._notices.add_rate_limited(
                 "few servers",
-                f"The board is created once {self._expect} servers are there (--expect). Start the others.",
+                f"The board will be created once {self._expect} servers have registered (--expect). "
+                "Start the others.",
                 now,
             )
         else:

@@ -112,8 +112,8 @@ class ClockSync:
             duration = f"{seconds:.0f} s" if seconds < 100.0 else f"{seconds / 60:.0f} min"
             self._notices.add_rate_limited(
                 "clock wrong",
-                f"The clock is {-difference:.3f} s ahead of the board's time. It runs slower until it is right, in {duration}."
-                " To correct it at once, restart this server.",
+                f"The clock is {-difference:.3f} s ahead of the board's time. It will run slower for "
+                f"{duration}, until it is correct. To correct it immediately, restart this server.",
                 now,
             )
 
@@ -154,9 +154,11 @@ class ClockSync:
         if before is not SyncState.FREE and self._state is SyncState.FREE:
             self._notices.add_rate_limited(
                 "clock free",
-                "The reference has not checked this server's clock for 10 s. The clock runs on, and its error grows slowly."
-                " Check that the reference runs.",
+                "The reference has not synchronized this server's clock for 10 s, so the clock may "
+                "drift. Check that the reference is running.",
                 now,
             )
         elif before is SyncState.FREE and self._state is not SyncState.FREE:
-            self._notices.add_rate_limited("clock in step", "The reference checks the clock again.", now)
+            self._notices.add_rate_limited(
+                "clock in step", "Clock synchronization with the reference has resumed.", now
+            )

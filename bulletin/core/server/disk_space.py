@@ -33,7 +33,7 @@ class DiskSpace:
             if is_full:
                 self._notices.add(self.full_message, urgent=True)
             else:
-                self._notices.add("The disk has room again.")
+                self._notices.add("The disk has enough free space again.")
 
     def room_for_snapshot(self) -> float:
         """Return how many bytes a received snapshot may take, leaving enough space for a restart."""
@@ -43,5 +43,6 @@ class DiskSpace:
     def full_message(self) -> str:
         needed = 2 * self._free_min // MIB
         return (
-            f"The disk is nearly full, so this server takes no writes. Free space until it has {needed} MiB."
+            f"The disk is nearly full, so this server refuses writes. Free disk space until {needed} MiB "
+            "are available."
         )

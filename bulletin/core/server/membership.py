@@ -306,18 +306,18 @@ def describe_changes(before: Membership, after: Membership, admin_command: str) 
     for member in after.members:
         if not after.voters:
             if before.find(member.id) is None:
-                messages.append(f"Server {member.name} is there.")
+                messages.append(f"Server {member.name} has joined the board.")
         elif before.find(member.id) is None and not after.is_voter(member.id):
             # A voter of the same name means that this server has lost its disk.
             had_vote = any(voter.name == member.name for voter in after.voters)
             verb = "replace" if had_vote else "add"
             messages.append(
-                f"Server {member.name} has joined the board, without a vote. To give it one, run:"
-                f" {admin_command} {verb} {shlex.quote(member.name)}"
+                f"Server {member.name} has joined the board as a learner. To make it a voter, run: "
+                f"{admin_command} {verb} {shlex.quote(member.name)}"
             )
         elif after.is_voter(member.id) is not before.is_voter(member.id):
             messages.append(
-                f"Server {member.name} has {'a vote' if after.is_voter(member.id) else 'no vote any more'}."
+                f"Server {member.name} is {'now a voter' if after.is_voter(member.id) else 'no longer a voter'}."
             )
     if before.voters and not after.voters:
         return messages  # The log has moved to etcd, which has not listed the servers yet.
@@ -326,5 +326,5 @@ def describe_changes(before: Membership, after: Membership, admin_command: str) 
     }  # A replacement has the name of the server that it replaces.
     gone = [member.name for member in before.members if member.name not in names]
     return messages + [
-        f"Server {name} has left the board. If it comes back, it joins again." for name in gone
+        f"Server {name} has left the board. It rejoins if it is started again." for name in gone
     ]

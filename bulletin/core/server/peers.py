@@ -90,11 +90,11 @@ class Peers:
         The sender may be unknown, because a joining or long-absent server has an outdated membership.
         """
         if frame.cluster != self._board:
-            reason = "from another board. Check which servers connect here"
+            reason = "from another board. Check which servers connect to this address"
         elif frame.receiver != self._member:
-            reason = "for another server at this address. That is normal after its disk was replaced"
+            reason = "for a previous server at this address. This is normal after a disk replacement"
         elif frame.sender == self._member:
-            reason = "from a copy of this server. Stop the copy"
+            reason = "from a duplicate of this server. Stop the duplicate"
         else:
             self._heard_at[frame.sender] = now.monotonic
             if frame.entry:

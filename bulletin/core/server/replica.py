@@ -243,13 +243,17 @@ class Replica:
         context = self._context
         entry, is_outvoted = mismatch
         if is_outvoted:
-            wrong = f"it differs from that of most servers, at entry {entry}"
+            wrong = f"it diverges from the majority of the servers at entry {entry}"
             context.store.mark_damaged(wrong)
-            context.fail(f"The data of this server is wrong: {wrong}. Start it again: it then begins anew.")
+            context.fail(
+                f"The data of this server is wrong: {wrong}. Restart the server: it will fetch the data "
+                "from the others."
+            )
         else:
             context.notices.add_rate_limited(
                 "differs",
-                f"This server and another one have different data at entry {entry}. The one that is wrong will stop by itself.",
+                f"The data of this server and another one diverges at entry {entry}. The server with the "
+                "wrong data will stop automatically.",
                 now,
                 urgent=True,
             )
@@ -315,7 +319,10 @@ class Replica:
             self.snapshot_sender.on_request(peer, offset, min_index, now)
 
     def _report_no_room_for_snapshot(self) -> None:
-        message = "Another server needs a snapshot, but this disk has no room to make one. Free as much space as the database takes, and 80 MiB more."
+        message = (
+            "Another server needs a snapshot, but this disk is too full to create one. Free disk space "
+            "equal to the size of the database plus 80 MiB."
+        )
         self._context.notices.add_rate_limited(
             "no room for a snapshot", message, self._context.clock(), urgent=True
         )

@@ -60,7 +60,9 @@ if TYPE_CHECKING:
     from bulletin.core.etcd.keys import Json
     from bulletin.core.etcd.requests import EtcdRequest
 
-INTERNAL_ERROR: Final = "Internal error. The server stopped before it could do harm. Start it again, and report the traceback in its log."
+INTERNAL_ERROR: Final = (
+    "Internal error. The server stopped to protect its data. Restart it, and report the traceback in its log."
+)
 
 SHUTDOWN_GRACE_SECONDS: Final = 2.0
 """The grace period for open requests during shutdown."""
@@ -344,7 +346,10 @@ class ServerCore:
             )
         except JournalDamaged as error:
             self._store.mark_damaged(str(error))
-            self.fail(f"The data of this server is damaged: {error}. Start it again: it then begins anew.")
+            self.fail(
+                f"The data of this server is damaged: {error}. Restart the server: it will fetch the "
+                "data from the others."
+            )
         except (UnknownCommandError, LogMismatch, StoreError) as error:
             self.fail(str(error))
         except Exception:  # noqa: BLE001 - logged with its traceback
@@ -474,7 +479,7 @@ class ServerCore:
         initial = Membership.initial(opened.document)
         names = ", ".join(member.name for member in initial.members)
         if initial.is_voter(self.member):
-            self.notices.add(f"The board is created. Its servers are {names}.")
+            self.notices.add(f"The board was created. Its servers are {names}.")
         else:
             self.notices.add(f"This server joins the board that was created by {names}.")
 
@@ -493,7 +498,7 @@ class ServerCore:
         self._status.is_installing_snapshot = False
         self.counters.events["snapshots_installed"] += 1
         self.notices.add(
-            f"This server was away for a long time. It has copied all data, up to entry {replica.applied}, from another one."
+            f"This server was too far behind, and has installed a snapshot up to entry {replica.applied}."
         )
 
     # Status

@@ -23,11 +23,11 @@ CHUNK_TIMEOUT_SECONDS: Final = 3.0
 """The timeout of a request for a chunk. The sender may have to create the snapshot first."""
 
 WAITING: Final = N_(
-    "The server is too far behind, and waits for another one to make a snapshot of the data. If that takes long, read the leader's log."
+    "The server is too far behind, and is waiting for a snapshot. If this takes long, check the leader's log."
 )
 RECEIVING: Final = N_("The server is receiving a snapshot of the data. Wait until it is complete.")
 NO_ROOM: Final = N_(
-    "The server needs a snapshot of the data, but its disk is too full. Free this much space."
+    "The server needs a snapshot, but its disk is too full. Free the amount of disk space shown."
 )
 INSTALLING: Final = N_("The server is installing a snapshot of the data. Wait a moment.")
 

@@ -15,11 +15,12 @@ from bulletin.core.wire import reference as reference_wire
 
 CATCHING_UP: Final = N_("The server is catching up with the others.")
 
-DISK_TOO_SLOW: Final = N_("The disk is too slow for what is written. Check it.")
+DISK_TOO_SLOW: Final = N_("The disk is too slow for the write load. Check it.")
 
 STALE_DATA_DIRECTORY: Final = N_(
-    "The data directory is an old copy: this server had acknowledged more. It takes no part. Stop it, and put the newer one "
-    "back. If that one is lost, start the server with an empty directory, and replace the old server."
+    "The data directory is stale: it lacks entries that this server had acknowledged, so the server is "
+    "quarantined. Stop it, and put the newest directory back. If that is lost, start the server with an "
+    "empty directory, then use the 'replace' command."
 )
 
 
@@ -41,7 +42,9 @@ class ServerStatus:
         if self.is_installing_snapshot:
             return INSTALLING
         if replica is None:
-            return self.etcd_problem or N_("The server is empty and waits until the board is created.")
+            return self.etcd_problem or N_(
+                "The server has no data yet, and is waiting for the board to be created."
+            )
         log = replica.log
         for applies, reason in (
             (self.draining_since is not None, N_("The server is stopping.")),
@@ -50,10 +53,10 @@ class ServerStatus:
             (not replica.is_caught_up, self.etcd_problem or CATCHING_UP),
             (
                 not self._clock_sync.is_settled,
-                N_("The server waits until the reference has checked its clock."),
+                N_("The server is waiting for the reference to synchronize its clock."),
             ),
             (self._context.store.backlog > BACKLOG_BYTES_MAX, DISK_TOO_SLOW),
-            (log.status().stalled, N_("The disk does not answer. Check it.")),
+            (log.status().stalled, N_("The disk is not responding. Check it.")),
         ):
             if applies:
                 return reason
@@ -76,7 +79,7 @@ class ServerStatus:
         if not log.committed_in_term:
             return N_("The servers have just elected a new leader.")
         if replica.applied < log.commit:
-            return f"The server is catching up: {replica.applied} of {log.commit} entries are done."
+            return f"The server is catching up: {replica.applied} of {log.commit} entries are applied."
         if not self._context.brokers.connected_count(now):
             return reference_wire.NO_BROKER
         return None
@@ -94,14 +97,16 @@ class ServerStatus:
         previous, current = self._context.addresses.endpoint(member), bootstrap.endpoint
         if replica.membership.find(member) is None:
             return (
-                "This server waits until the leader adds it to the board. If that takes more than a few seconds, check that the other"
-                f" servers have a leader, and that their machines can connect to {current}."
+                "This server is waiting for the leader to add it to the board. If that takes more than "
+                "a few seconds, check that the other servers have a leader, and that their machines can "
+                f"connect to {current}."
             )
         is_isolated = len(silent) == len(replica.membership.voters) - 1
         if previous != current and not bootstrap.is_reference_up(now) and is_isolated:
             return (
-                f"There is no leader: this server moved from {previous} to {current}, and the other servers do not know the new address"
-                " yet. Start the reference, which tells them."
+                f"There is no leader: this server moved from {previous} to {current}, and the other "
+                "servers do not know the new address yet. Start the reference, so that they can "
+                "discover it."
             )
         return (
             f"There is no leader: no answer from {', '.join(silent)}. Check that they are running, and that their machines can"

@@ -146,8 +146,8 @@ class ControlService(Service):
             self._port = reactor.listenUNIX(str(self._path), site, mode=0o600)
         except (OSError, CannotListenError) as error:
             _log.warn(
-                "Commands for administrators cannot reach this server: there is no socket {path} ({why}). Check the disk and the"
-                " permissions, then restart the server.",
+                "Cannot create the control socket {path} ({why}), so administration commands cannot "
+                "reach this server. Check the disk and the permissions, then restart the server.",
                 path=self._directory / CONTROL_SOCKET_NAME,
                 why=str(error),
             )

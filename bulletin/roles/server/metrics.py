@@ -36,7 +36,7 @@ def _one_hot(kinds: Any, current: Any) -> dict[str, float]:
 
 def disk_full_sample(*, full: bool) -> Sample:
     """Return the ``server_disk_full`` gauge, which is exported even if a full disk prevents startup."""
-    return _sample("server_disk_full", full, "1 while the disk has too little room for writes.")
+    return _sample("server_disk_full", full, "1 while the disk has too little free space for writes.")
 
 
 def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
@@ -44,7 +44,7 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
     now, clock, counts, counters = server.now, server.time, server.requests.counts, server.counters
     replica, brokers = server.replica, server.brokers
     for row in (
-        ("server_succeeded_total", counts.succeeded, "Requests answered with success."),
+        ("server_succeeded_total", counts.succeeded, "Requests that succeeded."),
         ("server_published_total", server.publisher.published, "Posts published by this server."),
         ("server_proposals", len(server.router.in_progress), "Requests in progress."),
         ("server_proposals_held", len(server.router.held), "Requests that wait for a leader."),
@@ -57,7 +57,7 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
         (
             "server_empty",
             replica is None,
-            "1 while the server waits until its board is created, or installs a snapshot.",
+            "1 while the server is waiting for bootstrap or installing a snapshot.",
         ),
         ("server_clock", server.lamport.value, "The server's Lamport clock."),
         (
@@ -65,25 +65,37 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
             server.bootstrap.is_reference_up(now),
             "1 if the reference answered in the last 3 seconds.",
         ),
-        ("server_session", brokers.session, "The number of the server's session at the brokers."),
-        ("server_brokers_connected", brokers.connected_count(now), "Brokers that answer the server."),
-        ("server_disk_rows_total", counters.rows, "Rows written to the tables."),
+        ("server_session", brokers.session, "The server's current session number with the brokers."),
+        (
+            "server_brokers_connected",
+            brokers.connected_count(now),
+            "Brokers that the server is connected to.",
+        ),
+        ("server_disk_rows_total", counters.rows, "Rows written to the database."),
         (
             "server_snapshot_bytes_sent_total",
             0 if replica is None else replica.snapshot_sender.sent_bytes,
-            "Bytes copied to servers that were long away.",
+            "Snapshot bytes sent to other servers.",
         ),
-        ("server_disk_backlog_bytes", store.backlog, "Bytes that wait to be written."),
-        ("clock_correction_seconds", clock.correction(now), "Difference to the machine's clock."),
+        ("server_disk_backlog_bytes", store.backlog, "Bytes waiting to be written to disk."),
+        (
+            "clock_correction_seconds",
+            clock.correction(now),
+            "Offset of the server's clock from the machine's clock, in seconds.",
+        ),
         ("clock_bound_seconds", clock.error_bound(now), "Largest possible error of the server's clock."),
         (
             "clock_left_seconds",
             clock.remaining_correction(now),
-            "Correction of the server's clock that is still to come.",
+            "Correction still to be applied to the server's clock, in seconds.",
         ),
         ("clock_rate_ppm", 0.0, "Always 0. Earlier versions measured the drift of the machine's clock."),
-        ("clock_steps_total", clock.steps, "Jumps of the server's clock."),
-        ("clock_stepped_seconds", clock.stepped, "Sum of these jumps; those back count as negative."),
+        ("clock_steps_total", clock.steps, "Times that the server's clock was stepped."),
+        (
+            "clock_stepped_seconds",
+            clock.stepped,
+            "Sum of all clock steps, in seconds; backward steps are negative.",
+        ),
     ):
         yield _sample(*row)
     rounds = attrs.asdict(server.clock_sync.counters)
@@ -95,13 +107,18 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
             "Requests answered with an error, by error code.",
         ),
         ("server_later_total", "code", counts.later, "Requests handed back to the broker, by reason."),
-        ("log_events_total", "event", counters.events, "Events of the replication, by name."),
-        ("server_dropped_total", "what", counters.dropped, "Messages for others or for earlier sessions."),
+        ("log_events_total", "event", counters.events, "Replication events, by name."),
+        (
+            "server_dropped_total",
+            "what",
+            counters.dropped,
+            "Messages dropped because they were for another recipient or an earlier session.",
+        ),
         (
             "server_malformed_total",
             "source",
             counters.malformed,
-            "Messages that could not be read, by sender.",
+            "Malformed messages, by source.",
         ),
         (
             "clock_state",
@@ -109,7 +126,7 @@ def server_samples(server: ServerCore, store: Store) -> Iterator[Sample]:
             _one_hot(SyncState, clock.state(now)),
             "1 for the current state of the server's clock.",
         ),
-        ("clock_rounds_total", "what", rounds, "Clock checks by the reference, by result."),
+        ("clock_rounds_total", "what", rounds, "Clock synchronization rounds, by result."),
     ):
         yield from _labelled_samples(*family)
     yield disk_full_sample(full=server.disk.is_full)
@@ -128,29 +145,37 @@ def _log_samples(server: ServerCore, replica: Replica) -> Iterator[Sample]:
         (
             "log_behind",
             log.snapshot_source is not None,
-            "1 while the server copies all data from another one.",
+            "1 while the server is waiting for or receiving a snapshot.",
         ),
         ("log_synced", status.synced, "Index of the last log entry on the disk."),
         ("log_commit", status.commit, "Index of the last committed log entry."),
         ("log_applied", replica.applied, "Index of the last log entry applied in memory."),
-        ("log_written", replica.written, "Index of the last log entry in the tables on the disk."),
+        ("log_written", replica.written, "Index of the last log entry written to the database."),
         ("log_lag", status.commit - replica.applied, "Committed log entries that are not applied yet."),
-        ("log_trusted", not log.has_lost_entries, "0 if the disk lacks what the server had acknowledged."),
-        ("log_greeted", 1, "Always 1. In earlier versions, the others had to accept a server at its start."),
+        (
+            "log_trusted",
+            not log.has_lost_entries,
+            "0 if the server has lost log entries that it had acknowledged.",
+        ),
+        ("log_greeted", 1, "Always 1. In earlier versions, 0 until the other servers had accepted this one."),
         (
             "log_quarantined",
             log.has_lost_entries,
-            "1 if the data is an old copy and the server takes no part.",
+            "1 if the server is quarantined because its data directory is stale.",
         ),
         ("server_disk_writes_total", status.syncs, "Writes synced to the disk."),
         ("server_disk_entries_total", replica.applied, "Committed log entries that have reached the disk."),
-        ("server_disk_seconds_total", status.sync_seconds, "Total time of these writes."),
-        ("log_stalled", status.stalled, "1 while the disk does not answer."),
-        ("board_operations_total", applied_state.ordinal, "Write requests applied, without repetitions."),
+        (
+            "server_disk_seconds_total",
+            status.sync_seconds,
+            "Total time spent syncing writes to disk, in seconds.",
+        ),
+        ("log_stalled", status.stalled, "1 while the disk is stalled."),
+        ("board_operations_total", applied_state.ordinal, "Write requests applied, excluding duplicates."),
         (
             "server_peers_dropped_total",
             replica.peers.dropped,
-            "Messages of servers that do not belong here.",
+            "Peer messages dropped because of a wrong cluster, sender or recipient.",
         ),
     ):
         yield _sample(*row)
@@ -163,13 +188,23 @@ def _log_samples(server: ServerCore, replica: Replica) -> Iterator[Sample]:
     for family in (
         ("log_role", "role", roles, "1 for the server's current role."),
         ("log_leader", "leader", {server.leader or "": 1.0}, "1 for the current leader."),
-        ("log_follower_behind_entries", "follower", behind, "Log entries that it lacks; leader only."),
-        ("log_follower_silent_seconds", "follower", silent, "Time since its last answer; leader only."),
+        (
+            "log_follower_behind_entries",
+            "follower",
+            behind,
+            "Log entries by which each follower lags; reported by the leader only.",
+        ),
+        (
+            "log_follower_silent_seconds",
+            "follower",
+            silent,
+            "Seconds since each follower last answered; reported by the leader only.",
+        ),
         (
             "board_digest",
             "digest",
             {applied_state.digest.hex(): replica.applied},
-            "Index of the data with this digest.",
+            "The applied log index at which the state had this digest.",
         ),
     ):
         yield from _labelled_samples(*family)

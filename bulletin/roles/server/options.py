@@ -104,7 +104,7 @@ def tls_options(address: EtcdAddress) -> Any:
         if "ca" in files:
             blocks = files["ca"].read_bytes().split(pem_header)[1:]
             if not blocks:
-                raise ValueError("no certificate in ca")
+                raise ValueError("the ca file contains no certificate")
             trust = ssl.trustRootFromCertificates(
                 [ssl.Certificate.loadPEM(pem_header + block) for block in blocks]
             )
@@ -117,7 +117,7 @@ def tls_options(address: EtcdAddress) -> Any:
         raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
     except (VerifyError, crypto.Error, SSL.Error, ValueError) as error:
         raise UsageError(
-            f"the files after the question mark must be in PEM format, and fit ({error})"
+            f"the ca, cert and key files must be in PEM format, and the key must match the certificate ({error})"
         ) from None
     return lambda host: ssl.optionsForClientTLS(host, trustRoot=trust, clientCertificate=identity)
 
@@ -135,9 +135,9 @@ def detect_advertised_endpoint(listen: str) -> str:
         address = socket.gethostbyname(name)
         if not address.startswith("127."):  # Debian maps the host name to a loopback address by default
             return f"{TCP}{address}:{listen.rpartition(':')[2]}"
-    advice = "Give one, such as --advertise tcp://10.0.0.2:5561"
+    advice = "Specify an address, such as --advertise tcp://10.0.0.2:5561"
     raise UsageError(
-        f"--advertise auto: the host name {name!r} has no IPv4 address for other machines. {advice}"
+        f"--advertise auto: the host name {name!r} has no IPv4 address that other machines can reach. {advice}"
     )
 
 
@@ -157,38 +157,62 @@ class Options(ProgramOptions):
     """The slot taken in ``--data-pool``. It stays locked until the process exits."""
 
     table: ClassVar = (
-        Option("name", NAME, "the server's name; each server needs a name of its own"),
+        Option("name", NAME, "the server's name, which must be unique"),
         listening("listen", "the other servers", 5561),
         Option(
             "advertise",
             OptionType(_parse_advertised),
-            "its address for the other servers, if not --listen, or auto",
+            "the address that other servers connect to, or auto; by default --listen",
         ),
-        Option("publications", choice("full", "flat"), "flat: publish no copy of posts in 'data'", "full"),
-        Option("data", DIRECTORY, f"its data directory, {DEFAULT_DATA_DIRECTORY} if not given"),
-        Option("data-pool", DIRECTORY, "instead of --name and --data: where each server takes a free name"),
-        Option("broker", endpoints(listen=False), "the brokers' --servers", f"{TCP}127.0.0.1:5556"),
-        Option("proxy", endpoints(listen=False), "the proxies' --publishers", f"{TCP}127.0.0.1:5557"),
-        Option("reference", endpoint(listen=False), "the reference's endpoint", f"{TCP}127.0.0.1:5560"),
-        Option("expect", integer(1, MEMBERS_MAX), "how many servers a new board has; the same at each", "3"),
         Option(
-            "retain", integer(1, 10**9), "log entries kept for servers that are away", str(ENTRIES_RETAINED)
+            "publications",
+            choice("full", "flat"),
+            "the format of publications; flat omits the duplicate of the post in 'data'",
+            "full",
+        ),
+        Option("data", DIRECTORY, f"the data directory; by default {DEFAULT_DATA_DIRECTORY}"),
+        Option(
+            "data-pool",
+            DIRECTORY,
+            "a shared directory in which each server claims a free name and data directory; replaces "
+            "--name and --data",
+        ),
+        Option("broker", endpoints(listen=False), "the brokers' --servers endpoints", f"{TCP}127.0.0.1:5556"),
+        Option(
+            "proxy", endpoints(listen=False), "the proxies' --publishers endpoints", f"{TCP}127.0.0.1:5557"
+        ),
+        Option("reference", endpoint(listen=False), "the reference's endpoint", f"{TCP}127.0.0.1:5560"),
+        Option(
+            "expect",
+            integer(1, MEMBERS_MAX),
+            "the number of servers that bootstrap a new board; must be the same on all servers",
+            "3",
+        ),
+        Option(
+            "retain",
+            integer(1, 10**9),
+            "the number of log entries retained for servers that fall behind",
+            str(ENTRIES_RETAINED),
         ),
         Option(
             "retain-seconds",
             integer(1, 10**6),
-            "how long the log keeps all that an absent server lacks, deleted texts included",
+            "how long the log retains the entries that an offline server needs, including deleted posts",
             str(LOG_RETENTION_SECONDS),
         ),
         Option(
             "ballast",
             integer(0, 2**20),
-            "MiB; the server takes no writes with less than 8 times as much free space",
+            "disk space to reserve, in MiB; writes are refused when less than 8 times this is free",
             str(BALLAST_BYTES // MIB),
         ),
-        Option("log", LOG, "have the board's log in etcd, such as etcd://HOST:2379; the same at each server"),
-        Option("clock-offset", CLOCK_OFFSET, "for tests: seconds by which its clock is wrong", "0"),
-        Option("clock-drift", CLOCK_DRIFT, "for tests: microseconds that its clock gains in a second", "0"),
+        Option(
+            "log",
+            LOG,
+            "store the replicated log in etcd, such as etcd://HOST:2379; must be the same on all servers",
+        ),
+        Option("clock-offset", CLOCK_OFFSET, "for tests: the clock offset, in seconds", "0"),
+        Option("clock-drift", CLOCK_DRIFT, "for tests: the clock drift, in microseconds per second", "0"),
         KEYS,
         HTTP,
     )
@@ -198,7 +222,8 @@ class Options(ProgramOptions):
         listen = self["listen"][0]
         if self["advertise"] is None and is_wildcard(listen):
             raise UsageError(
-                f"other servers cannot connect to --listen {listen}. Tell them where, such as --advertise tcp://10.0.0.2:5561"
+                f"other servers cannot connect to --listen {listen}. Advertise a reachable address, such "
+                "as --advertise tcp://10.0.0.2:5561"
             )
         if self["advertise"] in {None, "auto"}:
             self["advertise"] = detect_advertised_endpoint(listen)

@@ -239,7 +239,9 @@ class ServerRole(Role):
         if reason is not None:
             return Health(ready=False, reason=reason)
         assert self.core.replica is not None
-        return Health(True, f"Ready; {self.core.leader} leads.", is_leader=self.core.replica.log.is_leader)
+        return Health(
+            True, f"Ready; {self.core.leader} is the leader.", is_leader=self.core.replica.log.is_leader
+        )
 
     def samples(self) -> Iterable[Sample]:
         now = self.now()
@@ -247,7 +249,7 @@ class ServerRole(Role):
             yield disk_full_sample(full=self._disk_full_reason is not None)
             return
         yield from server_samples(self.core, self._store)
-        blocked = "Longest time in the last 1 to 2 minutes for which the process was blocked."
+        blocked = "Longest event loop stall in the last 1 to 2 minutes, in seconds."
         yield gauge("server_tick_gap_seconds", blocked, self._tick_gap.value_at(now.monotonic))
 
     # Messages from the core to the operator
@@ -295,7 +297,9 @@ class ServerRole(Role):
                 return
             error = key.exception()
             if error is not None:
-                self.reactor.callFromThread(_log.failure, "A password can't be checked", Failure(error))
+                self.reactor.callFromThread(
+                    _log.failure, "Password verification failed with an internal error", Failure(error)
+                )
             self.reactor.callFromThread(done, None if error else key.result())
 
         self._password_pool.submit(derive_key, password, salt).add_done_callback(finished)

@@ -121,8 +121,8 @@ def load_layout(directory: Path) -> tuple[int, int] | None:
         return None
     except (OSError, ValueError, KeyError, TypeError, OverflowError, RecursionError) as error:
         raise UsageError(
-            f"{path} cannot be read; write into it how many servers the board has, and the broker's port, like this: "
-            f'{{"servers": {DEFAULT_SERVERS}, "base_port": {DEFAULT_BASE_PORT}}}'
+            f"{path} cannot be read; it must contain the number of servers and the broker's port, like "
+            f'this: {{"servers": {DEFAULT_SERVERS}, "base_port": {DEFAULT_BASE_PORT}}}'
         ) from error
     return servers, base_port
 

@@ -64,30 +64,37 @@ class Options(ProgramOptions):
         Option(
             "http-base-port",
             integer(1, 65_535),
-            "the port of the broker's health page; the other roles use the ports after it; free ports if not given",
+            "the broker's port for health checks and metrics; the other roles use the ports after it; "
+            "by default any free ports",
         ),
         Option(
             "web-port",
             integer(1, 65_535),
-            f"the port of the page in the browser; the broker's port + {layout.WEB_PORT_OFFSET} if not given",
+            f"the port of the web UI; by default the broker's port + {layout.WEB_PORT_OFFSET}",
         ),
         *(option for option in WebOptions.table if option.name in {"hostnames", "origins"}),
-        Option("open", FLAG, "accept browsers and clients from other machines; there is no password"),
+        Option(
+            "open",
+            FLAG,
+            "accept browsers and clients from other machines; restrict access with the 'policy' command",
+        ),
         attrs.evolve(
             KEYS,
             doc=f"the board's key file; if not given, the file {layout.KEYS_FILE} in --data, if it exists",
         ),
         ENCRYPTED_ONLY,
-        Option("log", LOG, "have the board's log in an etcd that runs already: etcd://HOST:2379,HOST:2379"),
+        Option(
+            "log", LOG, "store the replicated log in an existing etcd cluster: etcd://HOST:2379,HOST:2379"
+        ),
         Option(
             "clock-offset",
             _per_server(CLOCK_OFFSET),
-            "for experiments: how many seconds the clocks of some servers are wrong, such as 2=5,3=-3",
+            "for experiments: clock offsets in seconds, by server number, such as 2=5,3=-3",
         ),
         Option(
             "clock-drift",
             _per_server(CLOCK_DRIFT),
-            "for experiments: how many microseconds a second the clocks of some servers gain, such as 2=200",
+            "for experiments: clock drift in microseconds per second, by server number, such as 2=200",
         ),
     )
 
@@ -138,7 +145,7 @@ class Options(ProgramOptions):
             stored = layout.load_layout(directory)
         except StoreBusy:
             raise UsageError(
-                f"a board already runs with the data in {directory}; use that one, or stop it first"
+                f"a board is already running in {directory}; use that one, or stop it first"
             ) from None
         except StoreError as error:
             raise UsageError(str(error).rstrip(".")) from None
@@ -159,7 +166,7 @@ class Options(ProgramOptions):
         except StoreBusy:
             kill = f"fuser -k {shlex.quote(str(path))}"
             shutdown.print_error(
-                f"The roles of the last start are still stopping. To end them at once: {kill}"
+                f"The roles from the previous run are still stopping. To kill them now, run: {kill}"
             )
             os.close(lock_file(path, wait=True))
 
@@ -176,9 +183,9 @@ class Options(ProgramOptions):
             if reservation is not None:
                 self.reservations += (reservation,)
                 continue
-            reason = f"port {port} is in use (ss -ltnp 'sport = {port}' shows by whom)"
+            reason = f"port {port} is in use (to find the process, run: ss -ltnp 'sport = {port}')"
             if port > 65_535:
-                reason = f"the board would need port {port}, but the last one is 65535"
+                reason = f"the board would need port {port}, but the highest port is 65535"
             advice = f"choose another --{option}-port"
             if option == "base" and is_new:
                 free = (

@@ -201,7 +201,7 @@ class Supervisor(Service):
     def _kill_remaining(self) -> None:
         for child in self._children:
             if child.process is not None:
-                self.report(f"{child} did not stop in time, so it is killed.")
+                self.report(f"{child} did not stop in time and is being killed.")
                 child.process.kill()
 
     def _finish_if_stopped(self) -> None:
@@ -250,7 +250,7 @@ class Supervisor(Service):
         status = child.process.exitcode
         reason = f"exited with status {status}"
         if status < 0:
-            reason = f"was ended by signal {-status} ({signal.strsignal(-status)})"
+            reason = f"was killed by signal {-status} ({signal.strsignal(-status)})"
         elif status > 0:
             with suppress(OSError, IndexError):  # the log may have been moved
                 text = logs.log_path(self._data, child.role.name).read_text(errors="replace")
@@ -272,7 +272,7 @@ class Supervisor(Service):
         if (
             child.restart_delay < RESTART_DELAY_MAX_SECONDS
         ):  # stop reporting once the backoff is at its maximum
-            self.report(f"{name} {reason.removesuffix('.')}. It is restarted in {child.restart_delay:g} s.")
+            self.report(f"{name} {reason.removesuffix('.')}. Restarting it in {child.restart_delay:g} s.")
         self._reactor.callLater(child.restart_delay, self._start, child)
 
     async def _check_health(self) -> None:
@@ -316,13 +316,14 @@ class Supervisor(Service):
             if damaged.exists():
                 doctor = invocation.command(invocation.ADMIN, "doctor", data=self._data)
                 self.report(
-                    f"The data of {child.role.name} was damaged, and is in {damaged} now. See whether it needs a vote: {doctor}\n"
+                    f"The data of {child.role.name} was damaged and has been moved to {damaged}. To check "
+                    f"whether the server must be made a voter again, run: {doctor}\n"
                 )
         if addresses:  # a QR code is only useful if phones can reach the board
             self._write(banner.qr_code(link))
         self.report(banner.next_steps(self._options, link, addresses))
         if health.ready:
-            failed = partial(_log.failure, "The board does not know the address of its page")
+            failed = partial(_log.failure, "Cannot set the URL of the web UI")
             Deferred.fromCoroutine(self._update_page_setting(link.rstrip("/"))).addErrback(failed)
 
     async def _update_page_setting(self, link: str) -> None:

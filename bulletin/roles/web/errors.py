@@ -78,21 +78,19 @@ class HttpError:
 BAD_REQUEST: Final = HttpError(
     400,
     Code.MALFORMED,
-    N_("This is not a valid HTTP request. If there is a blank in the address, write %20 for it."),
+    N_("This is not a valid HTTP request. If the URL contains a space, replace it with %20."),
 )
 HEADERS_TOO_LARGE: Final = HttpError(
     431,
     Code.TOO_LARGE,
-    N_("The address and the headers are longer than 16 KiB. In a browser, delete the cookies of this site."),
+    N_("The URL and headers exceed 16 KiB. In a browser, delete this site's cookies."),
 )
 NOT_FOUND: Final = HttpError(
     404,
     Code.UNKNOWN_OPERATION,
-    N_("There is nothing at this address. The page is at /. Programs use addresses such as /api/history."),
+    N_("Not found. The web UI is at /, and the API has paths such as /api/history."),
 )
-WRONG_METHOD: Final = HttpError(
-    405, Code.UNKNOWN_OPERATION, N_("This address needs another method: {methods}.")
-)
+WRONG_METHOD: Final = HttpError(405, Code.UNKNOWN_OPERATION, N_("Method not allowed. Use {methods}."))
 NO_HOST: Final = HttpError(
     421,
     Code.FORBIDDEN,
@@ -102,8 +100,8 @@ UNKNOWN_HOST: Final = HttpError(
     421,
     Code.FORBIDDEN,
     N_(
-        "This board does not know the address {name}. Use its IP address, or ask the person who runs the board to start it "
-        "with this option: --hostnames {name}"
+        "This board does not accept the host name {name}. Use its IP address, or ask the person who "
+        "runs the board to start it with this option: --hostnames {name}"
     ),
 )
 FORBIDDEN_ORIGIN: Final = HttpError(
@@ -126,7 +124,10 @@ FILE_ORIGIN: Final = HttpError(
 INTERNAL_ERROR: Final = HttpError(
     500,
     Code.UNSPECIFIED,
-    N_("The web server has failed. Its log says why. Please report that to the person who runs the board."),
+    N_(
+        "Internal server error. Please tell the person who runs the board; the details are in the web "
+        "server's log."
+    ),
 )
 
 _ERROR_PAGE: Final = """<!doctype html>

@@ -242,7 +242,7 @@ class EventHub:
                 self._reader.follow(stream, since=0)  # keep trying until the user exists
                 self.refresh_channels()
             case WasReset() | Failed(_, Refusal(code=Code.NO_SUCH_CHANNEL)):
-                _log.info("A channel is gone, or this is another board: browsers connect again")
+                _log.info("A channel was deleted or the board was replaced, so browsers will reconnect")
                 self.close()
 
     def publication_received(self, topic: bytes, body: bytes) -> None:

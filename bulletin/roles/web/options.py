@@ -27,7 +27,7 @@ def _parse_origins(text: str) -> tuple[str, ...]:
         origin = part.strip().lower().removesuffix("/")
         if not _ORIGIN.fullmatch(origin):
             raise UsageError(
-                f"{quote_input(part.strip())} is not the address of a web site, such as https://class.example.org"
+                f"{quote_input(part.strip())} is not an origin such as https://class.example.org"
             )
         origins.append(origin.removesuffix(":443" if origin.startswith("https") else ":80"))
     return tuple(origins)
@@ -36,13 +36,13 @@ def _parse_origins(text: str) -> tuple[str, ...]:
 HOSTNAMES: Final = Option(
     "hostnames",
     OptionType(_parse_hostnames),
-    "names under which browsers reach the page, such as board.example.org. Not needed for IP addresses, localhost, "
-    "and this machine's own name",
+    "the host names by which browsers reach the web UI, such as board.example.org. Not needed for IP "
+    "addresses, localhost, and this machine's own name",
 )
 ORIGINS: Final = Option(
     "origins",
     OptionType(_parse_origins),
-    "other web sites whose pages may use this board, such as https://class.example.org",
+    "other origins allowed to call this board (CORS), such as https://class.example.org",
 )
 """``--hostnames`` and ``--origins`` are shared by all commands that serve the web page."""
 
@@ -54,7 +54,7 @@ class Options(ProgramOptions):
         Option(
             "listen",
             HOST_PORT,
-            "HOST:PORT of the page; * as HOST serves other machines, too",
+            "HOST:PORT of the web UI; use * as HOST to accept connections from other machines",
             "127.0.0.1:5559",
         ),
         BROKER,
@@ -62,7 +62,7 @@ class Options(ProgramOptions):
         Option(
             "reference",
             endpoint(listen=False),
-            "the reference's address, for the page that shows the servers",
+            "the reference's address, for the cluster status page",
             "tcp://127.0.0.1:5560",
         ),
         HOSTNAMES,
@@ -86,7 +86,7 @@ class Options(ProgramOptions):
         own = (f"{scheme}://{name}" for name in self["hostnames"] for scheme in ("http", "https"))
         self["origins"] = (*(self["origins"] or ()), *own)
         if (self["certificate"] is None) != (self["key"] is None):
-            raise UsageError("--certificate and --key need each other")
+            raise UsageError("use --certificate and --key together")
         if self["certificate"] is not None:
             from bulletin.roles.web.tls import context_factory  # noqa: PLC0415 - only needed for HTTPS
 

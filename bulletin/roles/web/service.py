@@ -126,4 +126,4 @@ class Web(Role):
         return Health(True, "Ready.")
 
     def samples(self) -> Iterable[Sample]:
-        yield gauge("web_listeners", "Connections that get new posts.", len(self.events))
+        yield gauge("web_listeners", "Open event streams.", len(self.events))

@@ -193,7 +193,7 @@ class ServiceTests(SynchronousTestCase):
         self.assertEqual(set(self.accepting_sessions()), {0})
         health = self.server.health()
         self.assertFalse(health.ready)
-        self.assertIn("empty", health.reason)
+        self.assertIn("has no data yet", health.reason)
         self.stop()
 
     def test_server_registers_the_port_that_it_bound(self):
@@ -208,7 +208,7 @@ class ServiceTests(SynchronousTestCase):
         self.pass_time(HEARTBEAT_INTERVAL_SECONDS)
         self.assertTrue(self.current_session())
         health = self.server.health()
-        self.assertEqual(health, Health(True, "Ready; alfa leads.", is_leader=True))
+        self.assertEqual(health, Health(True, "Ready; alfa is the leader.", is_leader=True))
         self.stop()
 
     def test_requests_are_answered_and_posts_are_published(self):
@@ -378,7 +378,7 @@ class ServiceTests(SynchronousTestCase):
         self.patch(SimulatedStore, "open", opened)
         self.reactor.advance(DISK_CHECK_INTERVAL_SECONDS)
         self.pass_time(TICK_SECONDS)
-        self.assertIn("is empty", self.server.health().reason)
+        self.assertIn("has no data yet", self.server.health().reason)
         self.stop()
 
     def test_internal_error_during_a_startup_retry_stops_the_server(self):

@@ -174,7 +174,7 @@ class DiskLock:
         except OSError as error:
             raise StoreError(f"Cannot keep data in {directory}: {error.strerror}.") from error
         if str(directory) in disk.locked:
-            raise StoreBusy(f"Another process uses {directory}. Stop it, or choose another --data.")
+            raise StoreBusy(f"Another process is using {directory}. Stop it, or choose another --data.")
         disk.locked.add(str(directory))
         self._is_held = True
 
