@@ -262,7 +262,7 @@ class Node(Elector):
 
     def _recognize_leader(self, leader: bytes) -> None:
         if self.is_leader:
-            raise Diverged(f"two servers lead in term {self.term}")
+            raise Diverged(f"two leaders in term {self.term}")
         if self.leader != leader:
             self._become_follower(leader)
         self._heard_at, self._term_leader = self.now, leader

@@ -171,7 +171,7 @@ def decode(data: bytes) -> Frame:
         has_sizes = [*map(len, (cluster, sender, receiver))] == [ID_BYTES] * 3
         is_valid = has_types and has_sizes and len(digest) in {0, HASH_BYTES}
         if not (is_valid and 0 <= clock <= CLOCK_MAX and 0 <= entry <= NUMBER_MAX):
-            raise ValueError("wrong fields")
+            raise ValueError("invalid fields")
         decoded = [_from_array(*array) for array in arrays]
     except (TypeError, KeyError, msgpack.UnpackException) as error:
         raise ValueError(f"invalid frame: {error}") from error
@@ -185,13 +185,13 @@ def _to_array(message: PeerMessage) -> list[Any]:
 def _from_array(kind: str, *fields: Any) -> PeerMessage:
     types = FIELD_TYPES[kind]
     if tuple(map(type, fields)) != types:
-        raise ValueError(f"wrong fields in {kind}")
+        raise ValueError(f"invalid fields in {kind}")
     for field in fields:
         if type(field) is int and not 0 <= field <= NUMBER_MAX:
-            raise ValueError(f"wrong number in {kind}")
+            raise ValueError(f"invalid number in {kind}")
     if types[-1] is list:
         for item in fields[-1]:
             if type(item) is not bytes if kind == "append" else [*map(type, item)] != _FORWARDED_TYPES:
-                raise ValueError(f"wrong list in {kind}")
+                raise ValueError(f"invalid list in {kind}")
     message: PeerMessage = KINDS[kind](*fields)
     return message
