@@ -1,1 +1,11 @@
-"""The ``bulletin`` command: one-shot commands, the chat session and administration."""
+"""The ``bulletin`` command: one-shot commands, the chat session and administration.
+
+::
+
+    main, service                          the entry points of ``bulletin`` and ``bulletin-client``
+    parser, commands                       how commands are declared; the table of client commands
+    login, moderation, webhooks, clocks    the larger commands
+    command_runner, foreground_job         run one command, and set the exit status
+    output, outage_notice                  print results, and report outages
+    chat, admin                            the chat session; the administration commands
+"""

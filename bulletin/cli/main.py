@@ -89,8 +89,10 @@ async def connect(client: CommandRunner, address: str | None) -> None:
             else N_("Your board is {broker}.")
         )
         lines = [say(message, **saved), say(N_("Saved in {file}"), file=options.config.path)]
-    remembered = {name: saved[name] for name in SAVED_OPTIONS if name in saved}
-    client.show.result(lines, **{"broker": None, "user": None, **remembered}, file=str(options.config.path))
+    saved_options = {name: saved[name] for name in SAVED_OPTIONS if name in saved}
+    client.show.result(
+        lines, **{"broker": None, "user": None, **saved_options}, file=str(options.config.path)
+    )
 
 
 def broker_address(address: str) -> str:
@@ -116,12 +118,12 @@ class Options(ClientOptions):
     def config(self) -> Config:
         return Config(self.environment)
 
-    def store_values(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
+    def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
         """Convert the options, and use the saved values as defaults."""
         if self.parameters.get("address"):
-            given = {**given, "broker": broker_address(self.parameters["address"])}
-        self.has_options_to_save = any(name in given for name in SAVED_OPTIONS)
-        super().store_values(self.config.with_saved_options(given, table), table)
+            values = {**values, "broker": broker_address(self.parameters["address"])}
+        self.has_options_to_save = any(name in values for name in SAVED_OPTIONS)
+        super().store_values(self.config.with_saved_options(values, table), table)
 
     def check(self) -> None:
         super().check()

@@ -12,7 +12,16 @@
     run(main, user="robo")
 
 This package also exports the exceptions of `Board`, the types that it returns or yields, and the types of
-their fields.
+their fields. Its modules are internal:
+
+::
+
+    api, runner               `Board`; `run`
+    connection, reactor       sockets and timers; the event loop
+    config, options           saved settings and tokens; the connection options
+    attachments, downloads    uploading files; saving them
+    suggestions               known names, for completion and corrections
+    cluster_status            queries to the reference
 """
 
 from bulletin.client.api import Board, NewWebhook

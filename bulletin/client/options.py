@@ -81,8 +81,8 @@ class LibraryOptions(ProgramOptions):
         self.language = requested_language(words, self.environment)
         super().read(words)
 
-    def store_values(self, given: Mapping[str, str], table: Sequence[Option]) -> None:
-        super().store_values(Config(self.environment).with_saved_options(given, table), table)
+    def store_values(self, values: Mapping[str, str], table: Sequence[Option]) -> None:
+        super().store_values(Config(self.environment).with_saved_options(values, table), table)
 
     def check(self) -> None:
         complete_connection_options(self, needs_proxy=True)  # any program may follow a channel

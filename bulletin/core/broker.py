@@ -310,7 +310,7 @@ class Dispatcher:
 
         The old leader may have held any of them, and the other servers may not know the new leader yet.
         """
-        self._dispatch(leader, [request for request in self.pending.values() if self._take_back(request)])
+        self._dispatch(leader, [request for request in self.pending.values() if self._unassign(request)])
 
     def _handle_reply(self, reply: wire.ForwardedReply) -> None:
         request = self.pending.get(reply.id)
@@ -327,7 +327,7 @@ class Dispatcher:
         else:
             self.counters.later += 1
             request.refusal = reply.body
-            if self._take_back(request):
+            if self._unassign(request):
                 all_declined = request.attempt % max(1, len(self.servers)) == 0
                 (self._declined if all_declined else self._waiting).append(request)
 
@@ -347,11 +347,11 @@ class Dispatcher:
         self.servers.pop(server.identity, None)
         lost = [*server.requests.values()]
         for request in lost:
-            self._take_back(request)
+            self._unassign(request)
         self._waiting[:0] = lost
         self.counters.handed_on += len(lost)
 
-    def _take_back(self, request: PendingRequest) -> bool:
+    def _unassign(self, request: PendingRequest) -> bool:
         """Detach a request from the server that is working on it. Return False if there is no such server."""
         if request.server is None:
             return False
@@ -387,7 +387,7 @@ class Dispatcher:
         for request in late:
             if now - request.arrived_at >= REQUEST_TIMEOUT_SECONDS:
                 self._time_out(request)
-            elif now - request.dispatched_at >= RETRY_AFTER_SECONDS and self._take_back(request):
+            elif now - request.dispatched_at >= RETRY_AFTER_SECONDS and self._unassign(request):
                 self._waiting.append(request)
                 self.counters.handed_on += 1
         if late:
@@ -416,7 +416,7 @@ class Dispatcher:
             self._answer(request, self._encode_refusal(request.body, refusal))
 
     def _answer(self, request: PendingRequest, body: bytes) -> None:
-        self._take_back(request)
+        self._unassign(request)
         self._forget(request)
         self.counters.answered += 1
         self.counters.latency_seconds += self._now.monotonic - request.arrived_at

@@ -223,26 +223,26 @@ class Accounts:
             if subject == channel and setting not in ("removido", "apagado_ate"):
                 del self.values[setting, subject, which]
 
-    def apply_login(self, user: str, entrance: NewToken, time: float) -> bool:
+    def apply_login(self, user: str, new_token: NewToken, time: float) -> bool:
         """Apply a password login that the server has verified.
 
         Return False if the password has changed since, or if a new user lacks a required invitation.
         """
         verifier = self.get("senha", user)
-        if entrance.checked_verifier_hash != (b"" if verifier is None else secret_hash(verifier)):
+        if new_token.checked_verifier_hash != (b"" if verifier is None else secret_hash(verifier)):
             return False
-        if verifier is None and self.get("politica") == "convite" and entrance.invite != self.get("convite"):
+        if verifier is None and self.get("politica") == "convite" and new_token.invite != self.get("convite"):
             return False
         tokens = self.of("ficha", user)
-        if entrance.verifier:
-            self.values["senha", user, ""] = entrance.verifier
+        if new_token.verifier:
+            self.values["senha", user, ""] = new_token.verifier
             revoked = list(tokens)
         else:
             oldest_first = sorted(tokens, key=lambda token: (tokens[token][1], token))
             revoked = oldest_first[: max(0, len(tokens) + 1 - TOKENS_MAX)]
         for token in revoked:
             del self.values["ficha", user, token]
-        self.values["ficha", user, entrance.token] = [entrance.device, time, entrance.expires_at]
+        self.values["ficha", user, new_token.token] = [new_token.device, time, new_token.expires_at]
         return True
 
     def set(self, change: SettingChange, time: float) -> None:

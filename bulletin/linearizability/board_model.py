@@ -255,8 +255,8 @@ class BoardModel:
         ):
             refused = Code.NAME_IN_USE
         elif command.kind is CommandKind.LOGIN and command.detail:
-            entrance = NewToken.unpack(command.detail)
-            is_accepted = self.accounts.apply_login(command.user, entrance, command.time)
+            new_token = NewToken.unpack(command.detail)
+            is_accepted = self.accounts.apply_login(command.user, new_token, command.time)
             refused = None if is_accepted else Code.NOT_AUTHORIZED
         extras = (
             PostExtras.unpack(command.detail) if command.kind in _POSTS and command.detail else PostExtras()

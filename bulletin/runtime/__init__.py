@@ -1,1 +1,11 @@
-"""Code shared by services and commands: the service base class, options, signals and shutdown."""
+"""Code shared by services and commands: the service base class, options, signals and shutdown.
+
+::
+
+    service, process                      the base class of roles; running one under twistd
+    shutdown, systemd                     the exit status; notifications for systemd
+    options, option_types, key_options    the option parser; value types; the encryption options
+    help_text, errors                     the layout of ``--help``; usage errors
+    text_input, escape                    decoding users' text; escaping control characters
+    clock, version                        the system's clocks; the installed version
+"""

@@ -14,6 +14,8 @@ less reliable than real ones.
     network_faults             partitions, loss, duplication and delay
     violation, recent_steps    what a failing run reports
     command, campaign          the command, and running many seeds in parallel
+    cli_support                argument parsing and Ctrl-C, shared with the other test commands
+    quorum                     chooses the servers that stay up for the liveness check
     shrinker                   reduces a failing run to a smaller one
     mutants                    planted bugs, which show that the checks work
     clocks                     a separate simulation of clock synchronization

@@ -37,7 +37,7 @@ class Failure:
 
 
 @attrs.frozen
-class Outcome:
+class RunResult:
     """The outcome of a run."""
 
     tier: str
@@ -51,7 +51,7 @@ class Outcome:
     failure: Failure | None = None
 
 
-def run_seed(tier: Tier, seed: int, options: RunOptions, *, trace: bool = False) -> Outcome:
+def run_seed(tier: Tier, seed: int, options: RunOptions, *, trace: bool = False) -> RunResult:
     """Run one seed and return its outcome, even if it violates an invariant or crashes."""
     started = time.process_time()
     cluster: Run | None = None
@@ -63,7 +63,7 @@ def run_seed(tier: Tier, seed: int, options: RunOptions, *, trace: bool = False)
         failure = Failure(violation.name, violation.message, _steps(cluster), _location(violation))
     except Exception as error:  # noqa: BLE001 - reported; the campaign goes on with other seeds
         failure = Failure(CRASHED, repr(error), _steps(cluster), traceback.format_exc())
-    return Outcome(
+    return RunResult(
         tier.name,
         seed,
         options,
@@ -121,7 +121,7 @@ class Plan:
                 yield tier, seed
 
 
-def run_one(plan: Plan, tier: Tier, seed: int) -> Outcome:
+def run_one(plan: Plan, tier: Tier, seed: int) -> RunResult:
     return run_seed(tier, seed, plan.options(tier, seed), trace=plan.trace)
 
 
@@ -147,7 +147,7 @@ def process_pool(jobs: int) -> Iterator[ProcessPoolExecutor]:
 
 
 def run(
-    plan: Plan, on_outcome: Callable[[Outcome], bool], clock: Callable[[], float] = time.perf_counter
+    plan: Plan, on_outcome: Callable[[RunResult], bool], clock: Callable[[], float] = time.perf_counter
 ) -> None:
     """Run all seeds of a plan.
 
@@ -162,7 +162,7 @@ def run(
         return
     runs = plan.runs()
     with process_pool(plan.jobs) as pool:
-        pending: set[Future[Outcome]] = set()
+        pending: set[Future[RunResult]] = set()
         is_done = False
         while True:
             while not is_done and clock() < deadline and len(pending) < 2 * plan.jobs:

@@ -11,7 +11,7 @@ from typing import Any, Final
 import attrs
 
 from bulletin.core.limits import MEMBERS_MAX
-from bulletin.simulation.campaign import Outcome, Plan, run
+from bulletin.simulation.campaign import Plan, RunResult, run
 from bulletin.simulation.cli_support import INTERRUPTED, Parser, integer, positive_number
 from bulletin.simulation.shrinker import Shrinker
 from bulletin.simulation.tiers import TIERS, Tier
@@ -154,7 +154,7 @@ class Report:
     cpu: Counter[str] = attrs.Factory(Counter)
     failures: Counter[str] = attrs.Factory(Counter)
 
-    def add(self, outcome: Outcome) -> bool:
+    def add(self, outcome: RunResult) -> bool:
         """Record the outcome of a run, and return whether the campaign should stop."""
         self.runs[outcome.tier] += 1
         self.events[outcome.tier] += outcome.events
@@ -173,7 +173,7 @@ class Report:
         counts = self.counts.get(tier.name, Counter())
         return [name for name in tier.required_events if not counts[name]]
 
-    def _print_failure(self, outcome: Outcome) -> None:
+    def _print_failure(self, outcome: RunResult) -> None:
         deadline = time.perf_counter() + self.shrink_seconds
         shrinker = Shrinker(self.tiers[outcome.tier], outcome, lambda: time.perf_counter() >= deadline)
         small = shrinker.shrink() if self.shrink_seconds else outcome
@@ -217,7 +217,7 @@ class Report:
         return 1 if self.failures or missing else 0
 
 
-def reproduction_command(tier: Tier, outcome: Outcome, program: str = PROGRAM) -> str:
+def reproduction_command(tier: Tier, outcome: RunResult, program: str = PROGRAM) -> str:
     """Return the command line that reproduces a run."""
     drawn: Any = tier.draw(outcome.seed)
     options: Any = outcome.options

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import attrs
 
-from bulletin.simulation.campaign import Outcome, run_seed
+from bulletin.simulation.campaign import RunResult, run_seed
 from bulletin.simulation.fault_scheduler import RunOptions
 from bulletin.simulation.tiers import Tier
 
@@ -27,11 +27,11 @@ class Shrinker:
     """
 
     tier: Tier
-    smallest: Outcome
+    smallest: RunResult
     should_stop: Callable[[], bool]
     tried: int = 0
 
-    def shrink(self) -> Outcome:
+    def shrink(self) -> RunResult:
         """Return the smallest run found that violates the same invariant."""
         assert self.smallest.failure is not None
         while any(self._try_candidates(candidates) for candidates in (self._smaller, self._fewer_injections)):

@@ -171,7 +171,7 @@ class SearchIndex:
     def find(self, fts_query: str, before: int, hidden: frozenset[int], limit: int) -> list[tuple[int, int]]:
         """Return the clocks and keys of matching posts, newest first.
 
-        :param fts_query: the result of :func:`bulletin.core.board.history.expression`.
+        :param fts_query: the result of :func:`bulletin.core.board.search.fts_expression`.
         :param before: an exclusive upper bound on the posts' clocks.
         :param hidden: the numbers of the streams to exclude.
         :raises IndexUnusable: the index is damaged.

@@ -127,7 +127,7 @@ class SqliteStore:
         """Maps each stream's name to its number."""
         self._queued_writes: Final[deque[_Write]] = deque()
         self._erased = 0
-        """This mirrors ``erased`` of :class:`bulletin.core.board.outcome.Marks` as of the last write."""
+        """The ``erased_index`` of :class:`bulletin.core.board.rows.AppliedState`, as of the last write."""
         self._erase_at: float | None = None
         """Deleted texts are purged from the write-ahead log at this time."""
         self._next_check_at = 0.0

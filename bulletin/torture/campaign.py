@@ -67,7 +67,7 @@ class Plan:
 
 
 @attrs.frozen
-class Outcome:
+class CampaignResult:
     """The result of a campaign.
 
     :param statistics: the statistics that are printed as the last line.
@@ -134,7 +134,7 @@ class Campaign:
 
     # Running
 
-    def run(self) -> Outcome:
+    def run(self) -> CampaignResult:
         """Run the campaign and check its results."""
         try:
             stored = self._run_phases()
@@ -146,7 +146,7 @@ class Campaign:
         self._check_seconds = monotonic() - check_started
         for message in violations:
             self.log_event(f"VIOLATION: {message}")
-        return Outcome(self._statistics(stored, violations), violations)
+        return CampaignResult(self._statistics(stored, violations), violations)
 
     def _run_phases(self) -> list[StoredPost]:
         """Start the cluster, inject and repair faults, and stop it. Return the final history."""

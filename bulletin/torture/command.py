@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from bulletin.simulation.cli_support import Parser, integer, new_directory, positive_number
-from bulletin.torture.campaign import Campaign, Outcome, Plan
+from bulletin.torture.campaign import Campaign, CampaignResult, Plan
 from bulletin.torture.capabilities import detect_capabilities, enter_namespaces, has_netem
 from bulletin.torture.etcd import ETCD_MISSING, is_etcd_installed
 from bulletin.torture.faults import KINDS
@@ -130,7 +130,7 @@ def _run(options: argparse.Namespace) -> int:
         return 2
     if impossible:
         print(f"This machine cannot run: {impossible}.", file=sys.stderr)
-    if not options.rate_limited_log and "slow" in kinds and not has_netem():
+    if not options.quiet and "slow" in kinds and not has_netem():
         print("This kernel has no tc netem, so a program simulates slow links.", file=sys.stderr)
     folder = Path(tempfile.mkdtemp(prefix="bulletin-torture-")) if options.keep is None else options.keep
     plan = Plan(
@@ -158,7 +158,7 @@ def _set_up(plan: Plan, options: argparse.Namespace) -> Campaign | None:
     """Create the campaign. If that fails, print the reason and return None."""
     try:
         plan.folder.mkdir(parents=True, exist_ok=True)
-        return Campaign(plan, lambda line: None if options.rate_limited_log else print(line, file=sys.stderr))
+        return Campaign(plan, lambda line: None if options.quiet else print(line, file=sys.stderr))
     except (OSError, subprocess.CalledProcessError) as error:
         print(f"{PROGRAM}: cannot start: {error}.", file=sys.stderr)
         _remove(plan, options)
@@ -171,7 +171,7 @@ def _remove(plan: Plan, options: argparse.Namespace) -> None:
         shutil.rmtree(plan.folder, ignore_errors=True)
 
 
-def _report(outcome: Outcome, plan: Plan, options: argparse.Namespace) -> int:
+def _report(outcome: CampaignResult, plan: Plan, options: argparse.Namespace) -> int:
     for message in outcome.violations[:VIOLATIONS_SHOWN_MAX]:
         print(f"VIOLATION: {message}", file=sys.stderr)
     if outcome.violations:

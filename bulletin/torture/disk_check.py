@@ -59,7 +59,7 @@ class DiskContents:
 
     :param name: the server's name, for reports.
     :param applied: the index of the last log entry in its tables.
-    :param remembered: the deduplication window.
+    :param dedup_window: the deduplication window.
     :param has_evicted: whether operations have already left the window.
     :param posts: the posts, by stream and sequence number.
     :param changed: the current text of each edited post, or an empty string for a deleted one.
@@ -71,7 +71,7 @@ class DiskContents:
 
     name: str
     applied: int
-    remembered: DedupWindow
+    dedup_window: DedupWindow
     has_evicted: bool
     posts: dict[Place, DiskPost] = attrs.Factory(dict)
     changed: dict[Place, str] = attrs.Factory(dict)
@@ -99,9 +99,9 @@ def read_disk(directory: Path, name: str) -> DiskContents:
         if document is None:
             raise RowDamaged("row founding of table state")
         board = read_board(connection, document, applied_state, DEDUP_WINDOW_OPERATIONS)
-        remembered = DedupWindow(DEDUP_WINDOW_OPERATIONS, applied_state.ordinal, board.operations)
+        dedup_window = DedupWindow(DEDUP_WINDOW_OPERATIONS, applied_state.ordinal, board.operations)
         disk = DiskContents(
-            name, applied_state.applied, remembered, applied_state.ordinal > DEDUP_WINDOW_OPERATIONS
+            name, applied_state.applied, dedup_window, applied_state.ordinal > DEDUP_WINDOW_OPERATIONS
         )
         disk.settings = {setting_key(row): row for row in board.settings}
         _read_posts(connection, board.streams, disk)

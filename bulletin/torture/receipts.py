@@ -56,7 +56,7 @@ def _compare_with_post(disk: DiskContents, receipt: Receipt) -> str | None:
 
 
 def _stored_answer(disk: DiskContents, receipt: Receipt) -> tuple[int, int, int, bytes] | None:
-    found = disk.remembered.find(operation_key(IdScope.USER, receipt.user, receipt.id), receipt.id)
+    found = disk.dedup_window.find(operation_key(IdScope.USER, receipt.user, receipt.id), receipt.id)
     if found is None:
         return None
     answer = found[1]

@@ -1,7 +1,7 @@
 """Wraps ZeroMQ sockets for Twisted, on top of txZMQ. No other package uses a ZeroMQ socket directly.
 
 `connection` has the base class of all sockets and the loop that reads them; `sockets` has the socket types
-that the roles use.
+that the roles use, and `binding` binds them to endpoints.
 
 Pitfalls:
 

@@ -451,7 +451,7 @@ def false_servers(arena: Arena, rng: Random) -> None:
             socket.close()
 
 
-def false_fellows(arena: Arena, rng: Random) -> None:
+def foreign_peers(arena: Arena, rng: Random) -> None:
     """Send many frames from a foreign cluster to the peer ports, up to the largest accepted size."""
     for port in (port for port in arena.ports if port.kind == "peers"):
         with arena.connect_to(port) as socket:
@@ -551,7 +551,7 @@ ATTACKS: tuple[Attack, ...] = (
     half_open,
     subscriptions,
     false_servers,
-    false_fellows,
+    foreign_peers,
     false_ranks,
     false_publications,
     http,

@@ -49,15 +49,16 @@ class Conformance:
 
     def test_bootstrap_document_survives_a_restart(self):
         opened = self.disk.start()
-        founded = self.disk.bootstrap(opened.member)
+        bootstrapped = self.disk.bootstrap(opened.member)
         expected = bootstrap_document(opened.member, *self.disk.peer_ids)
         self.assertEqual(
-            (founded.document, founded.term, founded.board.applied_state.applied), (expected, 1, 1)
+            (bootstrapped.document, bootstrapped.term, bootstrapped.board.applied_state.applied),
+            (expected, 1, 1),
         )
-        journal = founded.journal
+        journal = bootstrapped.journal
         self.assertEqual((journal.first, journal.last, journal.term), (2, 1, 1))
         again = self.reopen()
-        self.assertEqual((again.document, again.board), (expected, founded.board))
+        self.assertEqual((again.document, again.board), (expected, bootstrapped.board))
 
     # The log
 

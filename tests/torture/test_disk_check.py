@@ -24,13 +24,13 @@ from tests.storage.harness import SqliteHarness
 class DiskCheckTests(SynchronousTestCase):
     def setUp(self):
         harness = SqliteHarness(self)
-        scribe = harness.begin()
+        builder = harness.begin()
         for commands in ([create("@0", "geral")], *([publish(text, "ana", "geral", text)] for text in "abc")):
-            harness.write(scribe.persist(commands), scribe.apply())
-        term = scribe.term
-        scribe.term = term + 1
+            harness.write(builder.persist(commands), builder.apply())
+        term = builder.term
+        builder.term = term + 1
         commands = [publish("d", "ana", "geral", "d")]
-        harness.write(scribe.persist(commands), scribe.apply())
+        harness.write(builder.persist(commands), builder.apply())
         posts = harness.page(PageQuery(StreamKind.CHANNEL, "geral", None, None, None, 50)).posts
         harness.stop()
         self.receipts = [
@@ -115,10 +115,10 @@ class DiskCheckTests(SynchronousTestCase):
 
     def test_stored_post_missing_from_its_log_entry_is_reported(self):
         harness = SqliteHarness(self)
-        scribe = harness.begin()
-        harness.write(scribe.persist([create("@0", "geral")]), scribe.apply())
+        builder = harness.begin()
+        harness.write(builder.persist([create("@0", "geral")]), builder.apply())
         applied, logged = publish("a", "ana", "geral", "a"), publish("b", "ana", "geral", "a")
-        harness.write(scribe.persist([applied], body=encode_batch([encode(logged)])), scribe.apply())
+        harness.write(builder.persist([applied], body=encode_batch([encode(logged)])), builder.apply())
         harness.stop()
         disk = read_disk(harness.directory, "server1")
         self.assertEqual(disk.violations, ["the log of server1 lacks post a at the position of geral 1"])

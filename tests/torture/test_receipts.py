@@ -21,12 +21,12 @@ RECEIPTS = [receipt(1, 3, 1), receipt(2, 5, 2), receipt(3, 6, 2)]
 
 def disk_with(receipts, window=100):
     """Return a disk that matches these receipts, with a deduplication window of the given size."""
-    remembered = DedupWindow(window, 0, ())
-    disk = DiskContents("server1", 6, remembered, len(receipts) > window)
+    dedup_window = DedupWindow(window, 0, ())
+    disk = DiskContents("server1", 6, dedup_window, len(receipts) > window)
     for one in receipts:
         answer = Answer("", "", one.id, False, one.seq, one.index, one.term, one.chain, one.clock - 2)
         key = operation_key(IdScope.USER, one.user, one.id)
-        remembered.add(key, operation_record(bytes(8), answer, None))
+        dedup_window.add(key, operation_record(bytes(8), answer, None))
         disk.posts[one.stream, one.seq] = DiskPost(
             one.chain, position_of(one.index, 1), one.id, one.clock - 2
         )

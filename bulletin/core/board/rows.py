@@ -35,7 +35,7 @@ class OperationRow:
     """An operation in the deduplication window (see :mod:`bulletin.core.board.dedup`).
 
     :param ordinal: counts all operations from 1 without gaps, except duplicates, which write no row.
-        Operations up to the newest ``ordinal - OPERATIONS_REMEMBERED`` are evicted.
+        Operations up to the newest ``ordinal - DEDUP_WINDOW_OPERATIONS`` are evicted.
     :param key: a 16-byte hash of scope, user and id.
     :param record: a hash of the request, and the original answer.
     """

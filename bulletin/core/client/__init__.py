@@ -1,5 +1,7 @@
 """The client's protocol logic, without I/O: `caller` sends requests, and `reader` follows streams.
 
+`streams` identifies a stream, and `naming` normalizes the names that users type.
+
 Pitfalls:
 
 - Transient refusals such as "no leader" or "overloaded" are retried; "no such channel" is not.

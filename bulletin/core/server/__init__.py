@@ -1,5 +1,21 @@
 """The server's logic, without sockets or disk I/O. Start reading at :mod:`bulletin.core.server.server`.
 
+::
+
+    server, replica, context            inputs and turns; applying and storing the log; what they share
+    settings, interfaces                the configuration; what the host process provides
+    router, requests, steps             a request from its arrival to its reply
+    proposals, similar_names            writes: batching into log entries; the check of new names
+    reads, queries                      reads: when they may be answered; their permissions and results
+    login, passwords, key_derivation    password logins and tokens
+    brokers, publisher, peers           traffic with the brokers, the proxies and the other servers
+    reference_client, clock_sync        traffic with the reference
+    bootstrap, identity                 joining a board; the check of the data directory
+    membership, addresses               the members, and where they are
+    snapshot_transfer, digests          catching up from a snapshot; detecting diverged data
+    retention, disk_space               removing old posts; refusing writes on a full disk
+    status, notices, counters           readiness, log messages and metrics
+
 Pitfalls:
 
 - **Definite refusals.** A refusal for lack of a leader, time or disk space is definite only on a request's

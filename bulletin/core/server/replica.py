@@ -1,4 +1,4 @@
-"""A server's copy of the board: it applies committed entries, writes them to the tables and trims the log.
+"""A server's replica of the board: it applies committed entries, writes them to the tables and trims the log.
 
 A server has no replica before the board is bootstrapped or while it installs a snapshot. It creates a new one after each installation.
 """

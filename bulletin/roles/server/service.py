@@ -35,7 +35,7 @@ from bulletin.runtime import shutdown
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.service import Role, StartError
 from bulletin.runtime.version import version
-from bulletin.storage.store import SqliteStore as Disk, StoreTuning
+from bulletin.storage.store import SqliteStore, StoreTuning
 from bulletin.transport.endpoints import EndpointError, with_bound_port
 
 if TYPE_CHECKING:
@@ -67,7 +67,7 @@ def _warn(note: str) -> None:
 class ServerRole(Role):
     """Creates a server's store, core, sockets and timers, and closes them at shutdown.
 
-    It also implements :class:`bulletin.core.server.outlets.Voice` for the core.
+    It also implements :class:`bulletin.core.server.interfaces.OperatorLog` for the core.
 
     :param rng: replaces the system's random generator in tests.
     :param make_store: replaces the disk store in tests.
@@ -308,7 +308,7 @@ class ServerRole(Role):
         self, call_from_thread: Callable[..., object], failed: Callable[[StoreError], object]
     ) -> Store:
         options = self.options
-        return Disk(
+        return SqliteStore(
             options["data"],
             options["name"],
             call_from_thread=call_from_thread,

@@ -27,7 +27,7 @@ _log = Logger()
 
 
 class ServerSockets:
-    """Owns a server's sockets and implements :class:`bulletin.core.server.outlets.Outlets` with them."""
+    """Owns a server's sockets and implements :class:`bulletin.core.server.interfaces.ServerTransport` with them."""
 
     def __init__(self, role: "Role", options: Mapping[str, Any], server: "ServerCore") -> None:
         self._role = role

@@ -17,7 +17,7 @@ from bulletin.core.raft.write_ahead_log import JournalDamaged
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.server.replica import Replica
-from bulletin.core.server.server import ServerCore as Core
+from bulletin.core.server.server import ServerCore
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.server.steps import Request
 from bulletin.core.store.errors import StoreError
@@ -77,7 +77,7 @@ class RecordingStore(SimulatedStore):
         done(page)
 
 
-class InstrumentedServer(Core):
+class InstrumentedServer(ServerCore):
     """The production server, instrumented to report applied entries and the log index of each read."""
 
     def __init__(self, cluster: RoleCluster, store: RecordingStore, *arguments: Any, **options: Any) -> None:

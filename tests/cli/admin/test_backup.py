@@ -23,8 +23,8 @@ class BackupCommandTests(TestCase):
     def setUp(self):
         self.data = Path(self.mktemp())
         disk = SqliteHarness.unsynced(self, self.data / "server2")
-        scribe = disk.begin()
-        disk.write(scribe.persist([scribe.channel("geral"), scribe.post("geral", "oi")]), scribe.apply())
+        builder = disk.begin()
+        disk.write(builder.persist([builder.channel("geral"), builder.post("geral", "oi")]), builder.apply())
         disk.stop()
         self.file = self.data / "board.backup"
 
