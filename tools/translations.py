@@ -12,7 +12,7 @@ from babel.messages.extract import extract_from_dir
 from babel.messages.mofile import write_mo
 from babel.messages.pofile import read_po, write_po
 
-from bulletin.language import DOMAIN, LOCALE_DIRECTORY
+from bulletin.i18n import DOMAIN, LOCALE_DIRECTORY
 
 PACKAGE = LOCALE_DIRECTORY.parent
 KEYWORDS = {"N_": None, "count": (1, 2)}

@@ -16,7 +16,7 @@ from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import N_
 from bulletin.core.wire.fields import to_fields
 from bulletin.core.wire.reference import ClockRow, ClocksReply, ClocksRequest
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.transport.endpoints import REFERENCE_PORT_OFFSET, endpoint_at_offset

@@ -25,7 +25,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX, PAGE_POSTS_DEFAULT, PAGE_POSTS_MAX
 from bulletin.core.wire.replies import Posted, PublishedPage
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.key_options import KEYS

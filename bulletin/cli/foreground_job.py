@@ -15,7 +15,7 @@ from bulletin import invocation
 from bulletin.cli.output import Console, Printer, crash_message
 from bulletin.cli.parser import EXIT_INTERRUPTED, EXIT_OK, EXIT_REFUSED, EXIT_USAGE
 from bulletin.core.errors import N_
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime import shutdown
 from bulletin.runtime.clock import monotonic_reactor
 from bulletin.runtime.service import Role, StartError

@@ -11,7 +11,7 @@ from bulletin.client.connection import Refused
 from bulletin.core.board.settings import TOKEN
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.replies import LoggedIn
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime import text_input
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.options import read_variable

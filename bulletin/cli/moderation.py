@@ -26,7 +26,7 @@ from bulletin.core.board.settings import (
 )
 from bulletin.core.errors import N_
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import integer

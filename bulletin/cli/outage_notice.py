@@ -14,7 +14,7 @@ from bulletin.core.client.caller import FinishedCall, Unreachable
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.requests import ReadLevel, ShowSettings
-from bulletin.language import Language
+from bulletin.i18n import Language
 
 
 class OutageKind(Enum):

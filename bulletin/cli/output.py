@@ -17,7 +17,7 @@ from bulletin.core.clocks import Instant
 from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.wire.publications import Published, to_flat_fields
 from bulletin.core.wire.replies import Posted
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
 
 _LINE_ENDS: Final = re.compile("\r\n|\r|\n|\x85|\u2028|\u2029")

@@ -14,7 +14,7 @@ from bulletin import invocation
 from bulletin.client.options import TEXT, decode_argument, requested_language
 from bulletin.client.suggestions import closest_match
 from bulletin.core.errors import N_
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.help_text import format_columns, format_options, wrap_paragraph
 from bulletin.runtime.option_types import FLAG, Option, OptionType

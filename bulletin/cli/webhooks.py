@@ -8,7 +8,7 @@ from bulletin.cli.output import format_time
 from bulletin.client.connection import Refused
 from bulletin.core.board.settings import PAGE_URL
 from bulletin.core.errors import N_, Code
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.escape import escape_controls
 

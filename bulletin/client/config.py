@@ -16,7 +16,7 @@ from typing import Any, Final
 
 from bulletin import invocation
 from bulletin.core.errors import N_
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.option_types import Option
 from bulletin.runtime.options import read_variable
 from bulletin.storage.filesystem import replace_durably

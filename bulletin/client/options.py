@@ -8,7 +8,7 @@ from typing import Any, ClassVar, Final
 from bulletin.client.config import Config
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import ENGLISH, N_, PORTUGUESE
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime import text_input
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.key_options import BOARD_KEY

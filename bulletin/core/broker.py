@@ -16,7 +16,7 @@ import attrs
 from bulletin.core.clocks import Instant, LamportClock
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import MIB, REQUEST_BYTES_MAX
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 from bulletin.core.wire import broker as wire, replies, requests
 
 REQUEST_TIMEOUT_SECONDS: Final = 4.5

@@ -11,7 +11,7 @@ from statistics import median
 from typing import Final
 
 from bulletin.core.limits import CLOCK_JUMP_MAX, CLOCK_MAX
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 
 @value

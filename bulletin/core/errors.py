@@ -25,7 +25,7 @@ PORTUGUESE: Final = "pt"
 
 
 def N_(message: str) -> str:  # noqa: N802 - gettext's conventional name
-    """Mark a message for translation by `bulletin.language`."""
+    """Mark a message for translation by `bulletin.i18n`."""
     return message
 
 

@@ -3,7 +3,7 @@
 from twisted.python import usage
 
 from bulletin import invocation
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 
 
 class UsageError(UserError):

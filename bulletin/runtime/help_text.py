@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from bulletin.core.errors import N_
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.option_types import Option
 
 WIDTH_MIN: Final = 50

@@ -11,7 +11,7 @@ import attrs
 
 from bulletin.core.errors import N_
 from bulletin.core.limits import NAME_BYTES_MAX
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.errors import UsageError
 from bulletin.transport.binding import bind_address
 from bulletin.transport.endpoints import TCP, parse_endpoint, parse_endpoints, parse_host_port, quote_input

@@ -21,7 +21,7 @@ from typing import Any, ClassVar, Final, NoReturn
 
 from bulletin import invocation
 from bulletin.core.errors import ENGLISH, N_
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import CommandLineError, UsageError, as_sentence
 from bulletin.runtime.help_text import format_options
 from bulletin.runtime.option_types import HOST_PORT, Option, endpoints

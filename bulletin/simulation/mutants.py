@@ -18,7 +18,7 @@ from bulletin.core.board import state_machine
 from bulletin.core.board.dedup import DedupWindow
 from bulletin.core.board.settings_store import SettingsStore
 from bulletin.core.client.reader import Reader
-from bulletin.core.log.holds import Holds
+from bulletin.core.log.compaction_holds import Holds
 from bulletin.core.log.messages import AppendAccepted, AppendEntries, LogMessage, VoteGranted
 from bulletin.core.raft import write_ahead_log as journals
 from bulletin.core.raft.election import Elector
@@ -27,7 +27,7 @@ from bulletin.core.raft.node import Node
 from bulletin.core.raft.state import RaftState
 from bulletin.core.raft.write_ahead_log import Journal
 from bulletin.core.server.reads import Reads
-from bulletin.core.server.steps import Read, Request
+from bulletin.core.server.request_steps import Read, Request
 from bulletin.simulation.campaign import process_pool, run_seed
 from bulletin.simulation.cli_support import Parser, integer, run_main, sigint_blocked
 from bulletin.simulation.tiers import TIERS, Tier

@@ -12,7 +12,7 @@ from typing import Final
 from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreBusy
 from bulletin.core.store.records import RowDamaged
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.storage import database
 from bulletin.storage.directory_lock import (
     lock_file,

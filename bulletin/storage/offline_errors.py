@@ -11,7 +11,7 @@ from bulletin.core.board.state_machine import UnknownCommandError
 from bulletin.core.errors import N_
 from bulletin.core.limits import MIB
 from bulletin.core.store.errors import StoreError
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.storage import database
 from bulletin.storage.server_directory import is_disk_full
 

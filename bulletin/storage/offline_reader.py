@@ -22,7 +22,7 @@ from bulletin.core.errors import N_
 from bulletin.core.log.interface import Entry
 from bulletin.core.log.membership import BootstrapDocument
 from bulletin.core.store.errors import StoreBusy, StoreError
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.storage import database
 from bulletin.storage.directory_lock import DirectoryLock
 from bulletin.storage.filesystem import SYSTEM_FILES

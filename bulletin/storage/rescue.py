@@ -9,7 +9,7 @@ import attrs
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.store.errors import StoreBusy
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.storage.directory_lock import (
     DirectoryLock,
     sync_parent,

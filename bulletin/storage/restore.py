@@ -17,7 +17,7 @@ import attrs
 from bulletin.core.errors import N_
 from bulletin.core.log.membership import ID_BYTES, BootstrapDocument, Member
 from bulletin.core.store.records import RowDamaged, encode_applied_state, encode_bootstrap
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.storage import database
 from bulletin.storage.directory_lock import (
     LOCK_FILE,

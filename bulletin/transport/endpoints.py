@@ -12,7 +12,7 @@ from typing import Final
 
 from bulletin.core.errors import N_
 from bulletin.core.limits import ENDPOINT_BYTES_MAX
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 
 ENDPOINTS_MAX: Final = 64
 """A list may contain at most this many endpoints."""

@@ -15,7 +15,7 @@ from bulletin.core.clocks import RoundResult, SyncState
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire import reference as wire
 from bulletin.core.wire.reference import ClockReply, ClockRow, ClocksReply, ClocksRequest
-from bulletin.language import Language
+from bulletin.i18n import Language
 from tests.support.command_test_case import CommandTestCase
 from tests.support.fake_board import WALL_TIME, Output
 

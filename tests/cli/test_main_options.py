@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.cli.admin import Options as AdminOptions
 from bulletin.cli.main import Options, broker_address
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 
 
 class SavedConfigTests(SynchronousTestCase):

@@ -13,7 +13,7 @@ from bulletin.core.board.model import StreamKind
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.replies import Posted, Receipt
-from bulletin.language import Language
+from bulletin.i18n import Language
 from tests.support.fake_board import CapturedConsole
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")

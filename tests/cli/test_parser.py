@@ -13,7 +13,7 @@ from bulletin.cli.command_runner import command_with_id
 from bulletin.cli.commands import COMMANDS, Options
 from bulletin.cli.output import unknown_outcome_advice
 from bulletin.cli.parser import stay_in_foreground
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime import text_input
 from tools import translations
 

@@ -79,7 +79,7 @@ def unmarked(source):
 
 class TranslationMarkTests(SynchronousTestCase):
     def test_all_user_facing_messages_are_marked_for_translation(self):
-        """If this fails, wrap the message as ``language.translate(N_("…"))``; see bulletin/language.py."""
+        """If this fails, wrap the message as ``language.translate(N_("…"))``; see bulletin/i18n.py."""
         found = {str(path): shown for path in MODULES if (shown := unmarked(path.read_text()))}
         self.assertEqual(found, {})
 

@@ -44,7 +44,7 @@ from bulletin.core.wire import peers, publications, reference, replies, requests
 from bulletin.core.wire.broker import TO_BROKER
 from bulletin.core.wire.envelope import Envelope, decode_envelope
 from bulletin.core.wire.publications import Election, Heads, Published
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.roles import (
     bot as bot_command,
     broker as broker_command,

@@ -7,7 +7,7 @@ import apsw
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.store.errors import StoreError
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.storage import database, offline_reader
 from bulletin.storage.backup import back_up
 from bulletin.storage.filesystem import SystemFiles

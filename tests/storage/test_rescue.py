@@ -7,7 +7,7 @@ import attrs
 from twisted.trial.unittest import SynchronousTestCase
 
 from bulletin.core.reference.registration import ReferenceRecord
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.storage.filesystem import SystemFiles
 from bulletin.storage.offline_reader import find_server_directories
 from bulletin.storage.reference_state import ReferenceStore

@@ -11,7 +11,7 @@ from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import format_time
 from bulletin.core.board import settings
 from bulletin.core.errors import N_
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
 
 _MUTED_EVERYWHERE: Final = "silenciado-no-mural"

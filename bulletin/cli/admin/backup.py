@@ -12,7 +12,7 @@ from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.output import format_time
 from bulletin.cli.parser import YES, Argument
 from bulletin.core.errors import N_
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.option_types import NAME, Option
 from bulletin.storage.backup import back_up
 from bulletin.storage.log_replay import PostSummary

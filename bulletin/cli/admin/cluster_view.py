@@ -12,7 +12,7 @@ from bulletin.client.cluster_status import ClusterStatus, find_leader
 from bulletin.core.clocks import LamportClock
 from bulletin.core.errors import N_
 from bulletin.core.wire.reference import HEARTBEAT_TIMEOUT_SECONDS, ClocksReply, MemberRow
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime import key_options
 
 WRONG_KEYS: Final = N_(

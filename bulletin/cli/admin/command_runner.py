@@ -19,7 +19,7 @@ from bulletin.cli.parser import EXIT_NO_ANSWER, EXIT_REFUSED, JSON, Command, Com
 from bulletin.client.options import LANG
 from bulletin.core.errors import N_
 from bulletin.core.store.errors import StoreError
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import DIRECTORY, Option, real
 from bulletin.storage.offline_copy import ProgressCallback

@@ -18,7 +18,7 @@ from bulletin.core.server.membership import VoteOutcome
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import Result, SettingsShown, UserNames, read
 from bulletin.core.wire.requests import ListUsers, Query, ReadLevel, ShowSettings, Write, write
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.monitoring import http_client
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 

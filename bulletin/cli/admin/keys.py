@@ -4,7 +4,7 @@ from bulletin.cli.admin.backup import parse_path
 from bulletin.cli.admin.command_runner import Admin, command
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.roles.supervisor.layout import KEYS_FILE
 from bulletin.runtime import key_options as board_keys
 

@@ -21,7 +21,7 @@ from bulletin.cli.admin.control_client import set_vote
 from bulletin.cli.parser import Argument
 from bulletin.core.errors import N_
 from bulletin.core.server.membership import VoteOutcome
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.transport.endpoints import TCP
 
 

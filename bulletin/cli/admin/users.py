@@ -24,7 +24,7 @@ from bulletin.core.wire.requests import (
     RevokeWebhook,
     SetSetting,
 )
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError
 from bulletin.runtime.option_types import choice
 from bulletin.transport.endpoints import quote_input

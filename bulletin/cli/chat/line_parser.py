@@ -14,7 +14,7 @@ from bulletin.client.options import TEXT as ANY_TEXT
 from bulletin.client.suggestions import NameCache, closest_match
 from bulletin.core.board.validation import BLANK_CHARACTERS
 from bulletin.core.errors import N_, PORTUGUESE
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.escape import escape_controls
 from bulletin.runtime.option_types import OptionType
 

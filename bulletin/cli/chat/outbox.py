@@ -22,7 +22,7 @@ from bulletin.core.client.streams import Stream
 from bulletin.core.errors import N_, Code
 from bulletin.core.wire.replies import ChannelCreated, Posted, Reply
 from bulletin.core.wire.requests import CreateChannel, Publish, Send
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 
 
 class Outbox:

@@ -20,7 +20,7 @@ from bulletin.core.errors import N_, Code
 from bulletin.core.limits import USERS_MAX
 from bulletin.core.wire.publications import Published
 from bulletin.core.wire.requests import CreateChannel, Publish
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.errors import UsageError, as_sentence
 from bulletin.runtime.escape import escape_controls
 

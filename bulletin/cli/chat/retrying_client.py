@@ -16,7 +16,7 @@ from bulletin.client.suggestions import KnownNames
 from bulletin.core.client.caller import Unreachable
 from bulletin.core.client.naming import normalize_name
 from bulletin.core.errors import N_, Code
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 
 T = TypeVar("T")
 

@@ -33,7 +33,7 @@ from bulletin.client.connection import NoAnswer, Refused
 from bulletin.core.errors import N_
 from bulletin.core.wire.replies import LoggedIn
 from bulletin.core.wire.texts import normalize_line_breaks
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.runtime.escape import escape_controls
 
 SAVE_STATE_INTERVAL_SECONDS: Final = 5.0

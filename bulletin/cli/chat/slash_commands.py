@@ -46,7 +46,7 @@ from bulletin.core.errors import N_, Code, Refusal
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.wire.requests import Publish, Send
 from bulletin.core.wire.texts import to_single_line
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 
 DEFAULT_PAGE_POSTS: Final = 20
 """The number of posts shown if the command gives no count."""

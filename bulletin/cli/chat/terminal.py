@@ -35,7 +35,7 @@ from twisted.logger import Logger
 
 from bulletin.cli.chat.renderer import Row, Style
 from bulletin.core.errors import N_
-from bulletin.language import Language
+from bulletin.i18n import Language
 
 if TYPE_CHECKING:
     from bulletin.cli.chat.session import Session

@@ -23,7 +23,7 @@ import msgpack
 
 from bulletin.core.board.settings import RULES
 from bulletin.core.limits import CLOCK_MAX
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 SECRET_HASH_BYTES: Final = 16
 """Length of the result of :func:`secret_hash`."""

@@ -28,7 +28,7 @@ from bulletin.core.board.commands import Command, IdScope
 from bulletin.core.board.outcome import Answer
 from bulletin.core.board.rows import OperationBlock, OperationRow, SessionsRow
 from bulletin.core.limits import CLOCK_MAX, SESSIONS_PER_USER
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 KEY_BYTES: Final = 16
 CONTENT_BYTES: Final = 8

@@ -22,7 +22,7 @@ from typing import TypeVar
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.search import SearchQuery
 from bulletin.core.limits import PAGE_BYTES_MAX
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 T = TypeVar("T")
 

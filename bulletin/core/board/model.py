@@ -5,7 +5,7 @@ from enum import IntEnum
 import attrs
 
 from bulletin.core.board.commands import AuthMethod
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 
 class StreamKind(IntEnum):

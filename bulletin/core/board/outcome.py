@@ -4,7 +4,7 @@
 # from this module, so they must stay importable here.
 from bulletin.core.board.model import File, Post, Reactions, StreamKind  # noqa: F401
 from bulletin.core.board.rows import Row
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 
 @value

@@ -3,7 +3,7 @@
 from typing import Any, Final, Self
 
 from bulletin.core.board.model import Post, StreamHead, StreamKind
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 INITIAL_DIGEST: Final = b"\0" * 32
 """The digest before any command has been applied."""

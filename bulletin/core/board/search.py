@@ -15,7 +15,7 @@ from typing import Final
 
 from bulletin.core.board.model import Post, StreamKind
 from bulletin.core.board.validation import is_blank
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 QUERY_WORDS_MAX: Final = 32
 """Maximum number of words in a query. Further words are ignored."""

@@ -21,7 +21,7 @@ import msgpack
 from bulletin.core.limits import DEDUP_WINDOW_OPERATIONS
 from bulletin.core.log.interface import ENTRY_COMMANDS_MAX, EntryKind, LogMismatch
 from bulletin.core.log.membership import Member, Membership
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 TXN_PATH: Final = "/v3/kv/txn"
 WATCH_PATH: Final = "/v3/watch"

@@ -25,7 +25,7 @@ from bulletin.core.etcd.keys import (
 from bulletin.core.etcd.leases import NEEDS_SNAPSHOT, ServerRegistry
 from bulletin.core.etcd.requests import RequestFailed, RequestScheduler
 from bulletin.core.limits import LOG_BUDGET_BYTES, LOG_RETENTION_SECONDS, MIB
-from bulletin.core.log.holds import Holds
+from bulletin.core.log.compaction_holds import Holds
 from bulletin.core.log.interface import Entry, EntryKind, FollowerStatus, LogMismatch, LogStatus, is_full
 from bulletin.core.log.membership import BootstrapDocument, Membership
 from bulletin.core.log.messages import LeaderCheck, LeaderConfirmed, LogMessage, Send, TimeoutNow

@@ -2,10 +2,10 @@
 
 ::
 
-    interface     the log's interface, and the encoding of entries
-    holds         which entries peers still need
-    membership    the bootstrap document, which counts as entry 1, and later memberships
-    messages      the messages for elections, replication and reads
+    interface           the log's interface, and the encoding of entries
+    compaction_holds    which entries peers still need
+    membership          the bootstrap document, which counts as entry 1, and later memberships
+    messages            the messages for elections, replication and reads
 
 A command's position in the log is ``index * 2**16 + offset``, with offsets from 1, so positions have gaps.
 """

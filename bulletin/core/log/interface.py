@@ -12,10 +12,10 @@ from typing import Final, Protocol
 import msgpack
 
 from bulletin.core.limits import LOG_BUDGET_BYTES
-from bulletin.core.log.holds import Holds
+from bulletin.core.log.compaction_holds import Holds
 from bulletin.core.log.membership import Membership
 from bulletin.core.log.messages import LogMessage
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 
 class EntryKind(IntEnum):

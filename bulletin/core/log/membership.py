@@ -19,7 +19,7 @@ from bulletin.core.limits import (
     RANK_MAX,
     USERS_MAX,
 )
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 FORMAT: Final = 1
 BOOTSTRAP_INDEX: Final = 1

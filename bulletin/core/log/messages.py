@@ -5,7 +5,7 @@
 
 from collections.abc import Callable
 
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 
 @value

@@ -5,7 +5,7 @@ from collections import Counter
 from functools import partial
 from typing import Final
 
-from bulletin.core.log.holds import Holds
+from bulletin.core.log.compaction_holds import Holds
 from bulletin.core.log.interface import EntryKind
 from bulletin.core.log.membership import Membership
 from bulletin.core.log.messages import LogMessage, Send

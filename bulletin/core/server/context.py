@@ -13,8 +13,8 @@ from bulletin.core.server.disk_space import DiskSpace
 from bulletin.core.server.notices import Notices
 from bulletin.core.server.proposals import Proposals
 from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.request_steps import Request
 from bulletin.core.server.settings import ServerSettings
-from bulletin.core.server.steps import Request
 from bulletin.core.store.interface import Store
 
 if TYPE_CHECKING:

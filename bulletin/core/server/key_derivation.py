@@ -12,7 +12,7 @@ import attrs
 from bulletin.core.clocks import Instant
 from bulletin.core.errors import Code
 from bulletin.core.server.passwords import FAILED_LOGINS_MAX
-from bulletin.core.server.steps import Derive, Request
+from bulletin.core.server.request_steps import Derive, Request
 
 PENDING_DERIVATIONS_MAX: Final = 100
 """The maximum number of pending derivations."""

@@ -27,7 +27,7 @@ from bulletin.core.server.passwords import (
     token_of,
     verifier_of,
 )
-from bulletin.core.server.steps import Derive, Propose, Request
+from bulletin.core.server.request_steps import Derive, Propose, Request
 from bulletin.core.wire.replies import LoggedIn, Result
 from bulletin.core.wire.requests import (
     PasswordLogin,

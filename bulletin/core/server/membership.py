@@ -19,7 +19,7 @@ from bulletin.core.limits import CLOCK_MAX, ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX
 from bulletin.core.log.interface import Log
 from bulletin.core.log.membership import ID_BYTES, Member, Membership
 from bulletin.core.server.peers import Peers
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 from bulletin.core.wire.fields import (
     FLAG,
     Field,

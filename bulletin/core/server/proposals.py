@@ -19,8 +19,8 @@ from bulletin.core.log.interface import (
     split_batch,
 )
 from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import add_suggestion
-from bulletin.core.server.steps import Request
 from bulletin.core.wire.requests import (
     EditPost,
     React,

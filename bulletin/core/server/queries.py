@@ -36,8 +36,8 @@ from bulletin.core.board.settings import (
 from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import LIST_BYTES_MAX, PAGE_POSTS_MAX
+from bulletin.core.server.request_steps import Request
 from bulletin.core.server.similar_names import unknown_name_refusal
-from bulletin.core.server.steps import Request
 from bulletin.core.wire.envelope import Encoding
 from bulletin.core.wire.replies import (
     ChannelNames,

@@ -28,7 +28,7 @@ from bulletin.core.errors import Code, Refusal
 from bulletin.core.limits import PAGE_BYTES_MAX
 from bulletin.core.log.interface import Log
 from bulletin.core.server.queries import QueryResolver, TableQuery
-from bulletin.core.server.steps import Read, Request
+from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.wire.replies import (
     FileRead,
     Result,
@@ -50,7 +50,7 @@ READ_BATCH_MAX: Final = 16
 class PendingRead:
     """A read in progress.
 
-    :param trusted: see :class:`~bulletin.core.server.steps.Read`.
+    :param trusted: see :class:`~bulletin.core.server.request_steps.Read`.
     :param applied: the entry that must be applied in memory, or None until the barrier is known.
     :param is_barrier_requested: whether the log has been asked for the barrier.
     :param written: the entry that must be in the tables.

@@ -2,7 +2,7 @@
 
 A plain write has one step: :meth:`Requests.begin` validates it and builds its command, whose result is the
 answer. A request that needs several steps is a coroutine, which awaits each
-:class:`~bulletin.core.server.steps.Step` in turn.
+:class:`~bulletin.core.server.request_steps.Step` in turn.
 
 The router runs each step and passes its result to :meth:`Requests.resume`. Nothing here blocks or touches
 sockets, the disk or the log.
@@ -45,8 +45,8 @@ from bulletin.core.server.passwords import (
     normalize_secret,
 )
 from bulletin.core.server.publisher import Publisher
+from bulletin.core.server.request_steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.server.similar_names import check_new_names
-from bulletin.core.server.steps import CATCH_UP, Propose, Read, Request, Step
 from bulletin.core.wire import broker as wire
 from bulletin.core.wire.replies import Noted, Result, refuse, write
 from bulletin.core.wire.requests import (

@@ -13,8 +13,8 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.clocks import CorrectedClock, Instant
 from bulletin.core.limits import PAGE_POSTS_MAX
 from bulletin.core.server.login import DAY
+from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.steps import Read, Request
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.replies import Noted, Result
 from bulletin.core.wire.requests import DecodedRequest, History, ReadLevel, SetSetting

@@ -15,8 +15,8 @@ from bulletin.core.server.context import ServerContext
 from bulletin.core.server.key_derivation import DerivationQueue
 from bulletin.core.server.passwords import DeriveKey
 from bulletin.core.server.replica import Replica
+from bulletin.core.server.request_steps import Derive, Propose, Read, Request
 from bulletin.core.server.requests import Requests
-from bulletin.core.server.steps import Derive, Propose, Read, Request
 from bulletin.core.wire import broker as broker_wire
 from bulletin.core.wire.peers import AdminRequest, ForwardedReplies, ForwardedRequests
 from bulletin.core.wire.replies import Result

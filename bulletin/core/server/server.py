@@ -40,12 +40,12 @@ from bulletin.core.server.proposals import Proposals
 from bulletin.core.server.publisher import Publisher
 from bulletin.core.server.reference_client import ReferenceClient
 from bulletin.core.server.replica import Replica
+from bulletin.core.server.request_steps import Request
 from bulletin.core.server.requests import Requests
 from bulletin.core.server.retention import Retention
 from bulletin.core.server.router import RequestRouter
 from bulletin.core.server.settings import ServerSettings
 from bulletin.core.server.status import STALE_DATA_DIRECTORY, ServerStatus
-from bulletin.core.server.steps import Request
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore, Store
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire

@@ -11,7 +11,7 @@ from typing import Any, Final, Self
 import msgpack
 
 from bulletin.core.limits import KIB
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 CHUNK_BYTES: Final = 256 * KIB
 ID_BYTES: Final = 16

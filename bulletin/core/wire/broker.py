@@ -9,7 +9,7 @@ import attrs
 from bulletin.core.board.validation import Text
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import BATCH_BYTES_MAX, CLOCK_MAX, NAME_BYTES_MAX
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 from bulletin.core.wire.fields import (
     CLOCK,
     FLAG,

@@ -12,7 +12,7 @@ from typing import Any, Final
 from bulletin.core.codec import pack, pack_json, unpack, unpack_json
 from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import CLOCK_MAX, ITEMS_MAX, NAME_BYTES_MAX, NESTING_MAX, REQUEST_BYTES_MAX
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 UNREADABLE_OPERATION: Final = "error"
 """The operation name in a reply if the request's name is unreadable or unsafe to echo."""

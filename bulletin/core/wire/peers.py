@@ -14,7 +14,7 @@ from bulletin.core.limits import CLOCK_MAX
 from bulletin.core.log import messages
 from bulletin.core.log.membership import ID_BYTES
 from bulletin.core.log.messages import LogMessage
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 
 NUMBER_MAX: Final = 2**63 - 1
 

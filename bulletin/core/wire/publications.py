@@ -26,7 +26,7 @@ from bulletin.core.limits import (
     PUBLICATION_BYTES_MAX,
     PUBLICATION_ITEMS_MAX,
 )
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import parse_clock
 from bulletin.core.wire.fields import (
     Field,

@@ -11,7 +11,7 @@ from bulletin.core.clocks import SECONDS_MAX, RoundResult, SyncState
 from bulletin.core.errors import ENGLISH, N_, Code, Reason, Refusal
 from bulletin.core.limits import ENDPOINT_BYTES_MAX, KIB, MEMBERS_MAX, NAME_BYTES_MAX, RANK_MAX
 from bulletin.core.log.membership import ID_BYTES
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import (
     UNREADABLE_OPERATION,
     Dialect,

@@ -25,7 +25,7 @@ from bulletin.core.limits import (
     NESTING_INTERNAL_MAX,
     TOP_LEVEL_ITEMS_MAX,
 )
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import (
     Dialect,
     Encoding,

@@ -33,7 +33,7 @@ from bulletin.core.limits import (
     TOKEN_DAYS_DEFAULT,
     TOKEN_DAYS_MAX,
 )
-from bulletin.core.value import value
+from bulletin.core.value_class import value
 from bulletin.core.wire.envelope import (
     Dialect,
     Encoding,

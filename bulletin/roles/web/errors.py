@@ -11,7 +11,7 @@ from bulletin.core.codec import pack_json
 from bulletin.core.errors import ENGLISH, N_, PORTUGUESE, Code, Reason, Refusal
 from bulletin.core.wire import replies
 from bulletin.core.wire.envelope import UNREADABLE_OPERATION, Dialect, Encoding, Header
-from bulletin.language import Language
+from bulletin.i18n import Language
 
 _STATUS_BY_CODE: Final = {
     Code.NO_SUCH_CHANNEL: 404,

@@ -17,9 +17,9 @@ from bulletin.core.raft.write_ahead_log import JournalDamaged
 from bulletin.core.reference.coordinator import Coordinator
 from bulletin.core.reference.registration import ReferenceRecord
 from bulletin.core.server.replica import Replica
+from bulletin.core.server.request_steps import Request
 from bulletin.core.server.server import ServerCore
 from bulletin.core.server.settings import ServerSettings
-from bulletin.core.server.steps import Request
 from bulletin.core.store.errors import StoreError
 from bulletin.core.store.interface import OpenedStore
 from bulletin.core.wire import broker as broker_wire, peers as peer_wire, reference as reference_wire

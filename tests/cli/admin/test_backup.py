@@ -10,7 +10,7 @@ from twisted.trial.unittest import TestCase
 from bulletin.cli.admin import Options
 from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.output import Console, Printer
-from bulletin.language import Language
+from bulletin.i18n import Language
 from tests.storage.harness import SqliteHarness
 
 

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.admin.command_runner import Admin, UnavailableError
 from bulletin.cli.output import Console, Printer
 from bulletin.core.store.errors import StoreError
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from tests.runtime.test_process import NO_SOCKETS
 
 

@@ -23,7 +23,7 @@ from bulletin.core.wire.reference import (
     MembersReply,
     ServerHealth,
 )
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.option_types import HostPort
 
 SERVERS = tuple(

@@ -12,7 +12,7 @@ from bulletin.cli.admin.command_runner import Admin
 from bulletin.cli.moderation import BAN_SECONDS
 from bulletin.cli.output import Console, Printer, format_time
 from bulletin.core.board.settings import AUDIT_ENTRY_FIELDS as FIELDS, MUTED, OWNER, ROLE
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.runtime.errors import CommandLineError
 from tests.runtime.test_process import NO_SOCKETS
 from tests.support.memory_cluster import WALL, MemoryCluster

@@ -19,7 +19,7 @@ from bulletin.cli.chat.line_parser import (
     usage,
 )
 from bulletin.client.suggestions import NameCache
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 
 ENGLISH, PORTUGUESE = Language("en"), Language("pt")
 

@@ -18,7 +18,7 @@ from bulletin.cli.output import Printer
 from bulletin.core.board.model import File, StreamKind
 from bulletin.core.clocks import Instant
 from bulletin.core.wire.publications import Published
-from bulletin.language import Language
+from bulletin.i18n import Language
 from bulletin.runtime.escape import escape_controls
 from tests.support.fake_board import CapturedConsole
 from tests.support.fake_terminal import FakeTerminal

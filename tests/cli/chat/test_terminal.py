@@ -14,7 +14,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from bulletin.cli.chat import terminal
 from bulletin.cli.chat.line_parser import Completion
 from bulletin.cli.chat.terminal import BestEffortHistory, Terminal
-from bulletin.language import Language
+from bulletin.i18n import Language
 
 TIMEOUT_SECONDS = 30.0
 

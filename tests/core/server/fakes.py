@@ -4,7 +4,7 @@ from collections.abc import Callable
 from itertools import count
 
 from bulletin.core.clocks import Instant
-from bulletin.core.server.steps import Request
+from bulletin.core.server.request_steps import Request
 from bulletin.core.wire.envelope import Dialect, Encoding, Header
 from bulletin.core.wire.requests import DecodedRequest, Query
 

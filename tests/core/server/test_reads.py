@@ -6,7 +6,7 @@ from bulletin.core.board.state_machine import StateMachine
 from bulletin.core.errors import Code, Refusal
 from bulletin.core.server import reads as module
 from bulletin.core.server.reads import READ_BATCH_MAX, Reads
-from bulletin.core.server.steps import Read, Request
+from bulletin.core.server.request_steps import Read, Request
 from bulletin.core.wire.replies import ChannelNames, Result, UserNames
 from bulletin.core.wire.requests import History, ListChannels, ListUsers, Query, ReadLevel
 from tests.core.board.command_builders import Driver, create, login

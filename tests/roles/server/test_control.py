@@ -26,7 +26,7 @@ from bulletin.core.server.membership import (
 )
 from bulletin.core.wire.replies import Noted, refuse, write
 from bulletin.core.wire.requests import SetSetting, read
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 from bulletin.monitoring.control_socket import CONTROL_SOCKET_NAME
 from bulletin.monitoring.health import Health
 from bulletin.roles.server.control import ControlService

@@ -7,7 +7,7 @@ from unittest import mock
 from twisted.python import usage
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.language import UserError
+from bulletin.i18n import UserError
 from bulletin.roles.server import Options, options as server_options
 from bulletin.roles.server.options import LOG, EtcdAddress, detect_advertised_endpoint
 from bulletin.runtime.errors import UsageError

@@ -2,7 +2,7 @@
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.language import Language, UserError
+from bulletin.i18n import Language, UserError
 
 GREETING = "Welcome back, {user}."
 
