@@ -83,7 +83,7 @@ class SavedConfigTests(SynchronousTestCase):
             (["users", "--token", "bib_other"], "bib_other"),
         ):
             self.assertEqual(self.parse(*arguments)["token"], token, arguments)
-        self.parse("logout").left("ana")
+        self.parse("logout").forget_login("ana")
         self.assertIsNone(self.parse("users")["token"])
 
     def test_corrupt_config_is_reported_and_left_unchanged(self):

@@ -150,7 +150,7 @@ class ProcessTests(SynchronousTestCase):
         second = self.start()
         _, error = second.communicate(timeout=TIMEOUT_MS / 1000)
         self.assertEqual((second.returncode, error.count(b"\n")), (1, 1), error)
-        self.assertIn(b"use", error)
+        self.assertIn(b"Another process is using", error)
 
         process.send_signal(signal.SIGTERM)
         while self.receive_at_broker(ServerHeartbeat).accepts:
