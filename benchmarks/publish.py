@@ -40,7 +40,7 @@ def run_ceiling_server(endpoint: str) -> None:
 
 def connect(socket: zmq.Socket, endpoint: str, keys: CurveKeys | None) -> None:
     """Connect to a client port, or to its encrypted counterpart if keys are given."""
-    for option, value in () if keys is None else CurveKeys(keys.public).to_connect():
+    for option, value in () if keys is None else CurveKeys(keys.public).connect_options():
         socket.set(option, value)
     socket.connect(endpoint if keys is None else encrypted_endpoint(endpoint))
 

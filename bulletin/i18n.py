@@ -2,7 +2,7 @@
 
 ::
 
-    language.say(N_("You left {channel}."), channel=name)
+    language.translate(N_("You left {channel}."), channel=name)
     language.count("{number} post", "{number} posts", number)
 
 ``python -m tools.translations`` updates and compiles ``locale/pt_BR/LC_MESSAGES/bulletin.po``. The tests fail

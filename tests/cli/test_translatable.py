@@ -16,9 +16,7 @@ PHRASE = re.compile(r"[^\W\d_]{2,}[,;:]? [^\W\d_]+")
 MARKER_CALLS = {"N_", "count", "command", "usage"}  # the last two take the name of a command
 OUTPUT_CALLS = {
     "say",
-    "_say",
     "notice",
-    "complain",
     "print_error",
     "print_line",
     "UserError",
@@ -87,7 +85,7 @@ class TranslationMarkTests(SynchronousTestCase):
         for source in (
             'show.notice("gone")',
             'raise Mistake(f"{x} is wrong")',
-            'language.say("gone")',
+            'language.translate("gone")',
             'doc = "who you are"',
             'show.notice(N_("well"), why="broken")',
         ):

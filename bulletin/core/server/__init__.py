@@ -4,7 +4,7 @@
 
     server, replica, context            inputs and turns; applying and storing the log; what they share
     settings, interfaces                the configuration; what the host process provides
-    router, requests, steps             a request from its arrival to its reply
+    router, requests, request_steps     a request from its arrival to its reply
     proposals, similar_names            writes: batching into log entries; the check of new names
     reads, queries                      reads: when they may be answered; their permissions and results
     login, passwords, key_derivation    password logins and tokens
