@@ -19,7 +19,7 @@ import msgpack
 from bulletin.core.errors import Code, Reason, Refusal
 
 _INTEGER_DIGITS_MAX: Final = 64
-"""Further digits of a JSON integer are ignored: a number this long is out of every valid range anyway."""
+"""Maximum number of digits parsed in a JSON integer. The rest are ignored, as it is out of range anyway."""
 
 _NON_CONTAINER_BYTES: Final = bytes(
     head for head in range(256) if not (0x80 <= head < 0xA0 or 0xDC <= head < 0xE0)

@@ -109,16 +109,22 @@ PUBLICATION_ITEMS_MAX: Final = 2 * HEADS_PER_FRAME_MAX + 64
 """Maximum number of values in a publication's body, counted as for :data:`ITEMS_MAX`."""
 
 LIST_BYTES_MAX: Final = 2 * MIB
-"""A list of users or channels ends early once its names reach this size. A reply has up to three copies."""
+"""Maximum total size of the names in one page of users or channels.
+
+A reply holds the list up to three times.
+"""
 
 ENTRIES_RETAINED: Final = 65_536
-"""Default for the number of entries that a server's log keeps for peers that were away."""
+"""Default number of entries that a server's log retains, so that lagging peers can catch up."""
 
 LOG_RETENTION_SECONDS: Final = 720
-"""Default for how long the log keeps the entries that an absent server lacks: ten minutes plus a slow restart."""
+"""Default time that the log retains entries for an absent server: a ten-minute outage plus a slow restart."""
 
 LOG_BUDGET_BYTES: Final = 1024 * MIB
-"""Maximum bytes that the log keeps for absent or slow servers. A small disk allows a quarter of its space."""
+"""Maximum size of the log retained for absent or slow servers.
+
+On a small disk, the limit is instead a quarter of the space available to the log.
+"""
 
 DEDUP_WINDOW_OPERATIONS: Final = 131_072
 """Size of the deduplication window: the number of operations whose ids and first results are kept."""
@@ -127,7 +133,10 @@ SESSIONS_PER_USER: Final = 16
 """Number of sessions per user for which the deduplication window keeps the highest evicted sequence number."""
 
 BALLAST_BYTES: Final = 8 * MIB
-"""Default of ``--ballast``. A server needs twice as much free space to start, and eight times to take writes."""
+"""Default disk space reserve (``--ballast``).
+
+A server needs twice this much free space to start, and eight times this much to accept writes.
+"""
 
 UPLOAD_FREE_BYTES_MIN: Final = 512 * MIB
-"""The leader refuses uploads if its disk has less free space than this, which is reserved for posts."""
+"""The free disk space that is reserved for posts. The leader refuses uploads if it has less."""

@@ -142,7 +142,7 @@ class MessagePackTests(CodecCase):
     def test_binary_map_keys_are_accepted(self):
         self.assertEqual(unpack(b"\x81\xc4\x01a\x01", **BOUNDS), {b"a": 1})
 
-    def test_invalid_utf8_is_refused_or_escaped_in_lenient_mode(self):
+    def test_invalid_utf8_is_refused_by_default_but_escaped_in_lenient_mode(self):
         for text in (b"\xff\xfe", b"\xed\xa0\x80", b"\xc0\x80", b"\xf5\x80\x80\x80"):
             data = bytes([0xA0 + len(text)]) + text
             self.assert_refused(unpack, data, reason=Reason.NOT_UNICODE)
@@ -236,7 +236,7 @@ class JsonTests(CodecCase):
         ):
             self.assert_refused(unpack_json, data)
 
-    def test_invalid_utf8_is_refused_or_escaped_in_lenient_mode(self):
+    def test_invalid_utf8_is_refused_by_default_but_escaped_in_lenient_mode(self):
         self.assert_refused(unpack_json, b'{"a":"\xff"}', reason=Reason.NOT_UNICODE)
         self.assertEqual(unpack_json(b'{"a":"\xff"}', lenient=True, **BOUNDS), {"a": "\udcff"})
         self.assertEqual(unpack_json(b'{"a":"\\ud800"}', **BOUNDS), {"a": "\ud800"})

@@ -72,7 +72,7 @@ class ErrorCodeTests(SynchronousTestCase):
 
 
 class RefusalTests(SynchronousTestCase):
-    def test_definite_defaults_to_that_of_the_code(self):
+    def test_refusal_inherits_the_definite_flag_from_its_code_by_default(self):
         self.assertTrue(Refusal(Code.NO_LEADER).definite)
         self.assertFalse(Refusal(Code.TIMED_OUT).definite)
         self.assertFalse(Refusal(Code.NO_LEADER, definite=False).definite)
@@ -90,7 +90,7 @@ class RefusalTests(SynchronousTestCase):
         refusal = Refusal(Code.NO_SUCH_CHANNEL)
         self.assertEqual(str(refusal), f"canal_inexistente: {refusal.sentence(ENGLISH)}")
 
-    def test_too_long_message_states_the_limit(self):
+    def test_error_message_for_an_overlong_field_states_the_limit(self):
         for field, limit in (("message", "64 KiB"), ("canal", "64 bytes"), ("id", "64 bytes")):
             for language in (PORTUGUESE, ENGLISH):
                 self.assertIn(limit, Refusal(Code.INVALID_FIELD, field, Reason.TOO_LONG).sentence(language))

@@ -4,7 +4,7 @@ Each file is a stream, and its pieces are posts whose text is base64. So the log
 acknowledged, and all code that copies, checks or backs up posts does the same for files. A file is removed with the post that
 it is attached to. Its metadata is a setting::
 
-    what      whose           which   value
+    setting   subject         which   value
     arquivo   the file's id   –       the fields of `StoredFile`
 """
 
@@ -59,11 +59,11 @@ class FileIndex:
 
     def __init__(self) -> None:
         self.bytes_used: Final[Counter[str]] = Counter()
-        """The bytes that each owner's files take."""
+        """The total size of each owner's files, in bytes."""
         self.unattached: Final[dict[str, float]] = {}
         """The files that are not yet attached to a post, with the start times of their uploads."""
         self.evictable: Final[dict[str, set[str]]] = {}
-        """The unattached, non-empty files of each owner."""
+        """The files of each owner that may be evicted once idle: those that are unattached and not empty."""
         self._by_post: Final[dict[tuple[str, int], list[str]]] = {}
 
     def put(self, id_: str, old: list[Any] | None, new: list[Any] | None) -> None:

@@ -40,7 +40,10 @@ def is_file_id(raw: object) -> bool:
 
 
 def secret_hash(secret: bytes) -> bytes:
-    """Return a fast hash of a secret. Use it only for secrets that are unguessable or merely need comparing."""
+    """Return a fast hash of a secret.
+
+    It is easy to brute-force, so use it only for secrets that are unguessable or merely need comparing.
+    """
     return blake2b(secret, digest_size=SECRET_HASH_BYTES).digest()
 
 
@@ -107,8 +110,8 @@ class PostEdit(Detail):
     :param inbox: whether the post is a private message.
     :param author: the post's author, as read by the proposing server; it never changes. Empty if the author
         was a webhook with the same name as the command's user.
-    :param has_secret: whether the request had the post's secret and came in time, as checked by the proposing
-        server.
+    :param has_secret: whether the request had the post's secret and the secret had not expired, as checked
+        by the proposing server.
     """
 
     inbox: bool
@@ -121,7 +124,8 @@ class PostEdit(Detail):
 class PostExtras(Detail):
     """The detail of a post that is a reply, or has a secret or attachments.
 
-    :param reply: see :class:`~bulletin.core.board.model.Post`, which also describes ``secret``.
+    :param reply: the parent post's ``seq`` in a channel, or its ``clock`` in a private conversation; or 0.
+    :param secret: the hash of the secret that lets the sender edit the post for a while, or empty.
     :param files: the id, name, media type, width and height of each attachment.
     """
 
@@ -303,7 +307,7 @@ class Command:
 
 
 _COMMON_FIELDS: Final = 12
-"""A command in format N has this many fields plus N."""
+"""The base for a command's field count: a command in format N has ``_COMMON_FIELDS + N`` fields."""
 
 _KINDS: Final = {int(kind): kind for kind in CommandKind}
 _SCOPES: Final = {int(scope): scope for scope in IdScope}

@@ -181,7 +181,7 @@ def _operations_of(block: OperationBlock) -> Iterator[tuple[bytes, bytes]]:
 
 _PLAIN_FIELDS: Final = 9
 _PLAIN_RECORD_HEADER: Final = 0x90 + _PLAIN_FIELDS
-"""The first byte of a record without a session: the MessagePack header of an array of that length."""
+"""The first byte of a record without a session: the MessagePack array header for its field count."""
 
 
 def operation_record(content: bytes, answer: Answer, session: SessionId | None) -> bytes:
@@ -245,7 +245,8 @@ def content_hash(command: Command) -> bytes:
 def pack_sessions(sessions: Iterable[Sequence[Any]]) -> bytes:
     """Pack a user's sessions into one value. If there are too many, the least recently used are dropped.
 
-    :param sessions: ``[session, highest, used]`` for each session, least recently used first.
+    :param sessions: one item per session, least recently used first: the session, its highest evicted
+        operation number, and the ordinal at which it last had an operation evicted.
     """
     packed: bytes = _pack(list(sessions)[-SESSIONS_PER_USER:])
     return packed
@@ -255,8 +256,8 @@ class ClientSessions:
     """The highest evicted operation number of each user's recent client sessions.
 
     A user's sessions are one packed array of ``[session, highest, used]``, least recently used first.
-    ``used`` is the ordinal of the operation that caused the session's last eviction. The same array is stored
-    as the user's row.
+    ``highest`` is the session's highest evicted operation number, and ``used`` is the ordinal of the operation
+    that caused the session's last eviction. The same array is stored as the user's row.
     """
 
     def __init__(self, rows: Iterable[SessionsRow]) -> None:
@@ -271,7 +272,7 @@ class ClientSessions:
             self._packed[row.user] = row.packed
 
     def is_expired(self, session: SessionId) -> bool:
-        """Return whether an operation that is not in the window may have been evicted, and so must not be run."""
+        """Return whether an operation missing from the window may have been evicted, so must not run again."""
         highest: int
         for name, highest, _ in self._sessions_of(session.user):
             if name == session.session:
@@ -279,7 +280,10 @@ class ClientSessions:
         return False
 
     def record_eviction(self, session: SessionId, ordinal: int) -> SessionsRow:
-        """Record that the operation ``ordinal`` evicted one from this session, and return the user's new row."""
+        """Record that an operation of this session was evicted, and return the user's updated row.
+
+        :param ordinal: the ordinal of the new operation that caused the eviction.
+        """
         sessions = self._sessions_of(session.user)
         highest = session.number
         for index, (name, number, _) in enumerate(sessions):

@@ -99,7 +99,7 @@ class Actor(NamedTuple):
 
     @property
     def owner(self) -> str:
-        """The owner of the actor's files. All unauthenticated users count as one owner."""
+        """The name under which the actor's files are stored: empty for all unauthenticated users."""
         return "" if self.auth is AuthMethod.UNAUTHENTICATED else self.user
 
 
@@ -284,7 +284,7 @@ class CommandHandlers:
     # Webhooks
 
     def change_webhook(self, actor: Actor, channel: str, change: WebhookChange) -> None:
-        """Create or revoke a webhook of a channel; without a channel, revoke a legacy token."""
+        """Create or revoke a channel's webhook. If ``channel`` is empty, revoke a legacy webhook token."""
         if channel and not self._exists(StreamKind.CHANNEL, channel):
             raise Refusal(Code.NO_SUCH_CHANNEL, "canal")
         if not may_manage_webhooks(self._settings, actor.user, actor.auth, channel):
@@ -354,7 +354,7 @@ class CommandHandlers:
         return self._streams.by_name[name]
 
     def _choose_evictions(self, actor: Actor, shortfall: int) -> list[str]:
-        """Choose idle uploads of the actor whose eviction frees ``shortfall`` bytes.
+        """Choose which of the actor's idle uploads to evict in order to free ``shortfall`` bytes.
 
         Unfinished uploads go first, then the longest idle. The result is empty if all of them together are
         too small.
@@ -388,7 +388,10 @@ class CommandHandlers:
         return self._settings.get(setting) or DEFAULT_FILE_LIMITS[setting]
 
     def check_extras(self, actor: Actor, stream: StreamHead, extras: PostExtras) -> None:
-        """Refuse a reply to a missing post, and files that are incomplete, already attached or another user's."""
+        """Refuse a post that replies to a missing post, or attaches an unusable file.
+
+        A file is unusable if it is missing, incomplete, already attached, or owned by another user.
+        """
         if stream.kind is StreamKind.CHANNEL and extras.reply > stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "responde")
         for id_, *_ in extras.files:

@@ -38,7 +38,10 @@ def text_hash(salt: bytes, text: str) -> bytes:
 
 
 def original_text_hash(post: Post) -> bytes:
-    """Return the hash of a post's original text. After an edit or deletion, it is stored in place of the salt."""
+    """Return the hash of a post's original text.
+
+    An edited or deleted post keeps that hash in its ``salt`` field.
+    """
     return post.salt if len(post.salt) == HASH_BYTES else text_hash(post.salt, post.message)
 
 

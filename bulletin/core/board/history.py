@@ -38,7 +38,8 @@ class PageQuery:
     :param since: select the oldest posts above this cursor; or None.
     :param before: select the newest posts below this cursor; or None. Without either cursor, the newest posts
         are selected.
-    :param hidden_inbox: the side of a conversation that the reader may not read, by its inbox; or empty.
+    :param hidden_inbox: the owner of an inbox that the reader may not read, which is left out of the
+        conversation; or empty.
     :param gone: the ``seq`` of the last post that was purged from the channel, or 0.
     """
 
@@ -171,7 +172,8 @@ def build_search_page(results: Iterator[Post], query: SearchQuery) -> HistoryPag
 def post_bytes(post: Post) -> int:
     """Return the size that a post adds to a page: its text and names, in UTF-8 bytes.
 
-    Reactions are not counted, because they can be large and a reader needs pages of at least two posts.
+    Reactions are not counted. They can be so large that only one post would fit, and a reader needs two per
+    page to advance, because each page repeats the last post that it has.
     """
     size = len(post.message.encode()) + len(post.user.encode()) + len(post.stream.encode())
     for file in post.files:

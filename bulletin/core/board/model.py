@@ -90,7 +90,7 @@ class Post:
 
 @attrs.define
 class StreamHead:
-    """The head of a stream: its identity, and what the next post needs from the last one.
+    """A stream's identity, and the data of its last post that is needed to append the next one.
 
     :param seq: the number of the last post, or 0 if there is none.
     :param chain: the chain hash after that post. It is unused before the first post, when the hash follows

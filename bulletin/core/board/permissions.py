@@ -94,7 +94,7 @@ def may_edit(
     """Return whether a user may edit or delete a post. Moderators can delete others' posts, but not edit them.
 
     :param channel: the post's channel, or empty for a private message.
-    :param has_secret: whether the request had the post's secret and came in time.
+    :param has_secret: whether the request had the post's secret and the secret had not expired.
     """
     if auth is _UNAUTHENTICATED:
         return has_secret and user == author  # anybody could claim to have written it
@@ -125,7 +125,7 @@ def may_change_setting(settings: SettingsStore, user: str, auth: AuthMethod, cha
 
 
 def may_manage_webhooks(settings: SettingsStore, user: str, auth: AuthMethod, channel: str) -> bool:
-    """Return whether a user may create, list and revoke a channel's webhooks, or all webhooks if it is empty."""
+    """Return whether a user may create, list and revoke webhooks. An empty ``channel`` means all channels."""
     if role_of(settings, user, auth, channel) == OWNER:
         return True
     return channel != "" and not _has_owner(settings, channel) and not is_private(settings, channel)
@@ -148,7 +148,10 @@ def is_read_restricted(settings: SettingsStore, kind: StreamKind, stream: str) -
 
 
 def may_read(settings: SettingsStore, reader: str, auth: AuthMethod, kind: StreamKind, stream: str) -> bool:
-    """Return whether a user may read a stream. Even administrators must first join a private channel, visibly."""
+    """Return whether a user may read a stream.
+
+    Even an administrator can read a private channel only after joining it, which its members can see.
+    """
     if auth is _UNAUTHENTICATED:
         return not is_read_restricted(settings, kind, stream)
     if kind is StreamKind.INBOX:

@@ -2,7 +2,7 @@
 
 Each reaction is one value of a setting::
 
-    what     whose          which          value
+    setting  subject        which          value
     reacao   "STREAM SEQ"   "EMOJI USER"   the reaction's Lamport clock
 """
 
@@ -16,7 +16,7 @@ EMOJIS_MAX: Final = 20
 
 
 def reactions_subject(stream: str, seq: int) -> str:
-    """Return the subject (``whose``) under which a post's reactions are stored in the settings."""
+    """Return the subject under which a post's reactions are stored in the settings."""
     return f"{stream} {seq}"
 
 
@@ -30,7 +30,10 @@ def emoji_key(emoji: str) -> str:
 
 
 def group_reactions(reactions: Mapping[str, int]) -> Reactions:
-    """Group reactions by emoji, in order of first use. The longest spelling is shown, as it is the coloured one."""
+    """Group reactions by emoji, in order of first use.
+
+    If an emoji occurs both with and without U+FE0F, the form with it is shown, because that one is coloured.
+    """
     spellings: dict[str, str] = {}
     users: dict[str, dict[str, None]] = {}
     for which in sorted(reactions, key=lambda which: reactions[which]):

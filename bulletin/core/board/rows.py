@@ -34,8 +34,8 @@ class PostRow:
 class OperationRow:
     """An operation in the deduplication window (see :mod:`bulletin.core.board.dedup`).
 
-    :param ordinal: counts all operations from 1 without gaps, except duplicates, which write no row.
-        Operations up to the newest ``ordinal - DEDUP_WINDOW_OPERATIONS`` are evicted.
+    :param ordinal: the operation's number, counted from 1 without gaps. Duplicates get no number and no row.
+        Only the newest ``DEDUP_WINDOW_OPERATIONS`` operations are kept.
     :param key: a 16-byte hash of scope, user and id.
     :param record: a hash of the request, and the original answer.
     """

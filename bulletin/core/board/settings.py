@@ -3,7 +3,7 @@
 All settings share one table of the replicated state (:mod:`bulletin.core.board.settings_store`). A value is addressed by the setting's
 name (``setting``), its ``subject`` and a key (``which``)::
 
-    what             whose         which      value
+    setting          subject       which      value
     politica         –             –          who may use the board: "aberto", "contas" or "convite"
     convite          –             –          hash of the code that a new account needs
     administrador    –             a user     true
@@ -126,9 +126,9 @@ class SettingScope(Enum):
     BOARD = 0
     CHANNEL = 1
     CHANNEL_OR_BOARD = 2
-    """A channel, or the whole board."""
+    """The setting belongs either to a channel or to the whole board."""
     OWN = 3
-    """The requesting user."""
+    """The setting belongs to the user who makes the request."""
     USER = 4
 
 

@@ -153,7 +153,10 @@ class SettingsStore:
         return 0 if value is None else int(value[1])
 
     def is_deleted(self, channel: str) -> bool:
-        """Return whether a channel was deleted. Its stream is kept, so that a new one of that name continues the numbers."""
+        """Return whether a channel was deleted.
+
+        Its stream is kept, so that a new channel of the same name continues the post numbering.
+        """
         return channel in self._values.get(REMOVED, _EMPTY)
 
     def is_archived(self, channel: str) -> bool:

@@ -196,7 +196,7 @@ class StateMachine:
         return Outcome(position, answer, duplicate, rows, post, changed)
 
     def store_membership(self, membership: bytes) -> None:
-        """Store a membership from the log with the applied state, because its entry will be trimmed."""
+        """Save a cluster membership in the applied state, so that it survives the trimming of its log entry."""
         self._membership = membership
 
     def finish_entry(self, index: int) -> None:
@@ -354,7 +354,7 @@ class StateMachine:
             raise Refusal(Code.NAME_IN_USE, field)
 
     def _register(self, command: Command, auth: AuthMethod, detail: Detail | None, position: int) -> bool:
-        """Log in or create a channel, and return whether the user or channel already existed."""
+        """Apply a login or a channel creation, and return whether the user or channel already existed."""
         creates = command.kind is _CREATE
         kind, name, field = (_CHANNEL, command.target, "canal") if creates else (_INBOX, command.user, "user")
         if creates and self.settings.channel_by_title(name) not in (None, name):

@@ -30,7 +30,10 @@ class _Listing:
         self._ends: Final = array("q")
         """The cumulative sizes of the names, so that the end of a page can be found by bisection."""
         self.by_casefold: Final[dict[str, str]] = {}
-        """Maps a case-folded :func:`visible_form` to the first name that differs from it."""
+        """Maps a case-folded :func:`visible_form` to the first name with that form.
+
+        Names equal to their key are omitted.
+        """
 
     def add(self, stream: StreamHead) -> None:
         end = self._ends[-1] if self._ends else 0
@@ -54,7 +57,7 @@ class StreamIndex:
         self.by_name: Final[dict[str, StreamHead]] = {}
         """The streams of all kinds, by name. Only :meth:`create` adds to it."""
         self._by_visible_form: Final[dict[str, str]] = {}
-        """Maps a :func:`visible_form` to the first name that has it but is spelled differently."""
+        """Maps a :func:`visible_form` to the first name with that form. Names equal to their key are omitted."""
         self._listings: Final = {
             StreamKind.INBOX: _Listing(users_max),
             StreamKind.CHANNEL: _Listing(channels_max),

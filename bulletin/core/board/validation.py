@@ -47,7 +47,7 @@ def is_blank(text: str) -> bool:
 
 
 RESERVED_NAMES: Final = frozenset({"servers", "replication", "replicate", "replica"})
-"""Names that the board or existing clients use as topics for other purposes."""
+"""Names that no user or channel may have, because the board or existing clients use them as topics."""
 
 CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\ud800-\udfff]")
 """Matches control characters and surrogates. Unlike :meth:`str.isprintable`, it is the same in every Python version."""
@@ -106,10 +106,10 @@ class Text:
 
 
 name: Final = Text(NAME_BYTES_MAX, str.isspace)
-"""Validates the name of a user or channel that a request only reads."""
+"""Validates a user or channel name in a read request. Reserved names are accepted."""
 
 writable_name: Final = Text(NAME_BYTES_MAX, str.isspace, reserved=RESERVED_NAMES)
-"""Validates a name that a request would register, write under or write to. Reserved names are refused."""
+"""Validates a user or channel name in a write request. Reserved names are refused."""
 
 message: Final = Text(MESSAGE_BYTES_MAX, forbidden=CONTROL_IN_TEXT)
 """Validates the text of a stored post."""

@@ -20,7 +20,10 @@ RESEND_TIMEOUT_SECONDS: Final = 1.2
 """Time without a reply after which a request is resent to the next broker. It is longer than an election."""
 
 RESEND_BACKOFF_FACTOR: Final = 1.5
-"""Growth of the resend timeout after each round of all brokers, up to 9 s, to spare an overloaded board."""
+"""The factor by which the resend timeout grows each time all brokers have been tried.
+
+The timeout grows up to 9 s, to reduce the load on an overloaded board.
+"""
 
 RETRY_DELAY_MIN_SECONDS: Final = 0.1
 """Minimum delay before a refused request is retried at the same broker."""

@@ -35,7 +35,7 @@ REFETCH_DELAY_SECONDS: Final = 1.0
 
 BACKOFF_MIN_SECONDS: Final = 0.5
 BACKOFF_MAX_SECONDS: Final = 5.0
-"""The bounds of the exponential backoff between failed attempts to fetch a page."""
+"""The minimum and maximum delay of the exponential backoff after a failed page fetch."""
 
 BUFFERED_POSTS_MAX: Final = 100
 """Maximum number of out-of-order posts buffered per stream. Further posts are fetched from the history."""
@@ -73,7 +73,7 @@ class WasReset:
 class Failed:
     """A page could not be fetched, and the reader keeps retrying.
 
-    The event is emitted for the first failure, and once more if the refusal becomes permanent.
+    The event is emitted for the first failure, and again if a later retry fails with a permanent refusal.
     """
 
     stream: Stream
@@ -260,7 +260,7 @@ class Reader:
         self._due = min(self._due, progress.due)
 
     def _fetch(self, stream: Stream, progress: Progress) -> None:
-        """Request the next page. It will cover all posts announced so far, unless further pages follow."""
+        """Request the next page of history, and discard the buffered posts, since the history contains them too."""
         progress.fetching = True
         progress.head = 0
         progress.buffered.clear()

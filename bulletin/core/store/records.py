@@ -26,12 +26,15 @@ from bulletin.core.board.rows import AppliedState, OperationBlock, SessionsRow, 
 from bulletin.core.log.membership import BootstrapDocument
 
 SEQ_BITS: Final = 40
-"""A post's key is its stream's number, followed by ``seq`` in this many bits."""
+"""Number of low bits of a post's key that hold its ``seq``. The higher bits hold its stream's number."""
 
 SEQ_MAX: Final = (1 << SEQ_BITS) - 1
 
 _UNSTORED_FIELDS: Final = frozenset(("kind", "stream", "seq", "files", "reactions"))
-"""Fields that a post's row omits: the first three follow from its key, and the others from settings."""
+"""Fields that a post's row omits.
+
+Its key determines kind, stream and ``seq``; settings hold files and reactions.
+"""
 
 POST_FIELDS: Final = tuple(field.name for field in attrs.fields(Post) if field.name not in _UNSTORED_FIELDS)
 """The fields stored in a post's row, in order.
@@ -42,7 +45,10 @@ they had the default.
 
 _CRC: Final = struct.Struct(">I")
 _KEY_MULTIPLIER: Final = 0x9E3779B97F4A7C15
-"""An odd multiplier that makes each bit of a key change about half of the bits of the checksum's seed."""
+"""An odd multiplier that mixes a row's key into the checksum's seed.
+
+Changing one bit of the key flips about half of the seed's bits.
+"""
 
 _SEEDS: Final = {
     table: zlib.crc32(table.encode())
@@ -291,7 +297,10 @@ def decode_operations(number: int, body: Any) -> OperationBlock:
 
 
 def sessions_key(user: str) -> str:
-    """Return the key of a user's sessions. The prefix keeps it non-empty for the empty name, meaning no user."""
+    """Return the key of a user's sessions row.
+
+    It has a prefix, so that it is not empty even if the user name is.
+    """
     return f"@{user}"
 
 
@@ -309,7 +318,10 @@ def decode_sessions(key: str, body: Any) -> SessionsRow:
 
 
 def applied_state_values(state: AppliedState) -> tuple[int | bytes, ...]:
-    """Return the fields of the applied state in order, omitting the last two if both have their defaults."""
+    """Return the applied state's fields in order.
+
+    ``membership`` and ``erased_index`` are omitted if both are unset.
+    """
     values = state.applied, state.clock, state.ordinal, state.digest
     return (
         (*values, state.membership, state.erased_index) if state.membership or state.erased_index else values

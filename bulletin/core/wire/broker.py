@@ -36,7 +36,11 @@ ATTEMPT_MAX: Final = 2**31 - 1
 MILLISECONDS_MAX: Final = 2**31 - 1
 
 SUCCESS, REFUSAL, RETRY_ELSEWHERE = range(3)
-"""The results of a request. ``RETRY_ELSEWHERE`` asks the broker to try another server, and to send the body if none is left."""
+"""The result codes in a server's reply to a broker.
+
+``RETRY_ELSEWHERE`` asks the broker to try another server, or to pass this reply to the client if none is
+left.
+"""
 
 
 class ForwardedRequest(NamedTuple):
@@ -66,7 +70,7 @@ class ForwardedReply(NamedTuple):
 
 @attrs.frozen
 class TupleList:
-    """A validator for lists of requests or replies. Each is a plain array for speed, as a frame has hundreds.
+    """A validator for lists of requests or replies. Items are plain arrays for speed, as a frame has hundreds.
 
     :param third_max: the maximum of the third element: a request's time left, or a reply's result.
     """

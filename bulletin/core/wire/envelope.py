@@ -98,10 +98,11 @@ def fallback_header(body: bytes) -> Header:
 
 
 def _detect_dialect(outer: dict[str, Any]) -> Dialect:
-    """Detect the dialect of a decoded body.
+    """Detect the dialect of a decoded body from its keys.
 
-    The operation's key decides, and ``opcao`` takes precedence over ``service``. A null or empty operation
-    counts only if there is no other. If both keys are missing, the inner map's key decides.
+    A non-empty ``opcao`` means the native dialect; otherwise a non-empty ``service`` means the service
+    dialect. Failing that, an operation key with a null or empty value decides, and then the key of the inner
+    map.
     """
     if outer.get("opcao"):
         return _NATIVE

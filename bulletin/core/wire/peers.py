@@ -1,4 +1,4 @@
-"""The messages between servers. One frame carries all messages of one turn for one peer.
+"""The messages between servers. One frame carries all messages for one peer from one reactor turn.
 
 On the wire, a message is an array of its kind (see :data:`KINDS`) and its fields in order of declaration.
 """
@@ -126,10 +126,11 @@ _FORWARDED_TYPES: Final = [bytes, int, int, bytes]
 
 @value
 class Frame:
-    """All messages of one turn from one server to another.
+    """All messages that one server sends to another in one reactor turn.
 
-    :param should_step_down: whether the sender should not be the leader.
-    :param entry: the index at which all servers compare their digests, or 0.
+    :param should_step_down: whether the sender is unfit to lead: its disk is full, it is draining, or it
+        has no broker.
+    :param entry: the log index at which all servers compare their digests, or 0.
     :param digest: the sender's digest at that index.
     """
 

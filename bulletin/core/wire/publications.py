@@ -228,7 +228,7 @@ def topic_of(stream: str) -> bytes:
 
 
 def to_flat_fields(post: Post | Published) -> dict[str, Any]:
-    """Return the flat form of a post, which is a history item and the first half of a publication."""
+    """Return a post's fields as one flat map, as used in history pages and at the top level of a publication."""
     stream, user = post.stream, post.user
     fields: dict[str, Any]
     if post.kind is _CHANNEL:
@@ -320,7 +320,7 @@ _POST_TYPES: Final[dict[object, tuple[StreamKind, str, str]]] = {
     "channel": (StreamKind.CHANNEL, "user", "channel"),
     "user": (StreamKind.INBOX, "src", "dst"),
 }
-"""For each post type, the stream kind and the names of the sender's and the stream's fields."""
+"""Maps each post type on the wire to (stream kind, field naming the sender, field naming the stream)."""
 
 
 def read(topic: bytes, body: bytes) -> Publication:

@@ -292,10 +292,12 @@ class ProbeAnswer(ReferenceRequest):
 
 @value
 class Adjustment(ReferenceReply):
-    """A correction for a server's clock. It names the reading that it refers to, so it stays valid if delayed.
+    """A correction for a server's clock.
+
+    It is relative to an earlier clock reading, so it stays valid if delayed.
 
     :param reading: the clock reading from one of the server's answers.
-    :param difference: the board's time at that moment, minus ``shown``.
+    :param difference: the board's time at that moment, minus ``reading``.
     :param error: the error bound of ``difference``.
     :param source: changes whenever the reference's clock has jumped or restarted.
     """
@@ -315,7 +317,10 @@ class RoundRequest(ReferenceRequest):
 
 @value
 class RoundReply(ReferenceReply):
-    """The reply to a :class:`RoundRequest`. A round follows soon if the server is ``known`` on this connection."""
+    """The reply to a request for a clock synchronisation round.
+
+    :param known: whether the reference knows the server on this connection. If so, a round follows soon.
+    """
 
     known: Annotated[bool, _KNOWN]
 

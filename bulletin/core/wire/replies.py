@@ -210,7 +210,10 @@ class PublishedPage(Reply):
 
     @property
     def head(self) -> int:
-        """The number of the stream's last post, even if it was purged. It is valid only for the newest page."""
+        """The ``seq`` of the stream's last post, even if that post was purged.
+
+        Only the newest page gives the right value.
+        """
         return self.posts[-1].seq if self.posts else self.gone
 
 
@@ -415,7 +418,10 @@ def _suggested_name(raw: object) -> str | None:
 
 
 def read_refusal(fields: dict[str, Any]) -> Refusal:
-    """Decode a refusal. An unknown code from a newer server still keeps its ``definite`` flag."""
+    """Decode a refusal.
+
+    A code that this version doesn't know becomes ``UNSPECIFIED``, with ``definite`` as sent.
+    """
     word, reason = fields.get("erro"), fields.get("motivo")
     return Refusal(
         CODE_BY_WIRE_NAME.get(word, Code.UNSPECIFIED) if isinstance(word, str) else Code.UNSPECIFIED,

@@ -149,7 +149,10 @@ def _media_type(raw: object, field: str) -> str:
 
 
 def _emoji(raw: object, field: str) -> str:
-    """Validate an emoji. It needs a code point from U+2000 up, which excludes most letters and ``:-)``."""
+    """Validate an emoji.
+
+    It must contain a code point of U+2000 or above, which rules out most words and ``:-)``.
+    """
     text = validation.name(raw, field)
     if len(text.encode()) > EMOJI_BYTES_MAX or " " in text or not any(char >= "\u2000" for char in text):
         raise Refusal(Code.INVALID_FIELD, field, Reason.UNKNOWN_VALUE)
@@ -322,7 +325,7 @@ class PasswordLogin(Write):
     :param password: the current password; None for an administrator on a server's machine, who doesn't need
         it.
     :param new: the new password, or None to keep the current one.
-    :param device: the user's name for the device that gets the token.
+    :param device: a label, chosen by the user, for the device that gets the token.
     """
 
     user: Annotated[str, _USER]
@@ -417,7 +420,10 @@ class Send(Write):
 
 
 def _read_upload(fields: Fields) -> "Upload":
-    """Read an upload, and check the piece's length. All but the last must be full, so that offsets are computable."""
+    """Read an upload request, and check the length of its piece.
+
+    Every piece but the last must have the full size, so that a piece's offset follows from its number.
+    """
     request = from_fields(Upload, fields)
     try:
         length = len(b64decode(request.data, validate=True))
@@ -469,7 +475,7 @@ _PAGE: Final = (("partner", _PARTNER), ("since", _SINCE), ("before", _BEFORE), (
 def _read_history(fields: Fields) -> "History":
     """Read a history request. ``canal`` takes precedence over ``user``.
 
-    With both ``desde`` and ``antes``, the page is the first one between them.
+    If both ``desde`` and ``antes`` are given, the page holds the oldest posts between these cursors.
     """
     kind, partner = StreamKind.CHANNEL, None
     stream = _OPTIONAL_CHANNEL.read(fields)
@@ -530,7 +536,7 @@ class EditPost(Write):
 
     :param inbox: whether ``stream`` is a recipient's inbox rather than a channel.
     :param message: the new text, or empty to delete the post.
-    :param secret: the post's secret, which replaces a password.
+    :param secret: the secret sent with the original post, which proves authorship without a password.
     """
 
     user: Annotated[str, _EDITING_USER]
@@ -551,7 +557,10 @@ def _read_reaction(fields: Fields) -> "React":
 @operation("reagir", "react", result=Amended, read=_read_reaction)
 @value
 class React(Write):
-    """A request to add or remove an emoji reaction. ``inbox`` and ``stream`` are as in :class:`EditPost`."""
+    """A request to add or remove an emoji reaction.
+
+    :param inbox: whether ``stream`` is a recipient's inbox rather than a channel.
+    """
 
     user: Annotated[str, _EDITING_USER]
     inbox: bool
@@ -660,7 +669,10 @@ class RevokeWebhook(Write):
 @operation("publicar por gancho", "hook", result=Posted)
 @value
 class PublishByWebhook(Write):
-    """A request to post with a valid token. Only this operation accepts a webhook's key or a legacy token."""
+    """A request to post to a channel through a webhook. It requires a token.
+
+    No other operation accepts a webhook's key or a legacy webhook token as its token.
+    """
 
     user: Annotated[str, _USER]
     channel: Annotated[str, _CHANNEL]
@@ -768,7 +780,7 @@ def read_envelope(envelope: Envelope) -> DecodedRequest:
 
 
 def may_be_query(body: bytes) -> bool:
-    """Return whether a body seems to start with the name of a query. This is a cheap check that doesn't decode."""
+    """Guess whether a body is a read-only request from the operation name at its start, without decoding it."""
     match = _OPERATION_PREFIX.match(body)
     return match is not None and match[1] in _QUERIES
 
@@ -795,7 +807,10 @@ def _wire_fields(request: Write | Query) -> dict[str, Any]:
 
 
 def with_invalid_character(refusal: Refusal, request: Write | Query) -> Refusal:
-    """Add the invalid character to the refusal of our own request, since replies don't include it."""
+    """Find the invalid character in a request that this client sent, and add it to the server's refusal.
+
+    The server's reply does not include the character.
+    """
     return locate_invalid_character(refusal, _wire_fields(request))
 
 

@@ -13,7 +13,10 @@ MULTILINE_FIELDS: Final = ("message", "content", "texto", "text")
 """The fields whose text may have several lines."""
 
 _UNSTORED_BREAK: Final = re.compile("[\v\f\x85]")
-"""Matches vertical tab, form feed and NEL. All other line breaks are stored unchanged, for compatibility."""
+"""Matches the line breaks that are replaced with line feeds: vertical tab, form feed and NEL.
+
+All other line breaks are stored unchanged, for compatibility.
+"""
 
 _BREAKS: Final = re.compile("[\r\n\v\f\x85]+")
 
@@ -21,7 +24,7 @@ _ANY_BREAK: Final = re.compile("\r\n|[\r\n\v\f\x85\u2028\u2029]")
 
 
 def normalize_line_breaks(text: str) -> str:
-    """Replace the line breaks that the board does not store with line feeds."""
+    """Replace vertical tabs, form feeds and NEL characters with line feeds."""
     return _UNSTORED_BREAK.sub("\n", text)
 
 
@@ -31,7 +34,10 @@ def to_single_line(text: str) -> str:
 
 
 def locate_invalid_character(refusal: Refusal, fields: Mapping[str, Any]) -> Refusal:
-    """Return the refusal with the invalid character and its position added, if it is about one."""
+    """Add the offending character and its position to a refusal of an invalid character.
+
+    Any other refusal is returned unchanged.
+    """
     text = fields.get(refusal.field or "")
     if refusal.reason not in (Reason.CONTROL_CHARACTER, Reason.NOT_UNICODE) or not isinstance(text, str):
         return refusal

@@ -31,14 +31,14 @@ class EarlierCommandTests(SynchronousTestCase):
     def reactions(self):
         return self.driver.board.settings.with_files_and_reactions(self.post).reactions
 
-    def test_stored_spellings_of_an_emoji_are_shown_and_removed_as_one(self):
+    def test_emoji_stored_with_and_without_variation_selector_is_one_reaction(self):
         for user, emoji in (("ana", HEART), ("bia", RED_HEART), ("ana", RED_HEART)):
             self.react(user, emoji)
         self.assertEqual(self.reactions(), ((RED_HEART, ("ana", "bia")),))
         self.react("ana", HEART, True, revision=1)
         self.assertEqual(self.reactions(), ((RED_HEART, ("bia",)),))
 
-    def test_revision_0_counts_each_emoji_spelling_towards_the_limit(self):
+    def test_revision_0_counts_variants_of_an_emoji_separately_towards_the_limit(self):
         for emoji in (HEART, *map(chr, range(0x1F600, 0x1F600 + 19))):
             self.react("ana", emoji)
         self.assertEqual(self.react("bia", RED_HEART), "cheio")

@@ -106,7 +106,7 @@ class DedupWindowTests(SynchronousTestCase):
                     [session.number for session in evicted if session], list(range(first, ordinal + 1))
                 )
 
-    def test_id_reused_after_eviction_is_restored_at_its_new_position(self):
+    def test_restored_window_keeps_only_the_latest_use_of_a_reused_id(self):
         """The oldest block still holds the id's first use, which must be neither found nor evicted again."""
         original = DedupWindow(3, 0, ())
         last, rows = None, []

@@ -17,7 +17,7 @@ from tests.core.board.command_builders import content_of, create, key_of, publis
 
 
 class SessionIdTests(SynchronousTestCase):
-    def test_hex_colon_decimal_id_is_parsed_as_a_session(self):
+    def test_id_is_parsed_into_a_hex_session_and_a_decimal_number(self):
         for id_, session, number in (
             ("a:0", "a", 0),
             ("0:17", "0", 17),
@@ -29,7 +29,7 @@ class SessionIdTests(SynchronousTestCase):
                 found = session_of(OperationId(IdScope.USER, "ana", id_))
                 self.assertEqual(found, SessionId("ana", session, number))
 
-    def test_id_of_any_other_form_has_no_session(self):
+    def test_id_that_is_not_in_session_format_has_no_session(self):
         for id_ in (
             *("", ":", "a:", ":1", "a", "1", "g:1", "a-b:1", "a:1:2", "a:01", "a:00", "a:+1", "a:-1", "a: 1"),
             *(" a:1", "a:1 ", "a:1\n", "a:1.0", "a:1e3", "a:0x1", "a:١", "á:1", "a\n:1", "a:1_0"),

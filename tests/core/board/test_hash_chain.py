@@ -54,7 +54,7 @@ def verify(previous, posts):
 
 
 class HashChainTests(SynchronousTestCase):
-    def test_intact_history_verifies_from_any_post(self):
+    def test_intact_chain_can_be_verified_starting_at_any_post(self):
         posts = three_posts()
         self.assertIsNone(verify(chain_start(StreamKind.CHANNEL, "geral"), posts))
         self.assertIsNone(verify(posts[0].chain, posts[1:]))
@@ -79,7 +79,7 @@ class HashChainTests(SynchronousTestCase):
         self.assertIs(verify(start, [one, three, two]), three)
         self.assertIs(verify(start, [one, one, two]), one)
 
-    def test_history_does_not_verify_under_another_stream(self):
+    def test_chain_fails_verification_against_the_start_hash_of_another_stream(self):
         posts = three_posts()
         self.assertIs(verify(chain_start(StreamKind.CHANNEL, "rust"), posts), posts[0])
         self.assertIs(verify(chain_start(StreamKind.INBOX, "geral"), posts), posts[0])

@@ -171,7 +171,7 @@ class SizeLimitTests(SynchronousTestCase):
         self.assertEqual(read(posts, channel(since=0), size), HistoryPage(tuple(posts), more=False))
         self.assertEqual(read(posts, channel(since=0), size - 1), HistoryPage(tuple(posts[:1]), more=True))
 
-    def test_page_has_one_post_even_if_it_exceeds_the_limit(self):
+    def test_post_larger_than_the_size_limit_is_returned_alone(self):
         self.assertEqual(self.seqs(read(self.posts, channel(), 10)), [20])
         self.assertEqual(self.seqs(read(self.posts, channel(since=4), 10)), [5])
 

@@ -82,5 +82,5 @@ class MatchTests(SynchronousTestCase):
 
     @settings(max_examples=200)
     @given(some.text())
-    def test_text_with_words_matches_itself(self, text):
+    def test_text_used_as_a_query_matches_itself_if_it_has_words(self, text):
         self.assertEqual(self.matches(text, text), bool(split_words(text)))

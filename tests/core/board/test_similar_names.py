@@ -17,7 +17,7 @@ class VisibleFormTests(SynchronousTestCase):
     def test_visibly_different_names_have_different_forms(self):
         self.assertEqual(len({visible_form(name) for name in ("bia", "Bia", "b ia", "bía", "bia2")}), 5)
 
-    def test_text_is_blank_only_without_visible_characters(self):
+    def test_text_is_blank_only_if_it_has_no_visible_character(self):
         for text in ("", " ", "\r\n\t", "\u00a0\u3000", "\u200b\u2060", "\u2800", "\ufe0f"):
             self.assertTrue(is_blank(text), ascii(text))
         for text in (".", " \n a", "❤️", "👩‍💻"):
@@ -36,7 +36,7 @@ class SimilarTests(SynchronousTestCase):
         self.assertEqual(len(found), 1)
         return found.pop()
 
-    def test_look_alike_name_is_found_in_any_spelling_and_kind(self):
+    def test_look_alike_name_is_found_across_users_and_channels(self):
         for known, name in (
             ("josé", "jose\u0301"),
             ("jose\u0301", "josé"),
@@ -46,7 +46,7 @@ class SimilarTests(SynchronousTestCase):
             self.assertEqual(self.similar(USER, name, known), known)
             self.assertEqual(self.similar(CHANNEL, name, known), known)
 
-    def test_name_differing_in_case_is_found_only_within_its_kind(self):
+    def test_name_differing_in_case_is_similar_only_for_the_same_stream_kind(self):
         """A look-alike takes precedence over a name that differs in case."""
         self.assertEqual(self.similar(USER, "maria", "Maria"), "Maria")
         self.assertEqual(self.similar(USER, "MARIA", "maria", "Maria"), "maria")

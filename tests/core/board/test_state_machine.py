@@ -117,7 +117,7 @@ class RegistrationTests(SynchronousTestCase):
             [head.name for head in driver.board.heads()], ["about zoe", "about ana", "about mia"]
         )
 
-    def test_name_is_either_a_user_or_a_channel(self):
+    def test_lookup_by_name_distinguishes_users_from_channels(self):
         driver = new_driver()
         driver.apply_entry(login("1", "ana"), create("2", "geral"))
         board = driver.board
@@ -172,7 +172,7 @@ class RefusalTests(SynchronousTestCase):
         self.assertTrue(driver.answer(create("8", "geral")).existing)
         self.assertEqual(driver.answer(publish("9", "ana", "geral")).seq, 1)
 
-    def test_refusal_takes_a_clock_and_is_repeated_on_retry(self):
+    def test_refusal_advances_the_lamport_clock_and_is_repeated_on_retry(self):
         driver = new_driver()
         refused = driver.apply(publish("1", "ana", "geral"))
         self.assertEqual(refused.answer.clock, 1)
@@ -188,7 +188,7 @@ class RefusalTests(SynchronousTestCase):
 
 
 class PostTests(SynchronousTestCase):
-    def test_post_has_the_senders_fields_and_the_assigned_ones(self):
+    def test_post_combines_the_commands_fields_with_its_assigned_seq_and_position(self):
         driver = new_driver()
         driver.apply(create("1", "geral"))
         command = publish(
@@ -238,7 +238,7 @@ class PostTests(SynchronousTestCase):
         ]
         self.assertEqual(seqs, [1, 1, 2, 1, 3])
 
-    def test_lamport_clock_increases_across_streams_and_follows_higher_clocks(self):
+    def test_each_command_gets_its_own_clock_or_the_next_one_whichever_is_higher(self):
         driver = new_driver()
         clocks = [
             driver.answer(command).clock
@@ -254,7 +254,7 @@ class PostTests(SynchronousTestCase):
         ]
         self.assertEqual(clocks, [1, 10, 11, 12, 30, CLOCK_MAX, CLOCK_MAX + 1])
 
-    def test_received_time_never_decreases_and_uncertainty_covers_the_correction(self):
+    def test_post_time_never_decreases_and_any_correction_is_added_to_its_uncertainty(self):
         driver = new_driver()
         driver.apply_entry(create("1", "geral"), create("2", "rust"))
 
@@ -293,7 +293,7 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertEqual([one.duplicate, two.duplicate, three.duplicate], [False, True, True])
         self.assertEqual(three.answer, one.answer)
 
-    def test_id_reused_for_other_content_is_refused_and_keeps_its_answer(self):
+    def test_id_reused_for_other_content_is_refused_and_the_original_answer_is_kept(self):
         driver = new_driver()
         driver.apply(create("1", "geral"))
         first = driver.apply(publish("2", "ana", "geral", "one"))
@@ -312,7 +312,7 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertEqual(driver.board.applied_state().ordinal, before_state.ordinal)
         self.assertEqual(driver.answer(publish("2", "ana", "geral", "one")), first.answer)
 
-    def test_ids_are_scoped_by_user_and_broker(self):
+    def test_each_user_and_the_broker_have_separate_id_namespaces(self):
         driver = new_driver()
         driver.apply(create("1", "geral"))
         seqs = [
@@ -327,7 +327,7 @@ class DeduplicationTests(SynchronousTestCase):
         driver.apply(publish("@2", "ana", "geral"))
         self.assertEqual(driver.answer(publish("@2", "bia", "geral")).code, "id_reutilizado")
 
-    def test_id_without_a_session_is_forgotten_after_the_window(self):
+    def test_id_without_a_session_runs_again_after_eviction_from_the_window(self):
         driver = new_driver(window=2)
         driver.apply(create("1", "geral"))
         for id_, seq in (("p", 1), ("q", 2), ("p", 1), ("r", 3), ("p", 4)):
@@ -342,7 +342,7 @@ class DeduplicationTests(SynchronousTestCase):
             driver.apply(publish("q", "ana", "geral", "other"))
         self.assertTrue(driver.apply(publish("p", "ana", "geral")).duplicate)
 
-    def test_id_with_a_session_never_runs_twice_even_after_the_window(self):
+    def test_id_with_a_session_does_not_run_again_after_eviction_from_the_window(self):
         driver = new_driver(window=2)
         driver.apply(create("c", "geral"))
         for n in range(1, 6):
@@ -357,7 +357,7 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertTrue(driver.apply(publish("a:4", "ana", "geral")).duplicate)
         self.assertEqual(driver.answer(publish("a:6", "ana", "geral")).seq, 6)
 
-    def test_id_in_the_window_gets_its_answer_even_below_the_evicted_number(self):
+    def test_id_still_in_the_window_gets_its_answer_after_a_higher_id_was_evicted(self):
         driver = new_driver(window=2)
         driver.apply(create("c", "geral"))
         driver.apply(publish("a:9", "ana", "geral"))
@@ -367,14 +367,14 @@ class DeduplicationTests(SynchronousTestCase):
         self.assertEqual(driver.answer(publish("a:2", "ana", "geral")), late.answer)
         self.assertEqual(driver.answer(publish("a:3", "ana", "geral")).code, "id_expirado")
 
-    def test_unregistered_user_gets_no_session(self):
+    def test_session_of_an_unregistered_user_is_not_tracked(self):
         driver = new_driver(window=1)
         driver.apply(publish("a:1", "ana", "geral"))
         outcome = driver.apply(create("c", "geral"))
         self.assertEqual(rows(outcome, SessionsRow), [])
         self.assertEqual(driver.answer(publish("a:1", "ana", "geral")).seq, 1)
 
-    def test_requests_without_a_user_have_sessions(self):
+    def test_sessions_are_tracked_for_requests_without_a_user(self):
         driver = new_driver(window=1)
         driver.apply(create("a:1", "geral"))
         self.assertEqual(rows(driver.apply(create("a:2", "rust")), SessionsRow), [sessions("", ("a", 1, 2))])

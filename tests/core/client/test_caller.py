@@ -109,14 +109,14 @@ class ReplyTests(SynchronousTestCase):
             self.assertEqual((incoming.header.id, incoming.timestamp), (expected, WALL))
         self.assertEqual(incoming.clock, 2)
 
-    def test_clock_of_a_reply_is_merged(self):
+    def test_reply_advances_the_callers_lamport_clock(self):
         harness = Harness()
         harness.call()
         harness.answer(clock=41)
         harness.call()
         self.assertEqual(requests.read(harness.sent[-1][1]).clock, 42)
 
-    def test_distant_clock_is_accepted_only_from_a_matching_reply(self):
+    def test_clock_far_ahead_is_adopted_only_from_a_reply_to_a_pending_request(self):
         """The board may be far ahead, for example after the client slept. An unsolicited reply cannot cause such a jump."""
         harness = Harness()
         harness.call()
@@ -130,7 +130,7 @@ class ReplyTests(SynchronousTestCase):
         harness.answer(clock=2**40)
         self.assertEqual(harness.caller.clock.value, 2**40)
 
-    def test_maximum_clock_in_a_reply_is_ignored(self):
+    def test_reply_clock_equal_to_the_maximum_is_not_adopted(self):
         """Adopting the largest legal clock would get the next request refused."""
         harness = Harness()
         harness.call()
@@ -313,7 +313,7 @@ class TransientRefusalTests(SynchronousTestCase):
 
 
 class InvalidReplyTests(SynchronousTestCase):
-    def test_mismatched_replies_are_ignored(self):
+    def test_reply_that_does_not_match_the_request_is_ignored(self):
         """The replies are for another operation, for another session, or in two frames."""
         harness = Harness()
         harness.call()

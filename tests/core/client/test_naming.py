@@ -6,7 +6,7 @@ from bulletin.core.client.naming import normalize_name
 
 
 class NormalizeNameTests(SynchronousTestCase):
-    def test_name_is_composed_and_stripped(self):
+    def test_name_is_nfc_normalized_and_stripped(self):
         for typed in ("josé", "jose\u0301", " josé ", "\ufeffjosé\u200b", "josé\r\n", "\u00a0josé\u3000"):
             self.assertEqual(normalize_name(typed), "josé")
 

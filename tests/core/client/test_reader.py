@@ -128,31 +128,31 @@ class StartTests(SynchronousTestCase):
         self.harness = Harness()
         self.harness.write(30)
 
-    def test_follow_with_last_starts_with_the_newest_posts(self):
+    def test_following_the_last_n_posts_delivers_only_those(self):
         self.harness.follow(last=3)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.seqs(), [28, 29, 30])
         self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_follow_without_options_delivers_only_new_posts(self):
+    def test_following_without_a_start_position_delivers_only_new_posts(self):
         self.harness.follow()
         self.harness.answer_all_pages()
         self.harness.publish(*self.harness.write())
         self.assertEqual(self.harness.seqs(), [31])
 
-    def test_follow_from_the_known_newest_post_fetches_nothing(self):
+    def test_following_from_a_post_known_to_be_the_newest_fetches_nothing(self):
         self.harness.follow(since=30, newest=True)
         self.harness.publish(*self.harness.write())
         self.assertEqual((self.harness.seqs(), self.harness.pending), ([31], []))
 
-    def test_follow_with_since_fetches_all_later_pages(self):
+    def test_following_from_a_cursor_fetches_all_later_pages(self):
         self.harness.write(1200)
         self.harness.follow(since=20)
         self.assertEqual(self.harness.answer_all_pages(), 3)
         self.assertEqual(self.harness.seqs(), list(range(21, 1231)))
         self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_post_published_during_the_first_fetch_is_delivered_once_after_it(self):
+    def test_post_published_during_the_first_fetch_is_delivered_once_and_in_order(self):
         self.harness.follow(last=2)
         self.harness.publish(*self.harness.write())
         self.assertEqual(self.harness.seqs(), [])
@@ -199,7 +199,7 @@ class FollowTests(SynchronousTestCase):
         self.harness.advance(1)
         self.assertEqual(self.harness.pending, [])
 
-    def test_lasting_gap_is_fetched_once(self):
+    def test_gap_that_outlasts_the_timeout_causes_exactly_one_fetch(self):
         new = self.harness.write(6)
         self.harness.publish(new[0])
         self.harness.publish(new[4])
@@ -397,7 +397,7 @@ class PurgedChannelTests(SynchronousTestCase):
         self.assertEqual(self.harness.seqs(), [3, 4, 5, 6, 7, 9])
         self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_cursor_beyond_a_purged_channels_head_is_a_reset(self):
+    def test_cursor_above_the_head_of_a_purged_channel_is_reported_as_a_reset(self):
         self.harness.gone = 7
         self.harness.follow(since=9)
         self.harness.answer_all_pages()
@@ -413,7 +413,7 @@ class ResetTests(SynchronousTestCase):
         self.harness = Harness()
         self.harness.write(20)
 
-    def test_cursor_above_the_head_is_a_reset(self):
+    def test_cursor_above_the_head_is_reported_as_a_reset(self):
         self.harness.follow(since=50)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events(), [WasReset(GERAL, 50, 20), Caught(GERAL)])

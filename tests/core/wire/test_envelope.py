@@ -58,7 +58,7 @@ class DecodingTests(SynchronousTestCase):
         for inner in (1, [], [1], "x", True, 0, False):
             self.assertIsNone(self.decode_both({"opcao": "login", "dados": inner}).inner)
 
-    def test_native_operation_key_takes_precedence(self):
+    def test_native_dialect_wins_if_both_operation_keys_are_present(self):
         envelope = self.decode_both(
             {"service": "users", "opcao": "login", "data": {"a": 1}, "dados": {"b": 2}}
         )
@@ -66,7 +66,7 @@ class DecodingTests(SynchronousTestCase):
             (envelope.dialect, envelope.name, envelope.inner), (Dialect.NATIVE, "login", {"b": 2})
         )
 
-    def test_empty_operation_key_yields_to_the_other_dialect(self):
+    def test_non_empty_operation_key_decides_the_dialect_if_the_other_is_empty(self):
         for empty in (None, ""):
             envelope = self.decode_both({"opcao": empty, "service": "users"})
             self.assertEqual((envelope.dialect, envelope.name), (Dialect.SERVICE, "users"))
@@ -77,7 +77,7 @@ class DecodingTests(SynchronousTestCase):
         envelope = self.decode_both({"opcao": "login", "data": {"user": "ana"}})
         self.assertEqual((envelope.dialect, envelope.inner), (Dialect.NATIVE, {"user": "ana"}))
 
-    def test_inner_map_key_decides_the_dialect_without_an_operation(self):
+    def test_inner_map_key_decides_the_dialect_if_the_operation_is_missing(self):
         for outer, dialect in (
             ({"dados": {}}, Dialect.NATIVE),
             ({"data": {}}, Dialect.SERVICE),
@@ -138,7 +138,7 @@ class EchoedNameTests(SynchronousTestCase):
         for name in ("login", "enviar mensagens para um usuario especifico", "apagar canal", "olá", "x" * 64):
             self.assertEqual(echoable_name(name), name)
 
-    def test_unsafe_operation_name_is_replaced_with_error(self):
+    def test_unsafe_operation_name_is_echoed_as_the_word_error(self):
         for name in (
             None,
             1,

@@ -56,7 +56,7 @@ class FrameTests(SynchronousTestCase):
             sent = frame(KINDS[kind](*fields))
             self.assertEqual(decode(encode(sent)), sent, kind)
 
-    def test_messages_keep_the_arrays_that_earlier_versions_send(self) -> None:
+    def test_messages_are_encoded_exactly_as_in_earlier_versions(self) -> None:
         for array, message in (
             (("canvass", 1, 2, 3), PreVoteRequest(term=1, last_index=2, last_term=3)),
             (("support", 1), PreVoteGranted(term=1)),

@@ -140,7 +140,7 @@ class PostTests(SynchronousTestCase):
     def test_uncertainty_is_null_if_the_clock_was_never_synchronised(self):
         self.assertIsNone(msgpack.unpackb(write_post(post(uncertainty=None))[1])["incerteza"])
 
-    def test_bell_omits_the_text_of_the_post(self):
+    def test_post_published_as_a_bell_notification_omits_its_text(self):
         for flat_only in (False, True):
             frames = write_post(post(), flat_only=flat_only, bell=True)
             self.assertNotIn("olá".encode(), frames[1])
@@ -216,7 +216,7 @@ class DecodingTests(SynchronousTestCase):
     def test_unknown_fields_are_ignored(self):
         self.assertEqual(read_flat({**to_flat_fields(post()), "edita": 3, "x": []}), published(post()))
 
-    def test_a_post_under_another_topic_is_refused(self):
+    def test_post_whose_topic_does_not_match_its_stream_is_refused(self):
         _, body = write_post(post())
         for topic in (b"geral2", b"", b"ger", b"\xff"):
             refusal = self.assertRaises(Refusal, read, topic, body)

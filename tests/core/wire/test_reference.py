@@ -133,13 +133,13 @@ class RoundTripTests(SynchronousTestCase):
         self.assertIn(MEMBER.hex().encode(), frame)
         self.assertIn(CLUSTER.hex().encode(), frame)
 
-    def test_list_and_heartbeat_replies_keep_the_format_of_old_clients(self):
+    def test_list_and_heartbeat_replies_keep_the_format_that_old_clients_expect(self):
         listed = reference_message(ListReply((ListedServer("a", 1, "tcp://a:1"),)), encoding=Encoding.JSON)
         self.assertIn(b'"list":[{"name":"a","rank":1,"endereco":"tcp://a:1"}]', encode(listed))
         alive = reference_message(HeartbeatReply(known=True, document=None), encoding=Encoding.JSON)
         self.assertIn(b'{"status":"OK","pedido"', encode(alive))
 
-    def test_success_and_error_replies_avoid_each_others_keywords(self):
+    def test_success_replies_contain_no_error_keyword_and_vice_versa(self):
         for body in REPLIES:
             self.assertNotIn(b"erro", encode(reference_message(body, encoding=Encoding.JSON)))
         for code in Code:

@@ -108,7 +108,7 @@ class SuccessTests(RepliesCase):
         names = ["ana", "bia"]
         self.expect("users", lambda name: {"users": names, "lista": names, "mais": False, "more": False})
 
-    def test_channel_list_is_sent_under_all_its_aliases_with_seqs(self):
+    def test_channel_list_is_sent_under_all_its_aliases_and_includes_last_seqs(self):
         names = ["geral", "segredo"]
         lists = {"channels": names, "users": names, "lista": names, "seqs": [7, None]}
         self.expect("channels", lambda name: {**lists, "mais": True, "more": True})
@@ -122,7 +122,7 @@ class SuccessTests(RepliesCase):
         self.expect("publish", lambda name: fields)
         self.expect("message", lambda name: fields)
 
-    def test_history_reply_adds_publications_for_legacy_names(self):
+    def test_history_reply_has_a_publications_field_only_for_legacy_operation_names(self):
         items = [to_flat_fields(post()), to_flat_fields(post(INBOX))]
 
         def fields(name):

@@ -106,7 +106,7 @@ class OperationTests(RequestsCase):
                 name, {"user": "ana", channel: "geral", message: "olá\n"}, Publish("ana", "geral", "olá\n")
             )
 
-    def test_careful_flag_is_set_only_by_true(self):
+    def test_only_boolean_true_enables_the_similar_name_check(self):
         for raw, careful in ((True, True), (False, False), (None, False), ("sim", False)):
             self.assert_accepted("login", {"user": "ana", "conferir": raw}, Login("ana", careful))
 
@@ -132,7 +132,7 @@ class OperationTests(RequestsCase):
         for name in ("apagar tudo", "LOGIN", "Login", " login", "opcao"):
             self.assert_refused(name, {}, Code.UNKNOWN_OPERATION)
 
-    def test_unsafe_operation_name_is_replaced_with_error(self):
+    def test_unsafe_operation_name_is_echoed_as_the_word_error(self):
         for name in ("tudo OK", "x" * 65, 5, ["login"], {"login": 1}, True):
             incoming = read(msgpack.packb({"opcao": name, "dados": {"id": "7"}}))
             self.assertEqual(incoming.header, Header(Dialect.NATIVE, Encoding.MSGPACK, "error", "7"))
@@ -161,7 +161,7 @@ class OperationTests(RequestsCase):
 
 
 class QueryDetectionTests(SynchronousTestCase):
-    def test_queries_are_told_from_writes_without_decoding(self):
+    def test_queries_are_distinguished_from_writes_without_decoding(self):
         for dialect, encoding, name in itertools.product(Dialect, Encoding, OPERATIONS_BY_NAME):
             body = encode_envelope(Header(dialect, encoding, name), {"user": "ana"}, 1, 1.0)
             is_query = OPERATIONS_BY_NAME[name].safe or name in {"presente", "present"}
@@ -195,7 +195,7 @@ class FieldTests(RequestsCase):
         self.assert_invalid("message", {"src": "ana", "message": "oi"}, "receptor", Reason.MISSING)
         self.assert_invalid("history", {}, "canal", Reason.MISSING)
 
-    def test_refusal_names_an_empty_field_by_the_alias_sent(self):
+    def test_refusal_of_an_empty_field_names_the_alias_that_the_client_used(self):
         self.assert_invalid("login", {"user": ""}, "user", Reason.EMPTY)
         self.assert_invalid("channel", {"name": ""}, "name", Reason.EMPTY)
         self.assert_invalid(
@@ -222,7 +222,7 @@ class FieldTests(RequestsCase):
         incoming = read(msgpack.packb({"opcao": "login", "dados": {"user": b"ana"}}))
         self.assertEqual(incoming.request, Refusal(Code.INVALID_FIELD, "user", Reason.WRONG_TYPE))
 
-    def test_invalid_unicode_is_refused_with_its_field(self):
+    def test_refusal_of_invalid_unicode_names_the_field(self):
         packed = b"\x82\xa5opcao\xa5login\xa5dados\x82\xa4user\xa2\xc3\x28\xa2id\xa17"
         text = b'{"opcao":"login","dados":{"user":"\xc3\x28","id":"7"}}'
         escaped = b'{"opcao":"login","dados":{"user":"\\ud800","id":"7"}}'
@@ -247,7 +247,7 @@ class FieldTests(RequestsCase):
             "publish", {**long, "message": "x" * 65_536}, Publish("ana", "geral", "x" * 65_536)
         )
 
-    def test_only_rare_line_breaks_are_converted_to_line_feeds(self):
+    def test_only_vertical_tab_form_feed_and_nel_are_converted_to_line_feeds(self):
         """All other line breaks are stored unchanged, so that a retry across an upgrade has the same content."""
         post = {"user": "ana", "canal": "geral"}
         for sent, read_ in (
@@ -302,13 +302,13 @@ class HistoryTests(RequestsCase):
             for field in ("com", "with"):
                 self.assert_accepted(name, {"user": "ana", field: "bia"}, page(INBOX, "ana", "bia"))
 
-    def test_history_channel_takes_precedence_over_user(self):
+    def test_history_request_with_both_channel_and_user_selects_the_channel(self):
         self.assert_accepted(
             "history", {"canal": "geral", "user": "ana", "com": "bia"}, page(CHANNEL, "geral")
         )
         self.assert_accepted("history", {"canal": "", "user": "ana"}, page(INBOX, "ana"))
 
-    def test_history_accepts_cursors_and_limit_under_both_names(self):
+    def test_history_accepts_portuguese_and_english_names_for_cursors_and_limit(self):
         for since, before, limit in (("desde", "antes", "limite"), ("since", "before", "limit")):
             self.assert_accepted("history", {"canal": "g", since: 7}, page(CHANNEL, "g", since=7))
             self.assert_accepted("history", {"canal": "g", since: 0}, page(CHANNEL, "g", since=0))
@@ -422,7 +422,7 @@ class TimestampTests(RequestsCase):
     def test_float_timestamp_is_used_as_it_is(self):
         self.assertEqual(self.decode_timestamp({"timestamp": 1_700_000_000.25}), (1_700_000_000.25, None))
 
-    def test_other_timestamp_forms_are_converted_and_kept(self):
+    def test_integer_millisecond_and_iso_timestamps_are_converted_and_the_original_is_kept(self):
         for form, seconds in (
             (1_700_000_000, 1_700_000_000.0),
             (1_700_000_000_250, 1_700_000_000.25),
@@ -511,7 +511,7 @@ class SettingTests(RequestsCase):
 
 
 class ReplicationTests(RequestsCase):
-    def test_client_request_with_replicado_is_refused(self):
+    def test_request_that_claims_to_be_replicated_is_refused(self):
         for claim in (True, 1, "sim", "", 0, [], {}):
             self.assert_refused("login", {"user": "ana", "replicado": claim}, Code.REPLICATED_FORBIDDEN)
             self.assert_refused(
@@ -519,6 +519,6 @@ class ReplicationTests(RequestsCase):
             )
         self.assert_refused("apagar", {"replicado": True}, Code.REPLICATED_FORBIDDEN)
 
-    def test_false_or_null_replicado_is_accepted(self):
+    def test_request_with_a_false_or_null_replicated_flag_is_accepted(self):
         for claim in (False, None):
             self.assert_accepted("login", {"user": "ana", "replicado": claim}, Login("ana"))

@@ -131,12 +131,12 @@ class ArbitraryInputTests(SynchronousTestCase):
 
     @given(st.binary(max_size=120) | st.binary(max_size=60).map(lambda junk: b"{" + junk))
     @DETERMINISTIC
-    def test_arbitrary_bytes_decode_safely(self, body):
+    def test_arbitrary_bytes_yield_a_refusal_or_a_valid_request(self, body):
         self.assert_decodes_safely(body)
 
     @given(BODIES)
     @DETERMINISTIC
-    def test_arbitrary_fields_decode_safely(self, body):
+    def test_arbitrary_fields_yield_a_refusal_or_a_valid_request(self, body):
         self.assert_decodes_safely(body)
 
     @given(
@@ -146,7 +146,7 @@ class ArbitraryInputTests(SynchronousTestCase):
         st.integers(0, 10_000),
     )
     @DETERMINISTIC
-    def test_mutated_and_truncated_requests_decode_safely(self, request, combination, edits, size):
+    def test_corrupted_request_yields_a_refusal_or_a_valid_request(self, request, combination, edits, size):
         dialect, encoding = combination
         body = bytearray(write(request, clock=1, timestamp=1.5, id="7", dialect=dialect, encoding=encoding))
         self.assert_decodes_safely(bytes(body[: size % len(body)]))

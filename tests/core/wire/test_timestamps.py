@@ -63,7 +63,7 @@ class FirstTimestampTests(SynchronousTestCase):
         self.assertEqual(parse_first_timestamp(), (None, None))
         self.assertEqual(parse_first_timestamp(None, "agora", True), (None, None))
 
-    def test_original_form_is_kept_unless_it_is_float_seconds(self):
+    def test_original_value_is_returned_too_unless_it_is_a_float_of_seconds(self):
         for value in (1_700_000_000, 1_700_000_000_250, 1_700_000_000_250.0, "2024-01-01T12:00:00Z"):
             self.assertEqual(parse_first_timestamp(value), (parse_timestamp(value), value))
             self.assertIs(parse_first_timestamp(value)[1], value)
