@@ -2,8 +2,8 @@
 
 All requests of one turn of the reactor go to one server in one message, and those of the next turn go to the
 next server. If the servers are busy, requests are queued fairly between client connections. If a server is
-lost or replies LATER, another server gets the request. Two servers may therefore work on the same request,
-but deduplication by id lets it take effect only once.
+lost or replies ``RETRY_ELSEWHERE``, another server gets the request. Two servers may therefore work on the
+same request, but deduplication by id lets it take effect only once.
 """
 
 from collections.abc import Callable, Sequence
@@ -20,18 +20,21 @@ from bulletin.core.value_class import value
 from bulletin.core.wire import broker as wire, replies, requests
 
 REQUEST_TIMEOUT_SECONDS: Final = 4.5
-"""The broker itself answers a request that is this old, just before clients time out after 5 s."""
+"""The broker refuses a request that is unanswered for this long, just before its client times out at 5 s."""
 
 RETRY_AFTER_SECONDS: Final = 1.0
-"""After this long, a request is retried even if its server is alive: it may have gone on to a dead leader."""
+"""How long the broker waits for a reply before it retries a request.
+
+It retries even if the server is alive, because that server may have forwarded the request to a dead leader.
+"""
 
 DRAIN_TIMEOUT_SECONDS: Final = 2.0
 """How long a stopping broker waits for outstanding replies."""
 
 IN_FLIGHT_REQUESTS_MAX: Final = 512
-"""Maximum number of requests in flight to all servers, which is enough for their full throughput.
+"""Maximum number of requests in flight, summed over all servers. It is enough to keep them busy.
 
-The rest are queued in the broker, where clients with few requests can overtake.
+Further requests wait in the broker's fair queue, where light clients can overtake heavy ones.
 """
 
 IN_FLIGHT_BYTES_PER_SERVER: Final = 8 * MIB
@@ -41,10 +44,10 @@ Its connection buffers twice as much, and the server counts as lost if that buff
 """
 
 CLIENT_SHARE_DIVISOR: Final = 4
-"""Each client connection may use the broker's :class:`QueueLimits` divided by this."""
+"""One client connection may use at most 1/N of the broker's :class:`QueueLimits`, where N is this number."""
 
 REFUSED_BY_SERVER: Final = "servidor"
-"""The metrics label for all final refusals from servers, such as for a channel that does not exist."""
+"""The one metrics label for all final refusals by servers, whatever their error code."""
 
 Envelope = tuple[bytes, ...]
 """The routing frames that lead back to a client. The first one identifies its connection."""
@@ -86,7 +89,7 @@ class PendingRequest:
     :param attempt: the number of times that it was dispatched.
     :param server: the server that is working on it, or None while it is queued.
     :param dispatched_at: when it was sent to that server.
-    :param refusal: the body of a LATER reply, which the client gets if no other server answers.
+    :param refusal: the body of a ``RETRY_ELSEWHERE`` reply, for the client if no other server answers.
     """
 
     id: bytes
@@ -122,7 +125,7 @@ class Counters:
     :param refused: refusals, by error code or under `REFUSED_BY_SERVER`.
     :param handed_out: dispatches to servers, including retries.
     :param handed_on: requests taken back from a server that was lost or slow.
-    :param later: requests to which a server replied LATER.
+    :param later: requests to which a server replied ``RETRY_ELSEWHERE``.
     :param stray: replies to requests that were already answered or retried.
     :param malformed: messages from servers that could not be decoded.
     :param unsent: messages that a server's connection did not accept.
@@ -168,7 +171,7 @@ class Dispatcher:
         self._waiting: list[PendingRequest] = []
         """Requests that are queued for dispatch. Some may have been answered in the meantime."""
         self._declined: list[PendingRequest] = []
-        """Requests to which every server has replied LATER. They are retried at the next tick."""
+        """Requests to which every server has replied ``RETRY_ELSEWHERE``, to retry at the next tick."""
         self._drain_until: float | None = None
         self.pending: dict[bytes, PendingRequest] = {}
         """All unanswered requests, in order of arrival."""
@@ -447,7 +450,7 @@ class Dispatcher:
 
 
 def _error_code_of(refusal: bytes) -> str:
-    """Return the error code in the body of a server's LATER reply."""
+    """Return the error code in the body of a server's ``RETRY_ELSEWHERE`` reply."""
     try:
         result = replies.read(refusal).result
     except Refusal:

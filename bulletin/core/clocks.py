@@ -103,7 +103,10 @@ STEP_THRESHOLD_SECONDS: Final = 1.0
 """A clock that is behind by more than this is stepped forward instead of slewed."""
 
 STEER_RATE_MAX: Final = 200e-6
-"""Maximum rate at which the reference changes the board's time. It covers the drift of its own machine."""
+"""Maximum rate, in seconds per second, at which the reference steers the board's time.
+
+It is enough to cancel the drift of the reference's own machine.
+"""
 
 DRIFT_RATE_MAX: Final = 400e-6 + STEER_RATE_MAX
 """Maximum rate at which a clock diverges from the board's time. Each machine drifts by up to 200 ppm."""
@@ -232,7 +235,7 @@ class CorrectedClock:
         return True
 
     def steer(self, seconds: float, now: Instant) -> None:
-        """Move :meth:`target` by this many seconds."""
+        """Add ``seconds`` to the pending correction, which is then applied by slewing or stepping the clock."""
         self._heard_at = now.monotonic
         self._correct(self.remaining_correction(now) + seconds, now)
 

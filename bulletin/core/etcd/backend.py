@@ -75,7 +75,7 @@ class EtcdBackend:
         self.create_log: Final = partial(EtcdNode, self._scheduler, self._registry, admin_command)
         """Creates the log once the server has data. It takes the remaining arguments of :class:`EtcdNode`."""
         self._has_started = {True: False, False: False}
-        """Whether the tasks for an empty server (key True) and for one with data (key False) have been started."""
+        """Whether the background tasks have started: key True for an empty server's tasks, False for the rest."""
         self._is_name_taken = False
         self._advice: str | None = None
         self.document: bytes | None = None

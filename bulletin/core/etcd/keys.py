@@ -33,11 +33,11 @@ PAGE_BATCHES: Final = 256
 """Maximum number of batches read in one request."""
 
 LATE_AFTER_ENTRIES: Final = DEDUP_WINDOW_OPERATIONS // ENTRY_COMMANDS_MAX
-"""A batch is *late*, and ignored by all servers, if it lands this many entries after its proposer's last.
+"""A batch is *late* if this many entries lie between it and the last entry that its proposer knew.
 
-etcd may apply a write long after the server has given up on it. By then its commands may have left the
-deduplication window, and would be applied again. Never change this number: all servers of a cluster must
-agree on it, and logs outlive upgrades.
+All servers ignore late batches. etcd may apply a write long after the server has given up on it. By then its
+commands may have left the deduplication window, and would be applied again. Never change this number: all
+servers of a cluster must agree on it, and logs outlive upgrades.
 """
 
 BATCH_FORMAT: Final = 2
@@ -120,10 +120,10 @@ class EtcdKeys:
     # The log
 
     def bootstrap(self, log_start: LogStart) -> Json:
-        """Build a transaction that creates the log, or reads its start and the live servers if it exists.
+        """Build a transaction that creates the log. If one exists, it reads the log's start and the live servers.
 
-        The first entry is a membership without voters, by which each server's disk later shows that the log
-        is in etcd.
+        The first entry is a membership without voters. Once a server has stored it, its data directory
+        records that the log is in etcd.
         """
         first_entry = bytes((EntryKind.MEMBERSHIP, 1)) + Membership(()).encode()
         return {
@@ -182,7 +182,7 @@ class EtcdKeys:
         }
 
     def trim(self, known: LogStart, index: int) -> Json:
-        """Build a transaction that trims the log up to ``index``, unless its start differs from ``known``."""
+        """Build a transaction that trims the log up to ``index``, if the log's start is still ``known``."""
         new_start = LogStart(known.document, known.base, index)
         trimmed_range = {
             "key": self._key("log/"),

@@ -38,9 +38,12 @@ class ServerRegistry:
     def __init__(self, scheduler: RequestScheduler) -> None:
         self._scheduler = scheduler
         self.trimmed = 0
-        """The last index that this server no longer needs, or :data:`NEEDS_SNAPSHOT`."""
+        """The index up to which this server allows the log to be trimmed, or :data:`NEEDS_SNAPSHOT`."""
         self.servers: dict[bytes, int] = {}
-        """Each live server's :attr:`trimmed`, oldest server first, but those without data last."""
+        """The index up to which each live server allows the log to be trimmed, by server id.
+
+        The servers are ordered oldest first, except that those without data come last.
+        """
         self.membership = Membership(())
         """The live servers, oldest first. None of them is a voter."""
         self.log_start: LogStart | None = None

@@ -40,7 +40,10 @@ CONCURRENT_WRITES_MAX: Final = 8
 """Maximum number of batches that are being written concurrently."""
 
 BUDGET_BYTES: Final = 64 * MIB
-"""Maximum bytes kept in etcd for absent or slow servers. Its default quota is 2 GiB, including old revisions."""
+"""Maximum bytes of entries kept in etcd for absent or slow servers.
+
+etcd's default storage quota is 2 GiB, and old revisions count towards it.
+"""
 
 ENTRY_OVERHEAD_BYTES: Final = 128
 """Approximate overhead of an entry in etcd."""
@@ -140,22 +143,25 @@ class EtcdNode:
         self._revision = 0
         """All batches up to this revision have been read."""
         self._barrier_revision = 0
-        """The revision of the barrier that this server wrote before it started reading. It is unique to this server."""
+        """The etcd revision of the read barrier that this server wrote before it started reading the log.
+
+        No other server has the same value, so it makes this server's tickets unique.
+        """
         self._caught_up_at = 0.0
         """When this server last had all known batches."""
         self._unapplied: deque[Entry] = deque()
         self._unapplied_bytes = self._proposed = self._writes = 0
         self._barriers: list[Callable[[int], object]] = []
-        """The barriers that the next barrier request will serve."""
+        """The callbacks of the read barriers that have not been requested from etcd yet."""
         self._barriers_in_flight: list[Callable[[int], object]] = []
         self._head = inf
-        """The barriers in ``_barriers_in_flight`` wait until this server has read up to this revision."""
+        """The etcd revision up to which this server must read before its in-flight barriers complete."""
         self._trimmed = 0
-        """The last index that this server no longer needs."""
+        """The index up to which this server allows the log to be trimmed."""
         self._trim_sent_at = -inf
         self._synced_at = scheduler.now
         self._sizes: deque[int] = deque()
-        """Sizes of the latest entries that were read since the start and may still be in etcd."""
+        """The size of each entry that this server has read since it started and that may still be in etcd."""
         self._size = 0
         self._over_budget = 0
         """Entries up to this index exceed the budget, and are trimmed even if a server needs them."""
@@ -218,7 +224,10 @@ class EtcdNode:
                     self.transfer_leadership()
 
     def link_changed(self, peer: bytes, is_up: bool) -> None:
-        """Ignore the hint: without a pre-vote, one flapping link would depose the leader."""
+        """Ignore a peer's connection opening or closing.
+
+        There is no pre-vote with etcd, so reacting would let one flapping link depose the leader.
+        """
 
     def _update_leader(self) -> None:
         """Become the leader if there is none. The server that has been live the longest goes first.

@@ -30,7 +30,7 @@ BACKOFF_FRACTION: Final = 0.1
 """The delay before the next member is tried, as a fraction of the timeout."""
 
 UNAVAILABLE_CODES: Final = frozenset({1, 4, 14})
-"""The gRPC codes for cancelled, deadline exceeded and unavailable, after which another member is tried.
+"""The gRPC status codes that cause a failover: CANCELLED, DEADLINE_EXCEEDED and UNAVAILABLE.
 
 Any other code means that the request itself was rejected.
 """

@@ -180,7 +180,7 @@ class Log(Protocol):
         """Transfer leadership to a server that is not in ``excluded``. Return False if there is no such server."""
 
     def trim(self, index: int, erased: int = 0, budget: int = LOG_BUDGET_BYTES) -> None:
-        """Drop the entries up to ``index``, which the synced tables contain, unless a peer still needs them.
+        """Drop the entries up to ``index`` unless a peer needs them. They must be in the synced tables already.
 
         :param erased: the last entry that removed a post's text. It must leave the disk soon, together with
             all earlier entries.

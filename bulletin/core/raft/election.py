@@ -19,10 +19,13 @@ ELECTION_TIMEOUT_SECONDS: Final = 0.6
 """Minimum election timeout: a server that hears from no leader for this long starts a pre-vote."""
 
 ELECTION_JITTER_SECONDS: Final = 0.5
-"""Maximum addition to the election timeout, which prevents split votes. Rank or chance decides how much."""
+"""Maximum jitter added to the election timeout to prevent split votes. It is random or depends on rank."""
 
 LEADER_HOLD: Final = b""
-"""Key of the hold by which a follower keeps every entry that the leader keeps, since it may lead next."""
+"""The key under which a follower holds back log trimming on the leader's behalf.
+
+A follower keeps every entry that the leader keeps, since it may become the next leader.
+"""
 
 
 class Elector(RaftState):
@@ -81,10 +84,10 @@ class Elector(RaftState):
         return is_voter and self._is_log_intact() and self.snapshot_source is None
 
     def _reset_election_timeout(self, *, by_rank: bool) -> None:
-        """Choose a new election timeout.
+        """Choose a new election timeout, by rank or at random.
 
-        Ranks order only the first attempt. Otherwise, servers whose timers tick together would collide again
-        in every later one.
+        Only the first attempt uses ranks. Otherwise, servers whose timers tick together would split the vote
+        again in every later attempt.
         """
         fraction = self._rng.random()
         if by_rank:

@@ -77,7 +77,10 @@ class Leader:
         self._has_new_reads = False
         """Whether a read index request arrived in this turn."""
         self._trimmable = 0
-        """The last index that no follower needs any more. Followers keep the later entries, too."""
+        """The index up to which the log may be trimmed without dropping an entry that a follower needs.
+
+        It is sent to the followers, so that they keep the later entries too.
+        """
         self._adopt_membership()
         self.sort_followers()
         # Entries of earlier terms are committed only together with an entry of this term.

@@ -210,7 +210,7 @@ class Node(Elector):
             self.send_to_peer(sender, StaleTerm(self.term))
 
     def _handle(self, sender: bytes, message: LogMessage) -> None:  # noqa: C901, PLR0912 - one case per message
-        """Handle a message of the current term. Replies to a leader are dropped unless this server leads."""
+        """Handle a message of the current term. Messages meant for a leader are dropped unless this server leads."""
         leading = self.leading
         match message:
             case AppendAccepted():
@@ -314,7 +314,10 @@ class Node(Elector):
             self.advance_commit(0)
 
     def _on_log_trimmed(self, sender: bytes, prev_index: int, prev_term: int) -> None:
-        """Ask for a snapshot, unless this log has entry ``prev_index``, up to which the leader has trimmed."""
+        """Handle the leader's notice that it has trimmed its log up to ``prev_index``.
+
+        This server asks for a snapshot unless it already has that entry.
+        """
         journal = self.journal
         self._recognize_leader(sender)
         if self.has_lost_entries:

@@ -46,7 +46,7 @@ class RaftState(ABC):
         self._memberships: list[tuple[int, Membership]] = [(applied, membership)]
         """The committed membership and all later ones, as (index of the entry, membership)."""
         self._synced_match = 0
-        """Index of the last entry on this disk up to which the log is known to match the leader's."""
+        """The last index up to which this server's log is both synced and known to match the leader's."""
         self._leader_commit = applied
         """The highest commit index that a leader has announced."""
 

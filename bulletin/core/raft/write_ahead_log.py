@@ -164,7 +164,10 @@ class Journal:
         self.dispatch: Callable[..., object] = lambda function, *arguments: function(*arguments)
         """Runs the completion callback of an fsync. The server replaces this to treat the callback as an event."""
         self._watermark_files: list[int] = []
-        """Numbers of the files that get the next watermark: those whose watermark does not point to a later file."""
+        """Numbers of the files whose watermark is rewritten after the next fsync.
+
+        A file is removed from this list once its watermark points into a later file.
+        """
         self._is_closed = False
         try:
             is_appendable = self._load()
@@ -234,7 +237,7 @@ class Journal:
         return highest
 
     def _recover(self, *, is_appendable: bool) -> None:
-        """Delete torn and obsolete files, and sync the rest, which the server is about to acknowledge."""
+        """Delete torn and obsolete files, and sync the rest, because the server will acknowledge their entries."""
         self._remove_unused()
         if not is_appendable:
             self._start_file(self.last)
@@ -271,7 +274,7 @@ class Journal:
         return self._end - self._offsets[slot] if slot < len(self._offsets) else 0
 
     def oldest_within(self, size: int) -> int:
-        """Return the lowest index after which the entries take at most ``size`` bytes."""
+        """Return the lowest index such that all later entries together take at most ``size`` bytes."""
         return self.first - 2 + bisect_left(self._offsets, self._end - size, 1)
 
     def record(self, index: int) -> bytes:

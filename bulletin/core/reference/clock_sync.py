@@ -36,9 +36,9 @@ ROUND_INTERVAL_SECONDS_MIN: Final = 1.0
 """Minimum interval between two rounds."""
 
 FIRST_ROUND_WAIT_SECONDS: Final = 3.0
-"""How long the first round waits for all servers.
+"""How long the first round waits for all servers to appear.
 
-A restarted reference adopts the time of the running cluster, which only some of the servers may know.
+A restarted reference must adopt the time of the running cluster, and some servers may not know that time.
 """
 
 ROUNDING_ERROR_SECONDS: Final = 2e-6
@@ -81,7 +81,10 @@ class _RoundTrip:
 
     @property
     def machine_offset(self) -> float:
-        """How far the machine's wall clock is ahead of the board's time. Third-party servers report one clock only."""
+        """How far the wall clock of the server's machine is ahead of the board's time.
+
+        A third-party server reports only one clock, so that clock is used instead.
+        """
         machine = self.answer.machine
         return self.offset if machine is None else self.offset + machine - self.answer.time
 
@@ -127,7 +130,7 @@ class ClockRounds:
 
     def __init__(self, rng: "Random", log: Callable[[str, str], object], now: Instant) -> None:
         self.clock = CorrectedClock(now)
-        """This process's clock, whose target is the board's time."""
+        """This process's corrected clock. With its pending correction applied, it defines the board's time."""
         self._log = log
         self._source = rng.getrandbits(48)
         self._round = rng.getrandbits(48)
@@ -150,7 +153,7 @@ class ClockRounds:
         self._routes[name] = route
 
     def request_round(self, name: str, route: Route) -> bool:
-        """Schedule an early round at a server's request. Return False if it is not registered on this route."""
+        """Schedule an early round for a server. Return False if that server is not registered on ``route``."""
         if self._routes.get(name) != route:
             return False
         self._is_requested = True

@@ -93,7 +93,7 @@ class Coordinator:
         self._membership = Membership(()) if self._document is None else Membership.initial(self._document)
         """The cluster's membership, as the leader last reported it."""
         self._membership_version = (0, 0)
-        """The leader's term and commit index in that report."""
+        """The leader's term and commit index when it last reported the membership, to detect stale reports."""
         self._changed = False
         self._clock = clock
         self._rng = rng
@@ -203,7 +203,10 @@ class Coordinator:
         return {name: server for name, server in self._servers.items() if server.is_alive(self._now)}
 
     def _is_member(self, name: str, member: bytes | None) -> bool:
-        """Return whether a member has both this name and this id. Ids are not secret, and names can be reused."""
+        """Return whether the cluster has a member with both this name and this id.
+
+        Neither is enough alone: ids are not secret, and names can be reused.
+        """
         return any((each.name, each.id) == (name, member) for each in self._membership.members)
 
     # Requests
@@ -252,7 +255,10 @@ class Coordinator:
         return max(self._ranks.values(), default=0) + 1
 
     def _may_replace(self, holder: Registration, request: RankRequest) -> bool:
-        """Return whether a server with another data directory may take over a name. It gets the rank either way."""
+        """Return whether a server may take over a name that is registered with a different data directory.
+
+        The server is told the name's rank even if it may not.
+        """
         name = request.user
         if not holder.is_alive(self._now):
             return True
@@ -287,7 +293,10 @@ class Coordinator:
         return HeartbeatReply(True, self._document_for(request.member))
 
     def _document_for(self, member: bytes | None) -> bytes | None:
-        """Return the bootstrap document for an empty server, or None for a third-party server, which has no id."""
+        """Return the encoded bootstrap document, or None if there is none yet or the server has no id.
+
+        Only third-party servers have no id.
+        """
         return None if member is None or self._document is None else self._document.encode()
 
     def _addresses(self) -> list[ListedServer]:

@@ -46,7 +46,10 @@ OUTSTANDING_REQUESTS_MAX: Final = 4
 """Only replies to this many of the most recent requests are accepted."""
 
 NAME_CONFLICT_SECONDS: Final = 2 * HEARTBEAT_TIMEOUT_SECONDS
-"""If the reference doesn't recognize a server for this long, another live server has its name. A stopped one would have been forgotten sooner."""
+"""If the reference doesn't recognize this server for this long, another live server is using its name.
+
+The reference would have forgotten a stopped server sooner.
+"""
 
 NAME_TAKEN: Final = N_(
     "Another server has this name, so this one can't join the board. Start it with another --name."
@@ -176,7 +179,10 @@ class Bootstrap:
                 pass
 
     def _check_name_conflict(self, *, known: bool, now: Instant) -> None:
-        """Detect a duplicate name from a heartbeat's reply. The reference registers any server, but recognizes only one per name."""
+        """Report a name conflict if the reference keeps answering heartbeats with "unknown".
+
+        The reference lets any server register, but recognizes only one per name.
+        """
         self.refusal = None
         if known:
             self._unknown_since = None
@@ -239,10 +245,10 @@ class Bootstrap:
             )
 
     def _has_endpoint_conflict(self, members: Iterable[ListedServer], now: Instant) -> bool:
-        """Return whether another server has registered with this server's id, in which case this one must register again.
+        """Return whether this server must register again because another has registered with its id.
 
-        The other server runs on a copy of the data directory. Once it is stopped, only this server can
-        correct the endpoint.
+        The other server runs on a copy of the data directory. Once the copy is stopped, only this server can
+        correct the endpoint at the reference.
         """
         own = next((server for server in members if server.member == self._member), None)
         if (

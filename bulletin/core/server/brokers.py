@@ -40,7 +40,7 @@ class Brokers:
         self.is_accepting = False
         """Whether this server accepts requests."""
         self.term = 0
-        """The term in which this server is the leader, or 0."""
+        """The current term if this server is the leader, and 0 otherwise."""
 
     def connected_count(self, now: Instant) -> int:
         """Return the number of brokers that have sent a heartbeat recently."""
@@ -52,7 +52,10 @@ class Brokers:
         self._heartbeat_sent_at = float("-inf")
 
     def advertise(self, accepting: bool, term: int) -> None:
-        """Set whether this server accepts requests and which term it leads. A change triggers a heartbeat in this turn."""
+        """Set what the brokers are told: whether this server accepts requests, and its term if it leads.
+
+        A change triggers a heartbeat in this turn.
+        """
         if (accepting, term) != (self.is_accepting, self.term):
             self.is_accepting, self.term = accepting, term
             self._heartbeat_sent_at = float("-inf")

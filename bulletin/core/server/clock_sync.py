@@ -30,7 +30,10 @@ NO_REFERENCE_TIMEOUT_SECONDS: Final = 2.0
 """If the reference is silent for this long, a starting server uses its machine's time."""
 
 FIRST_ROUND_TIMEOUT_SECONDS: Final = 8.0
-"""How long a starting server waits for its first round while the reference answers. The reference may be waiting for other servers."""
+"""How long a starting server waits for its first synchronization round if the reference is up.
+
+The reference may be delaying the round until other servers appear.
+"""
 
 
 @attrs.define
@@ -63,7 +66,10 @@ class ClockSync:
         self._notices = notices
         self._waiting_since = now.monotonic
         self._last_answer: tuple[float, float] | None = None
-        """The time reported in the latest probe answer, and when it was sent. At most one adjustment is applied relative to it."""
+        """The clock reading in the latest probe answer, and the monotonic time at which it was taken.
+
+        An adjustment must refer to this reading, and clears it, so that a duplicate is dropped.
+        """
         self._message_count = 0
         self._requested_at = float("-inf")
         self._state = SyncState.NEVER

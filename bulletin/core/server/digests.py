@@ -31,7 +31,10 @@ class Digests:
             del self._digests[min(self._digests)]
 
     def find_mismatch(self, membership: Membership) -> tuple[int, bool] | None:
-        """Return an entry at which a peer's digest differs and whether a majority shares that digest, or None if all match."""
+        """Find an entry at which a peer's digest differs from this server's.
+
+        :returns: the entry's index and whether a majority agrees on the other digest, or None if all match.
+        """
         voters = {member.id for member in membership.voters or membership.members}
         mismatch = None
         for entry, digests in self._digests.items():

@@ -101,7 +101,7 @@ class PasswordLogins:
     async def _check_password(
         self, request: Request, login: PasswordLogin, verifier: bytes
     ) -> tuple[bytes, str | None]:
-        """Check the password, and return its key and the new password to set, if any."""
+        """Verify a login's password. Return the derived key, and the new password if one has yet to be set."""
         if login.password is None:
             raise Refusal(Code.NOT_AUTHORIZED)
         guesses: list[tuple[str, str | None]] = [(form, login.new) for form in stored_forms(login.password)]
@@ -118,7 +118,7 @@ class PasswordLogins:
 
 
 def _invite_hash_for(code: str | None, board: StateMachine) -> str:
-    """Return the hash of an invitation code, in the Unicode form that matches the stored one if any does."""
+    """Return the hash of an invitation code, preferring the Unicode form whose hash the board has stored."""
     if code is None:
         return invite_hash(None)
     hashes = [invite_hash(form) for form in stored_forms(code)]

@@ -117,7 +117,10 @@ RESPONSE_TIMEOUT_SECONDS: Final = 2.0
 """A server counts as unresponsive if it doesn't answer the leader for this long."""
 
 SNAPSHOT_RESPONSE_TIMEOUT_SECONDS: Final = 10.0
-"""A server without data counts as unresponsive only after this long, because it can't answer while it installs a snapshot."""
+"""How long a server without data may be silent before it counts as unresponsive.
+
+This is longer than for other servers, because it can't answer while it installs a snapshot.
+"""
 
 MESSAGE_DELAY_MAX_SECONDS: Final = 0.5
 """A server's last message may arrive this long after it has died."""
@@ -258,10 +261,10 @@ class MembershipManager:
         return ServerList(tuple(rows))
 
     def _track_request(self, member: bytes, *, votes: bool, now: Instant) -> float:
-        """Return for how many seconds an administrator has been repeating the request for this change.
+        """Record a request for a vote change, and return for how many seconds it has been repeated.
 
-        Only servers that have answered since the first request count as alive. Counting one that has just
-        died could cost the board its quorum.
+        The caller counts a server as alive only if it has answered within that time. Counting one that has
+        just died could cost the board its quorum.
         """
         change = member, votes
         if change != self._change or now.monotonic - self._last_requested_at >= RESPONSE_TIMEOUT_SECONDS:

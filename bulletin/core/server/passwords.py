@@ -82,7 +82,7 @@ class LoginThrottle:
 
     def __init__(self) -> None:
         self._failures: Final[dict[str, tuple[int, float, int]]] = {}
-        """For each user: the number of wrong passwords, the time of the last one, and its hash."""
+        """For each user: the number of wrong passwords, and the time and hash of the latest wrong guess."""
 
     def is_locked_out(self, name: str, now: Instant) -> bool:
         """Return whether a user is locked out after too many wrong passwords."""

@@ -38,7 +38,10 @@ class Peers:
         self._messages: defaultdict[bytes, list[PeerMessage]] = defaultdict(list)
         self._heard_at: dict[bytes, float] = {}
         self.dropped = 0
-        """The number of frames that came from another board or a copy of this server, or were meant for another server."""
+        """The number of frames dropped as misdirected.
+
+        They came from another board or from a copy of this server, or were meant for another server.
+        """
         self.digests: Final = Digests(member)
         self._latest_digest = (0, b"")
         self._announced_digest_index = 0

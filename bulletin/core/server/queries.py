@@ -281,7 +281,10 @@ class QueryResolver:
         return SettingsShown(shown)
 
     def _unopened_channels(self, request: Request) -> list[str]:
-        """Return the channels that the user has never read and that are private or newer than the user."""
+        """Return the user's unopened channels, among those that are private or were created after the user.
+
+        Channels that the user may not read are left out.
+        """
         settings = self._board.settings
         read = settings.get_all(READ_MARKER, request.user)
         names = [
@@ -296,7 +299,7 @@ class QueryResolver:
 
 
 def _forbidden(request: Request) -> Refusal:
-    """Return the refusal for a read that is not allowed. For unauthenticated users, its code suggests logging in."""
+    """Return the refusal for a forbidden read: ``NOT_AUTHORIZED`` if unauthenticated, else ``FORBIDDEN``."""
     return Refusal(
         Code.NOT_AUTHORIZED if request.auth_method is AuthMethod.UNAUTHENTICATED else Code.FORBIDDEN
     )

@@ -50,7 +50,7 @@ READ_BATCH_MAX: Final = 16
 class PendingRead:
     """A read in progress.
 
-    :param trusted: see :class:`~bulletin.core.server.request_steps.Read`.
+    :param trusted: whether the server reads for itself, in which case no permissions are checked.
     :param applied: the entry that must be applied in memory, or None until the barrier is known.
     :param is_barrier_requested: whether the log has been asked for the barrier.
     :param written: the entry that must be in the tables.
@@ -161,11 +161,17 @@ class Reads:
             self._finish(reading, self._decorate(page, reading.table_query))
 
     def _has_removed_posts(self, page: HistoryPage) -> bool:
-        """Return whether posts were removed while the page was being read. They may belong to a deleted private channel."""
+        """Return whether any of a page's posts was removed while the page was being read.
+
+        Such posts must not be shown, because they may belong to a deleted private channel.
+        """
         return any(post.seq <= self._board.settings.purged_seq(post.stream) for post in page.posts)
 
     def _decorate(self, page: HistoryPage, table_query: TableQuery) -> HistoryPage:
-        """Add attachments and reactions to a page's posts, and drop the last-read posts if the page becomes too large."""
+        """Add attachments and reactions to a page's posts, and shorten the page if it becomes too large.
+
+        Posts are dropped from the far end, in the direction of paging.
+        """
         step = -1 if isinstance(table_query, PageQuery) and not table_query.forward else 1
         posts, ended = take_within_size(
             map(self._board.settings.with_files_and_reactions, page.posts[::step]), post_bytes, PAGE_BYTES_MAX
@@ -179,7 +185,7 @@ class Reads:
     # Failed reads
 
     def expire(self, now: Instant, *, leaderless: bool, stuck: bool = False) -> None:
-        """Refuse overdue reads.
+        """Refuse the reads that have timed out.
 
         :param leaderless: whether there has long been no leader. Reads that wait for a barrier are then
             refused too.

@@ -44,7 +44,7 @@ if TYPE_CHECKING:
     from bulletin.core.etcd.backend import EtcdBackend
 
 LOCAL_READS_AFTER_SECONDS: Final = 2.0
-"""A server that finds no leader after startup accepts requests after this long, so that it can serve local reads."""
+"""How long a starting server waits for a leader before it accepts requests anyway, to serve local reads."""
 
 LEADERSHIP_TRANSFER_RETRY_SECONDS: Final = 1.0
 
@@ -116,7 +116,7 @@ class Replica:
         self._unwritten_since: float | None = None
         self._trimmed_at = -inf
         self._synced_index = 0
-        """The last entry that was durable in the tables at the previous compaction."""
+        """The last index that was synced to the tables when the log was last trimmed."""
 
         self._reported_leader: bytes | None = None
         self._leader_seen_at = now.monotonic
@@ -298,9 +298,10 @@ class Replica:
             self._context.store.sync(partial(self._context.dispatch, self._trim))
 
     def _trim(self, synced_index: int) -> None:
-        """Trim entries that are durable in the tables. Keep some for absent servers, unless they contain deleted texts.
+        """Trim the log entries that are synced to the tables.
 
-        The most recent entries stay until the next compaction: this server may become the leader while its peers still lack them.
+        Some are kept for absent servers, unless they contain deleted texts. Entries synced since the previous
+        call stay until the next one: this server may become the leader while its peers still lack them.
         """
         if self._is_closed:
             return

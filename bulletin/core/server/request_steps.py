@@ -92,7 +92,7 @@ class Request:
     steps: Coroutine[Step[Any], Any, Result] | None = None
 
     def refusal(self, code: Code, *, had_no_effect: bool = True) -> Refusal:
-        """Return a refusal for lack of a leader, time or space.
+        """Return a refusal of this request, marked as definite if the request can never take effect.
 
         :param had_no_effect: whether this attempt has had no effect and never will. An earlier attempt may
             have reached the log through another server, so the refusal of a write is definite only on the

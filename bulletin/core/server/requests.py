@@ -78,10 +78,10 @@ DEADLINE_MARGIN_SECONDS: Final = 0.1
 """A server answers this long before the broker's deadline, at which the broker would answer by itself."""
 
 SECRET_VALID_SECONDS: Final = 600.0
-"""How long a post can be edited or deleted with its secret instead of a login."""
+"""For how long after posting the author can edit or delete a post with the post's secret, without a login."""
 
 SALTS_PER_BATCH: Final = 64
-"""The number of salts drawn at once, because each call to the system's generator costs a system call."""
+"""The number of random salts generated at once, to save system calls."""
 
 _RETRY_ELSEWHERE: Final = frozenset((Code.TIMED_OUT, Code.NO_LEADER, Code.NO_SERVERS))
 """The error codes that ask the broker to retry on another server before it tells the client."""
@@ -194,7 +194,11 @@ class Requests:
         return wire.ForwardedReply(request.id, request.attempt, status, body)
 
     def _adjust_details(self, request: Request, refusal: Refusal) -> Refusal:
-        """Add or remove details about a channel in a refusal, according to what the caller may read."""
+        """Adapt a refusal to what the caller may read.
+
+        A suggestion that would reveal a private channel is removed. Readers of an archived channel are told
+        that it is archived.
+        """
         if self.board is None:
             return refusal
         settings = self.board.settings

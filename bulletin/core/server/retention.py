@@ -45,7 +45,7 @@ class Retention:
         self._current_scan: Request | None = None
         self._ended_at = 0.0
         self._oldest: dict[str, float] = {}
-        """For each channel, when the oldest post that was too young to remove was received."""
+        """For each channel, the receive time of the oldest post that an earlier scan found not yet expired."""
 
     def start_if_due(self, board: StateMachine, now: Instant) -> Request | None:
         """Return a request that runs the next scan, if one is due. Only the leader may call this."""

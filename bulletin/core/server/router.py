@@ -234,7 +234,10 @@ class RequestRouter:
                 self._finished.append((request, request.refusal(Code.NO_LEADER, had_no_effect=False)))
 
     def expire(self, replica: Replica, now: Instant) -> None:
-        """Refuse overdue reads, and requests that have waited too long for a leader. The brokers time out all others."""
+        """Refuse reads that have timed out, and requests that have waited too long for a leader.
+
+        All other requests are timed out by the brokers.
+        """
         leaderless = replica.is_leaderless(NO_LEADER_TIMEOUT_SECONDS, now)
         replica.reads.expire(now, leaderless=leaderless, stuck=replica.log.status().stalled)
         if leaderless:

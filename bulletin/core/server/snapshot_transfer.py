@@ -102,7 +102,10 @@ class SnapshotReceiver:
         self._is_writing = False
 
     def progress(self) -> str:
-        """Describe the transfer for an operator. Figures follow the message in parentheses, so that it can be translated."""
+        """Describe the transfer's progress for the operator.
+
+        Numbers are appended in parentheses, so that the fixed text before them can be translated.
+        """
         if self._missing_room():
             return f"{NO_ROOM} ({self._missing_room() // MIB + 1} MiB)"
         if not self._offset:

@@ -255,13 +255,13 @@ class RetryTests(SynchronousTestCase):
         (retry,) = self.harness.pop_requests(B)
         self.assertEqual((retry.id, retry.attempt), (self.first.id, 2))
 
-    def test_overdue_request_is_retried_even_if_its_server_is_alive(self):
+    def test_request_with_no_reply_in_time_is_retried_even_if_its_server_is_alive(self):
         """A live server may have forwarded the request to a dead one."""
         self.harness.advance(RETRY_AFTER_SECONDS + 0.05, alive=[A, B])
         (retry,) = self.harness.pop_requests(A) + self.harness.pop_requests(B)
         self.assertEqual((retry.id, retry.attempt), (self.first.id, 2))
 
-    def test_late_success_from_the_first_server_answers_the_request(self):
+    def test_late_success_from_the_first_server_is_accepted_after_a_retry(self):
         """The second server's reply is then dropped."""
         self.harness.advance(wire.HEARTBEAT_TIMEOUT_SECONDS + 0.05, alive=[B])
         retry = self.assert_retried_on_b()
@@ -270,7 +270,7 @@ class RetryTests(SynchronousTestCase):
         self.assertEqual([reply for _, reply in self.harness.answers], [b"first"])
         self.assertEqual(self.harness.counters.stray, 1)
 
-    def test_reply_from_a_different_server_is_accepted(self):
+    def test_reply_is_accepted_from_a_server_that_was_not_sent_the_request(self):
         """The leader may answer a request that was sent to a follower."""
         self.harness.reply(B, self.first, content=b"done")
         self.assertEqual([reply for _, reply in self.harness.answers], [b"done"])
@@ -311,7 +311,7 @@ class LaterReplyTests(SynchronousTestCase):
             self.harness.advance(0.1, alive=[A, B], step=0.1)
         return attempts
 
-    def test_later_reply_causes_an_immediate_retry_on_another_server(self):
+    def test_retry_elsewhere_reply_causes_an_immediate_retry_on_another_server(self):
         (first,), other = (
             (self.harness.pop_requests(A), B)
             if A in self.harness.dispatched
@@ -321,7 +321,7 @@ class LaterReplyTests(SynchronousTestCase):
         (retry,) = self.harness.pop_requests(other)
         self.assertEqual((retry.id, retry.attempt), (first.id, 2))
 
-    def test_client_gets_the_servers_refusal_if_all_keep_replying_later(self):
+    def test_client_gets_the_last_refusal_if_every_server_keeps_declining_the_request(self):
         """The number of attempts is bounded."""
         refusal = replies.refuse(requests.read(b"{}").header, Refusal(Code.NO_LEADER), 1, 1.0)
         attempts = self.decline(REQUEST_TIMEOUT_SECONDS + 0.2, refusal)
@@ -329,7 +329,7 @@ class LaterReplyTests(SynchronousTestCase):
         self.assertEqual(self.harness.counters.refused, {"sem_lider": 1})
         self.assertLess(attempts, 2 * REQUEST_TIMEOUT_SECONDS / 0.1 + 3)
 
-    def test_earlier_refusal_is_not_used_after_an_unanswered_attempt(self):
+    def test_request_declined_and_then_left_unanswered_times_out_with_an_unknown_outcome(self):
         """The unanswered attempt may have taken effect."""
         self.decline(0.3, b"definite")
         self.harness.advance(0.2, alive=[A, B])

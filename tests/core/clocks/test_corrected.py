@@ -68,7 +68,7 @@ class AdjustmentTests(SynchronousTestCase):
         self.assertAlmostEqual(clock.read(at(1.0)), WALL + 6.0)
         self.assertAlmostEqual(clock.remaining_correction(at(1.0)), -5.0, 5)
 
-    def test_later_adjustments_slew_the_clock(self):
+    def test_small_adjustments_after_the_first_one_slew_the_clock(self):
         for difference in (0.5, -0.5):
             clock = CorrectedClock(at(0.0))
             adjust(clock, 0.0, 0.0)
@@ -86,7 +86,7 @@ class AdjustmentTests(SynchronousTestCase):
         self.assertAlmostEqual(self.clock.correction(at(10.0)), 3600.0, 5)
         self.assertEqual(self.clock.steps, 2)
 
-    def test_delayed_measurement_gives_the_same_correction(self):
+    def test_delay_in_applying_a_measurement_does_not_change_the_correction(self):
         now = at(10.0)
         self.clock.adjust(Measurement(10.0, self.clock.read(now) + 0.05, 0.0001), at(10.7))
         self.assertAlmostEqual(self.clock.remaining_correction(at(10.7)), 0.05, 5)
@@ -102,7 +102,9 @@ class AdjustmentTests(SynchronousTestCase):
         self.assertEqual(self.clock.error_bound(at(2.0)), before)
         self.assertEqual(self.clock.remaining_correction(at(2.0)), 0.0)
 
-    def test_precise_measurement_is_replaced_if_contradicted_old_or_from_another_source(self):
+    def test_imprecise_measurement_replaces_a_precise_one_that_is_contradicted_or_old_or_from_another_source(
+        self,
+    ):
         old = 0.0199 / DRIFT_RATE_MAX
         for seconds, difference, source in ((2.0, 0.025, 0), (old + 1.0, 0.015, 0), (2.0, 0.015, 1)):
             self.setUp()

@@ -226,7 +226,7 @@ class ReadingTests(LogCase):
         self.publish(cluster, 1, "y")
         self.assert_converged(cluster, 11)
 
-    def test_restarted_server_catches_up_over_several_pages(self) -> None:
+    def test_restarted_server_catches_up_on_a_backlog_of_several_pages(self) -> None:
         """Meanwhile, more posts are written and etcd is compacted."""
         self.patch(keys, "PAGE_BATCHES", 7)
         for late in (LATE_AFTER_ENTRIES, 5):
@@ -241,7 +241,7 @@ class ReadingTests(LogCase):
             self.assert_converged(cluster, 60)
             self.assertEqual(victim.installs, 0)
 
-    def test_watch_that_starts_too_early_causes_no_duplicates(self) -> None:
+    def test_watch_that_replays_old_batches_causes_no_duplicate_posts(self) -> None:
         """Some versions of etcd do this after a member has received a snapshot."""
         cluster = self.cluster()
         self.publish(cluster, 8, "x")
@@ -306,7 +306,7 @@ class TrimmingTests(LogCase):
         self.patch(EtcdKeys, "trim", lambda *arguments: {} if next(lost, False) else trim(*arguments))
         cluster.until(lambda: len(cluster.etcd.keys_with_prefix(b"board/log/")) < 15, 90.0)
 
-    def test_a_server_without_room_for_a_snapshot_holds_no_entries(self) -> None:
+    def test_server_without_room_for_a_snapshot_does_not_block_trimming(self) -> None:
         self.patch(MemoryCluster, "retain_seconds", 5.0)
         self.patch(keys, "LATE_AFTER_ENTRIES", 5)
         cluster = self.cluster(retained=1)
@@ -400,7 +400,7 @@ class MigrationTests(LogCase):
         self.assert_converged(new, 10)
         self.assertEqual(newcomer.installs, 1)
 
-    def test_one_of_several_voters_cannot_move_the_log_to_etcd(self) -> None:
+    def test_server_cannot_move_the_log_to_etcd_while_there_are_other_voters(self) -> None:
         """The other voters may have entries that it lacks."""
         new = self.moved(3)
         new.start()
@@ -430,7 +430,7 @@ class WrongEtcdTests(LogCase):
         first.kill()
         cluster.until(lambda: second.core.replica)
 
-    def test_servers_stop_if_their_keys_are_deleted(self) -> None:
+    def test_servers_stop_if_the_board_is_deleted_from_etcd(self) -> None:
         cluster = self.cluster()
         cluster.etcd.keys.clear()
         cluster.run(3.0)
@@ -476,7 +476,7 @@ class WrongEtcdTests(LogCase):
         put = {"key": b64encode(name.encode()).decode(), "value": b64encode(content).decode()}
         cluster.etcd.ask(TXN_PATH, {"success": [{"request_put": put}]})
 
-    def test_servers_stop_at_a_batch_from_a_newer_version(self) -> None:
+    def test_servers_stop_when_they_read_a_batch_written_by_a_newer_version(self) -> None:
         for content in (b"\x09\x01", b"\x00\x63"):
             cluster = self.cluster()
             self.put(cluster, "board/log/0000000000000003/x", content)

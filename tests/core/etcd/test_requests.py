@@ -53,7 +53,7 @@ class RequestSchedulerTests(SynchronousTestCase):
             self.scheduler.handle_response(late, {"late": 1}, 20)
         self.assertEqual(len(self.results), 2)
 
-    def test_only_an_unavailable_error_causes_a_failover(self) -> None:
+    def test_unavailable_error_causes_a_failover_but_other_errors_do_not(self) -> None:
         for code, member_number in ((14, 1), (8, 1), (5, 1)):
             self.start_request()
             (request,) = self.scheduler.drain_outbox()

@@ -16,7 +16,7 @@ class BootstrapDocumentTests(SynchronousTestCase):
     def test_bootstrap_document_survives_encoding_and_decoding(self) -> None:
         self.assertEqual(BootstrapDocument.decode(DOCUMENT.encode()), DOCUMENT)
 
-    def test_document_with_no_members_duplicates_or_short_ids_is_rejected(self) -> None:
+    def test_document_without_members_or_with_duplicate_members_or_short_ids_is_rejected(self) -> None:
         one = DOCUMENT.members[0]
         for document in (
             attrs.evolve(DOCUMENT, members=()),

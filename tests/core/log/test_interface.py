@@ -8,7 +8,9 @@ from bulletin.core.log.interface import OFFSET_BITS, index_of, position_of
 
 class PositionTests(SynchronousTestCase):
     @given(st.integers(1, 2**47 - 1), st.integers(1, 2**OFFSET_BITS - 1))
-    def test_position_yields_its_index_and_sorts_before_the_next_entry(self, index, offset) -> None:
+    def test_position_maps_back_to_its_entry_index_and_sorts_before_positions_of_the_next_entry(
+        self, index, offset
+    ) -> None:
         """A position also fits in 63 bits."""
         position = position_of(index, offset)
         self.assertEqual(index_of(position), index)

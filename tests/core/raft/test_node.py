@@ -82,7 +82,7 @@ class NodeTests(SynchronousTestCase):
             restarted.received(voter, VoteGranted(restarted.term))
         self.assertFalse(restarted.is_leader)
 
-    def test_restored_backup_whose_entries_differ_from_the_acknowledged_ones_is_detected(self) -> None:
+    def test_server_restored_from_a_backup_with_different_entries_detects_that_it_lost_entries(self) -> None:
         """The backup's log is as long as the leader's, so the length does not reveal the loss."""
         self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
@@ -128,7 +128,7 @@ class NodeTests(SynchronousTestCase):
         bia.turn_ended()
         self.assertEqual(bia.journal.first, first)
 
-    def test_delayed_read_request_does_not_confirm_a_deposed_leader(self) -> None:
+    def test_deposed_leader_does_not_count_a_delayed_read_request_as_proof_of_leadership(self) -> None:
         """The request was sent before its sender started following the new leader."""
         self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
@@ -153,7 +153,7 @@ class NodeTests(SynchronousTestCase):
         ana.turn_ended()
         self.assertEqual(read_indexes, [], "ana does not know what was acknowledged")
 
-    def test_a_late_vote_does_not_elect_a_leader_that_has_stepped_down(self) -> None:
+    def test_late_vote_does_not_reelect_a_leader_that_has_stepped_down(self) -> None:
         self.start_cluster(ANA, BIA, CAIO)
         self.run_for(1.0)
         ana = self.nodes[ANA]

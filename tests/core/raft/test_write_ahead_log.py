@@ -86,7 +86,7 @@ class JournalTests(SynchronousTestCase):
             self.files.lose_power(Random(seed))
             self.assertEqual(self.entries(Journal(self.files))[-1], (5, b"new"))
 
-    def test_replaced_entries_stay_dropped_if_their_replacement_was_never_written(self) -> None:
+    def test_truncated_entries_do_not_reappear_if_the_write_that_replaced_them_is_lost(self) -> None:
         """The new file continues from before the old entries, so trimming would delete their files."""
         self.add(20)
         self.journal.append(pack_record(10, 5, b"new"))

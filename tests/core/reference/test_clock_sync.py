@@ -140,7 +140,7 @@ class RoundTests(RoundsCase):
         self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 0.0, 4)
 
-    def test_slightly_wrong_server_does_not_shift_the_adopted_time(self):
+    def test_slightly_wrong_server_does_not_shift_the_time_that_a_restarted_reference_adopts(self):
         self.add_servers(a=9.0, b=9.0, c=9.09)
         self.round(FIRST_ROUND_WAIT_SECONDS)
         self.assertAlmostEqual(self.board_offset(), 9.0, 4)
@@ -223,7 +223,7 @@ class ScheduleTests(RoundsCase):
         self.seconds += FIRST_ROUND_WAIT_SECONDS
         self.assertTrue(self.round_starts())
 
-    def test_first_round_does_not_start_without_a_member(self):
+    def test_first_round_does_not_start_while_only_non_members_are_live(self):
         """Otherwise the reference's own time would become the board's time."""
         self.add_servers(new1=0.0, new2=0.0, new3=0.0)
         for _ in range(3):
@@ -295,7 +295,7 @@ class HostileTests(RoundsCase):
         self.rounds.handle_answer(old, self.route(old.user), self.now())
         self.assertEqual(self.rounds.status(self.now()).refused, refused + 1)
 
-    def test_extreme_time_only_marks_its_server_as_an_outlier(self):
+    def test_server_reporting_an_extreme_time_is_marked_an_outlier_and_does_not_move_the_board_time(self):
         self.deliver(self.sent)
         for wild in (1e11, -1e11, 1.7e308):
             self.offsets["a"] = wild

@@ -138,7 +138,7 @@ class ListTests(CoordinatorCase):
             (ListedServer("b", 1, endpoint("b")), ListedServer("a", 2, endpoint("a"))),
         )
 
-    def test_server_silent_for_three_seconds_is_unlisted_and_returns_with_its_rank(self):
+    def test_server_is_unlisted_after_three_silent_seconds_and_keeps_its_rank_when_it_returns(self):
         self.register_and_heartbeat("a", "b")
         self.advance(2)
         self.heartbeat("b")
@@ -220,14 +220,14 @@ class BootstrapTests(CoordinatorCase):
         self.advance(1)
         self.assertEqual(len(self.stored_document().members), 2)
 
-    def test_server_with_a_new_disk_replaces_its_registration_before_bootstrap(self):
+    def test_before_bootstrap_a_server_with_a_new_disk_replaces_its_old_registration(self):
         self.register_and_heartbeat("a", "b")
         self.register_and_heartbeat("a", disk=2)
         self.assertFalse(self.heartbeat("a", disk=1).known)
         self.register_and_heartbeat("c")
         self.assertEqual(self.stored_document().members[0].id, member_id("a", 2))
 
-    def test_server_with_a_new_disk_is_not_a_member_after_bootstrap(self):
+    def test_after_bootstrap_a_server_with_a_new_disk_does_not_replace_the_original_member(self):
         self.register_and_heartbeat("a", "b", "c")
         before = self.stored_document()
         reply = self.rank("a", disk=2)
@@ -311,7 +311,7 @@ class LostDiskTests(CoordinatorCase):
             kept = {name: rank for name, rank in before.items() if name not in "xyz" and rank > 3}
             self.assertEqual(kept, {name: after[name] for name in kept})
 
-    def test_empty_member_gets_the_document_that_another_member_supplied(self):
+    def test_empty_server_gets_the_bootstrap_document_that_another_server_supplied(self):
         self.rank("z", document=self.document.encode())
         self.assertEqual(self.rank("y").document, self.document.encode())
 
@@ -397,7 +397,7 @@ class AddressChangeTests(CoordinatorCase):
         self.register("x", endpoint("x"))
         self.assertEqual(self.endpoints()["y"], "tcp://elsewhere:7")
 
-    def test_only_a_members_own_registration_changes_its_endpoint(self):
+    def test_other_servers_cannot_change_the_endpoint_of_a_member(self):
         self.register("y", endpoint("y"))
         self.register("y", "tcp://elsewhere:7", disk=2)
         self.ask(RankRequest("y", "tcp://elsewhere:7", None, None, None))
@@ -450,7 +450,7 @@ class EnvelopeTests(CoordinatorCase):
 class BootstrapPropertyTests(SynchronousTestCase):
     """Random schedules in which servers register, send heartbeats and lose disks, and the reference restarts."""
 
-    def test_no_schedule_bootstraps_two_clusters(self):
+    def test_two_clusters_are_never_bootstrapped_under_random_interleavings(self):
         reached = {self.schedule(Random(seed)) for seed in range(200)}
         self.assertEqual(reached, {0, 1}, "schedules with and without a cluster were seen")
 

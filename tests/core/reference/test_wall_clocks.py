@@ -161,14 +161,14 @@ class TwoMachinesTests(MachinesCase):
         self.run_on(self.one, self.two)
         self.advance(MINUTE)
 
-    def test_one_of_two_machines_cannot_move_the_board_time(self):
+    def test_changing_one_of_two_wall_clocks_does_not_move_the_board_time(self):
         for machine in (self.one, self.two):
             for ahead in (MONTH, -MONTH, 0.0):
                 machine.ahead = ahead
                 self.advance(5 * MINUTE)
                 self.assert_offsets(0.0, 0.0, delta=0.2)
 
-    def test_board_time_follows_when_both_machines_are_set(self):
+    def test_board_time_follows_when_both_wall_clocks_are_set_ahead(self):
         self.one.ahead = self.two.ahead = DAY
         self.advance(10.0)
         self.assert_offsets(DAY, DAY)
@@ -181,21 +181,21 @@ class ThreeMachinesTests(MachinesCase):
         self.run_on(*self.machines)
         self.advance(MINUTE)
 
-    def test_one_machine_a_month_ahead_affects_no_clock(self):
+    def test_one_wall_clock_a_month_ahead_affects_no_corrected_clock(self):
         for wrong in self.machines:
             wrong.ahead = MONTH
             self.advance(10 * MINUTE)
             self.assert_offsets(0.0, 0.0, 0.0)
             wrong.ahead = 0.0
 
-    def test_one_wrong_machine_affects_no_clock_while_other_servers_are_down(self):
+    def test_one_wrong_wall_clock_affects_no_corrected_clock_while_other_servers_are_down(self):
         self.machines[1].ahead = MONTH
         for away in (self.servers[:1], self.servers[2:], [self.servers[0], self.servers[2]]):
             self.away = set(away)
             self.advance(5 * MINUTE)
             self.assertLess(max(map(abs, self.offsets())), 0.2)
 
-    def test_one_wrong_machine_affects_no_clock_after_a_full_restart(self):
+    def test_one_wrong_wall_clock_affects_no_corrected_clock_after_a_full_restart(self):
         """The reference runs on the wrong machine, and reports only that machine's server as an outlier."""
         self.machines[0].ahead = MONTH
         self.run_on(*self.machines)
@@ -220,7 +220,7 @@ class ThreeMachinesTests(MachinesCase):
         self.advance(10.0)
         self.assert_offsets(DAY, DAY, DAY)
 
-    def test_all_clocks_follow_when_two_of_three_machines_are_set(self):
+    def test_corrected_clocks_follow_when_two_of_three_wall_clocks_are_set_ahead(self):
         for machine in self.machines[:2]:
             machine.ahead = 10 * MINUTE
         self.advance(10.0)

@@ -78,7 +78,7 @@ class PasswordTests(AccountsTestCase):
         self.cluster.settle()
         self.token("bia", "nova")
 
-    def test_wrong_password_counts_as_one_failure_even_with_accents_or_a_new_password(self):
+    def test_failed_login_counts_once_even_if_several_password_variants_are_tried(self):
         cluster = MemoryCluster(8, size=1)
         cluster.form()
         for user, wrong in (
@@ -137,7 +137,7 @@ class PasswordTests(AccountsTestCase):
         self.done("publish", user="ana", channel="geral", message="três", token=kept)
         self.assertEqual(self.texts(channel="geral"), ["um", "três"])
 
-    def test_unknown_token_is_refused_without_listing_all_users(self):
+    def test_unknown_token_is_refused_without_scanning_all_users(self):
         self.patch(StateMachine, "users", None)
         for service, data in (
             ("publish", {"channel": "geral", "message": "x"}),
@@ -153,7 +153,7 @@ class PasswordTests(AccountsTestCase):
         self.refused("nao_autorizado", "login", user="ana", token=tokens[0])
         self.done("login", user="ana", token=tokens[1])
 
-    def test_first_of_two_concurrent_passwords_wins_and_keeps_its_token(self):
+    def test_first_of_two_concurrent_logins_sets_the_password_and_gets_a_valid_token(self):
         keys = []
         self.cluster.derive = lambda *arguments: keys.append(arguments)
         logins = [

@@ -48,7 +48,7 @@ class AddressesTests(SynchronousTestCase):
         self.assertEqual(addresses.drain_changes(), (PeerAddress(BETA, "beta", "tcp://b:2"),))
         self.assertEqual(len(self.notices.drain()), 1)
 
-    def test_membership_change_updates_only_the_addresses_that_it_changes(self):
+    def test_membership_change_leaves_the_addresses_of_unaffected_members_alone(self):
         addresses = self.make()
         addresses.drain_changes()
         moved = Membership.initial(DOCUMENT).with_member(Member(BETA, "beta", "tcp://b:2", 2), as_voter=True)
@@ -68,7 +68,7 @@ class AddressesTests(SynchronousTestCase):
             [address.endpoint for address in addresses.drain_changes()], ["tcp://gama:1", "tcp://beta:1"]
         )
 
-    def test_own_address_is_updated_without_a_connection_or_a_notice(self):
+    def test_change_of_own_address_is_recorded_but_not_reported_as_a_moved_peer(self):
         addresses = self.make()
         self.assertEqual(addresses.endpoint(ME), "tcp://alfa:1")
         addresses.drain_changes()
@@ -76,7 +76,7 @@ class AddressesTests(SynchronousTestCase):
         self.assertEqual((addresses.endpoint(ME), addresses.drain_changes()), ("tcp://m:2", ()))
         self.assertEqual(self.notices.drain(), ())
 
-    def test_listing_with_a_wrong_id_or_name_or_no_endpoint_is_ignored(self):
+    def test_listed_server_is_ignored_if_its_id_or_name_is_wrong_or_its_endpoint_is_empty(self):
         addresses = self.make()
         addresses.drain_changes()
         addresses.update_from_reference(

@@ -60,7 +60,7 @@ class FileTests(AttachmentTestCase):
         self.refused("campo_invalido", "upload", **{**self.piece(PHOTO, 2), "data": "AAAA"})
         self.refused("campo_invalido", "upload", **self.piece("../etc", 1))
 
-    def test_local_download_returns_all_pieces_immediately_after_the_post(self):
+    def test_local_read_of_a_just_posted_attachment_returns_all_its_pieces(self):
         """The file is known in memory before its last pieces are in the tables."""
         for file in (PHOTO, PLAN):
             self.upload(file)

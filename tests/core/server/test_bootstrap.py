@@ -98,7 +98,7 @@ class BootstrapTests(SynchronousTestCase):
         self.answer(request, HeartbeatReply(False, None))
         self.assertIsNone(self.bootstrap.tick(self.now))
 
-    def test_endpoint_taken_over_by_a_copy_of_the_server_is_reclaimed_periodically(self) -> None:
+    def test_server_registers_again_periodically_while_a_copy_of_it_claims_its_id(self) -> None:
         """Otherwise its peers would keep connecting to the copy's address."""
         self.make(document(ME, OTHER))
 
@@ -189,7 +189,7 @@ class BootstrapTests(SynchronousTestCase):
         assert request is not None
         self.assertIsInstance(request.body, RankRequest)
 
-    def test_server_with_data_sends_its_document_and_rejects_that_of_another_board(self) -> None:
+    def test_server_with_data_sends_its_bootstrap_document_and_rejects_another_boards_document(self) -> None:
         expected = document(ME, OTHER)
         self.make(expected)
         request = self.next_request()
@@ -217,7 +217,7 @@ class BootstrapTests(SynchronousTestCase):
         self.next_request()
         self.assertIn("3 servers", self.notices.drain()[0].text)
 
-    def test_reference_counts_as_down_after_a_silence(self) -> None:
+    def test_reference_counts_as_down_after_the_heartbeat_timeout(self) -> None:
         self.answer(self.next_request(), RankReply(1, None))
         self.assertTrue(self.bootstrap.is_reference_up(self.now))
         self.time += HEARTBEAT_TIMEOUT_SECONDS

@@ -55,7 +55,7 @@ class AnswerTests(ClockSyncTestCase):
 
 
 class AdjustmentTests(ClockSyncTestCase):
-    def test_adjustment_is_relative_to_the_probe_answer_that_it_names(self):
+    def test_adjustment_is_applied_relative_to_the_clock_reading_in_the_probe_answer(self):
         self.adjust(self.probe(1.0), 2.5, -5.0)
         self.assertAlmostEqual(self.clock.correction(at(2.5)), 0.0)
         self.assertEqual(self.clock_sync.counters.adjusted, 1)
@@ -105,26 +105,26 @@ class SettledTests(ClockSyncTestCase):
         self.clock_sync.tick(at(seconds), heard_at=heard_at, is_recognized=True)
         return self.clock_sync.is_settled
 
-    def test_clock_settles_with_the_first_round(self):
+    def test_wait_for_clock_sync_ends_with_the_first_round(self):
         self.assertFalse(self.settled_at(1.0, 1.0))
         self.settle()
         self.assertTrue(self.clock_sync.is_settled)
 
-    def test_clock_settles_after_a_timeout_if_the_reference_never_answers(self):
+    def test_wait_for_clock_sync_times_out_if_the_reference_never_answers(self):
         self.assertFalse(self.settled_at(NO_REFERENCE_TIMEOUT_SECONDS - 0.1, NEVER))
         self.assertTrue(self.settled_at(NO_REFERENCE_TIMEOUT_SECONDS, NEVER))
 
-    def test_settling_timeout_runs_from_the_last_message_of_the_reference(self):
+    def test_clock_sync_timeout_counts_from_the_last_message_from_the_reference(self):
         self.assertFalse(self.settled_at(1.0 + NO_REFERENCE_TIMEOUT_SECONDS - 0.1, 1.0))
         self.assertTrue(self.settled_at(1.0 + NO_REFERENCE_TIMEOUT_SECONDS, 1.0))
 
-    def test_clock_settles_eventually_if_the_reference_starts_no_round(self):
+    def test_wait_for_clock_sync_times_out_if_the_reference_answers_but_starts_no_round(self):
         self.assertFalse(
             self.settled_at(FIRST_ROUND_TIMEOUT_SECONDS - 0.1, FIRST_ROUND_TIMEOUT_SECONDS - 0.2)
         )
         self.assertTrue(self.settled_at(FIRST_ROUND_TIMEOUT_SECONDS, FIRST_ROUND_TIMEOUT_SECONDS - 0.1))
 
-    def test_server_waits_for_a_late_reference_whose_first_round_is_delayed_by_a_dead_server(self):
+    def test_wait_for_clock_sync_outlasts_a_first_round_delayed_by_a_late_reference_and_a_dead_server(self):
         first_round = (
             NO_REFERENCE_TIMEOUT_SECONDS
             + HEARTBEAT_INTERVAL_SECONDS
@@ -133,7 +133,7 @@ class SettledTests(ClockSyncTestCase):
         )
         self.assertFalse(self.settled_at(first_round, first_round - 0.5))
 
-    def test_settling_timeout_restarts_when_the_server_joins_a_board(self):
+    def test_clock_sync_timeout_restarts_when_the_server_joins_a_board(self):
         self.clock_sync.restart_timeout(at(100.0))
         self.assertFalse(self.settled_at(100.0 + NO_REFERENCE_TIMEOUT_SECONDS - 0.1, NEVER))
         self.assertTrue(self.settled_at(100.0 + NO_REFERENCE_TIMEOUT_SECONDS, NEVER))

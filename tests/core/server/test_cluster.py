@@ -43,7 +43,7 @@ class BootstrapTests(SynchronousTestCase):
         self.assertEqual(len(documents), 1)
         self.assertEqual(sum(server.is_leader for server in cluster.servers), 1)
 
-    def test_two_of_three_expected_servers_wait_and_log_why(self) -> None:
+    def test_two_servers_wait_for_the_expected_third_and_log_why(self) -> None:
         cluster = MemoryCluster(2)
         cluster.start(*cluster.servers[:2])
         cluster.run(8.0)
@@ -191,7 +191,7 @@ class RequestTests(SynchronousTestCase):
             self.cluster.ask("publish", user="ana", canal="geral", message=str(number))
             self.assertEqual(seqs(self.cluster.ask("history", canal="geral", limite=1)), [number])
 
-    def test_only_the_leader_publishes_posts_and_heads(self) -> None:
+    def test_only_the_leader_publishes_posts_and_stream_heads(self) -> None:
         for number in range(6):
             self.cluster.ask("publish", user="ana", canal="geral", message=str(number))
         self.cluster.run(1.5)
@@ -530,7 +530,7 @@ class FailureTests(SynchronousTestCase):
         self.assertIsNotNone(victim.fatal)
         self.assertEqual([server.fatal for server in cluster.alive], [None, None])
 
-    def test_new_leader_continues_to_publish_heads(self) -> None:
+    def test_new_leader_continues_to_publish_stream_heads(self) -> None:
         cluster = self.form(120)
         self.load(cluster, 0.1)
         first = cluster.leader

@@ -40,7 +40,7 @@ class ForgedPeerMessageTests(SynchronousTestCase):
         suppress_health_check=list(HealthCheck),
     )
     @given(STEPS, st.integers(0, 5))
-    def test_forged_peer_messages_never_stop_a_server_without_an_error_message(self, steps, seed) -> None:
+    def test_forged_peer_messages_never_crash_a_server_silently(self, steps, seed) -> None:
         self.patch(MemoryServer, "log_malformed", lambda server, sender: None)
         cluster = MemoryCluster(seed)
         cluster.form()

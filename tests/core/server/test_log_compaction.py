@@ -7,7 +7,7 @@ from tests.support.memory_cluster import MemoryCluster
 
 
 class RetentionTests(CatchUpCase):
-    def test_ten_minute_absence_needs_no_snapshot_despite_a_deletion_and_a_new_leader(self):
+    def test_server_away_for_ten_minutes_needs_no_snapshot_despite_a_deletion_and_a_leader_change(self):
         cluster = self.cluster()
         absent = self.kill_follower(cluster)
         self.post_and_delete(cluster)
@@ -23,7 +23,7 @@ class RetentionTests(CatchUpCase):
         cluster.run(45.0)
         self.assertFalse([server.name for server in cluster.servers if b"a mistake" in self.log_of(server)])
 
-    def test_deleted_text_leaves_the_log_even_if_a_server_stays_away(self):
+    def test_deleted_text_is_purged_from_the_log_even_if_a_server_stays_down(self):
         cluster = self.cluster()
         self.kill_follower(cluster)
         self.post_and_delete(cluster)
@@ -55,7 +55,7 @@ class RetentionTests(CatchUpCase):
         cluster.settle()
         self.assertEqual(absent.installs, 1)
 
-    def test_deletions_during_an_absence_do_not_multiply_the_log_files(self):
+    def test_number_of_log_files_stays_bounded_when_posts_are_deleted_while_a_server_is_down(self):
         cluster = self.cluster()
         for server in cluster.servers:
             server.disk.files.file_bytes = MIB
@@ -91,7 +91,7 @@ class DeletedTextTests(BoardTestCase):
         disks = [server.disk.files for server in cluster.servers]
         return sum(any(text.encode() in disk.content(file) for file in disk.numbers()) for disk in disks)
 
-    def test_deleted_text_leaves_the_log_despite_restarts(self) -> None:
+    def test_deleted_text_is_purged_from_the_log_despite_restarts(self) -> None:
         cluster = self.cluster()
         self.delete_one(cluster, "a mistake")
         cluster.run(1.0)
@@ -103,7 +103,7 @@ class DeletedTextTests(BoardTestCase):
         cluster.run(31.0)
         self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
 
-    def test_deleted_text_leaves_the_log_despite_further_deletions(self) -> None:
+    def test_deleted_text_is_purged_from_the_log_despite_further_deletions(self) -> None:
         cluster = self.cluster()
         self.delete_one(cluster, "a mistake")
         for _ in range(10):
@@ -111,7 +111,7 @@ class DeletedTextTests(BoardTestCase):
             self.delete_one(cluster, "another one")
         self.assertEqual(self.logs_with(cluster, "a mistake"), 0)
 
-    def test_reaction_does_not_trigger_early_compaction(self) -> None:
+    def test_reacting_to_a_post_does_not_trigger_early_log_compaction(self) -> None:
         cluster = self.cluster()
         self.publish(cluster, 1, "stays")
         self.assertEqual(cluster.ask("react", user="ana", canal="geral", seq=1, emoji="👍")["seq"], 1)

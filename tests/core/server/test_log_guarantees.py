@@ -26,7 +26,7 @@ class LogGuaranteeTests(BoardTestCase):
         cluster.settle()
         self.assertEqual(len(cluster.ask("history", canal="geral")["messages"]), 6)
 
-    def test_follower_votes_when_the_sender_of_its_snapshot_dies(self):
+    def test_follower_awaiting_a_snapshot_helps_elect_a_new_leader_when_the_old_one_dies(self):
         self.patch(MemoryCluster, "retain_seconds", 5.0)
         cluster = self.cluster(retained=1)
         leader, (receiver, _) = cluster.leader, followers_of(cluster)

@@ -201,7 +201,7 @@ class MembershipChangeTests(BoardTestCase):
         later = min(map(bytes_of_a_post, "bc"))  # One of the posts may start a new log file.
         self.assertLess(later, first + 10)  # The Lamport clock takes more bytes by now.
 
-    def test_unreachable_learner_stays_a_member_while_the_reference_hears_it(self) -> None:
+    def test_learner_cut_off_from_the_leader_stays_a_member_while_it_reaches_the_reference(self) -> None:
         """Otherwise it would be removed and rejoin in an endless loop."""
         self.join()
         self.board.blocked.add("s4")

@@ -48,7 +48,7 @@ class PostTests(AccountsTestCase):
         self.done("delete", src="ana", dst="bia", seq=1, token=self.ana)
         self.assertEqual(self.texts(user="bia", token=self.bia), ["(mensagem apagada)"])
 
-    def test_token_holder_becomes_the_owner_of_a_new_channel(self):
+    def test_authenticated_creator_of_a_channel_becomes_its_owner(self):
         ana = self.token("ana")
         self.done("channel", channel="dela", token=ana)
         self.done("set", channel="dela", setting="topico", value="Tudo dela", token=ana)
@@ -148,7 +148,7 @@ class ReplyAndReactionTests(AttachmentTestCase):
         (post,) = self.page(channel="", user="ana", **{"with": "bia"})
         self.assertEqual(post["reacoes"], {"👍": ["bia"]})
 
-    def test_post_secret_lets_its_author_change_it_for_a_limited_time(self):
+    def test_author_can_change_a_post_with_its_secret_for_a_limited_time(self):
         seq = self.post(secret="do navegador")
         edit = {"user": "ana", "channel": "geral", "seq": seq, "message": "corrigido"}
         self.refused("sem_permissao", "edit", **edit)

@@ -54,7 +54,7 @@ class LaggingTablesTests(PrivateChannelCase):
         self.set("privado", None)
         self.assert_never_shown()
 
-    def test_local_read_never_shows_a_new_member_the_text_before_an_edit(self):
+    def test_local_read_never_shows_a_new_member_the_old_text_of_an_edited_post(self):
         bia = self.token("bia")
         self.done("publish", message="cofre 0815", **self.owner)
         self.done("delete", seq=1, **self.owner)

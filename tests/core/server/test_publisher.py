@@ -68,7 +68,7 @@ class PublisherTests(SynchronousTestCase):
         self.publisher.publish_election("alfa", Instant(0.0, 5.0))
         self.assertEqual(self.drain(), [Election("alfa", 1, 5.0)])
 
-    def test_new_leader_publishes_once_the_heads_that_changed_during_the_failover(self) -> None:
+    def test_stream_heads_that_changed_during_a_failover_are_published_once_by_the_new_leader(self) -> None:
         """A failover is this slow if the crashed leader had a long lease in etcd."""
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         for seconds in (11.0, 15.0, 25.0):

@@ -148,7 +148,7 @@ class ReadsTests(SynchronousTestCase):
         self.begin(ListUsers(FRESH))
         self.assertEqual(self.results(), [Refusal(Code.OVERLOADED)])
 
-    def test_overdue_read_gets_a_definite_refusal_at_every_stage(self) -> None:
+    def test_timed_out_read_gets_a_definite_refusal_whatever_it_was_waiting_for(self) -> None:
         self.begin(ListUsers(FRESH), deadline=1.0)
         self.reads.request_barrier()
         self.pass_barrier(5)
@@ -164,7 +164,7 @@ class ReadsTests(SynchronousTestCase):
         self.assertEqual(self.results(), [Refusal(Code.TIMED_OUT, definite=True)] * 4)
         self.assertEqual(len(self.reads), 1)
 
-    def test_late_barrier_applies_only_to_the_reads_that_requested_it(self) -> None:
+    def test_barrier_of_a_timed_out_read_does_not_release_a_later_read(self) -> None:
         self.begin(ListUsers(FRESH), deadline=1.0)
         self.reads.request_barrier()
         self.reads.expire(at(1.0), leaderless=False)

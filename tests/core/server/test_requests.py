@@ -73,7 +73,7 @@ class RequestsTests(SynchronousTestCase):
             assert isinstance(step, Read)
             self.assertIsInstance(step.query, kind)
 
-    def test_first_password_login_derives_a_key_proposes_it_and_returns_a_token(self) -> None:
+    def test_first_password_login_returns_a_token_after_a_key_derivation_and_a_proposal(self) -> None:
         request = self.open("login", user="ana", password="segredo")
         derive = self.requests.begin(request, NOW)
         assert isinstance(derive, Derive)
@@ -86,7 +86,7 @@ class RequestsTests(SynchronousTestCase):
         assert isinstance(result, LoggedIn)
         self.assertTrue(result.token)
 
-    def test_operation_id_is_scoped_to_the_user_or_falls_back_to_the_broker_id(self) -> None:
+    def test_operation_id_is_the_clients_id_scoped_to_the_user_or_else_the_brokers_request_id(self) -> None:
         own = self.command("publish", user="ana", canal="geral", message="oi", id="x")
         self.assertEqual(own.operation, OperationId(IdScope.USER, "ana", "x"))
         other = self.command("publish", user="ana", canal="geral", message="oi")

@@ -64,7 +64,7 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.1)
         self.assertEqual([*map(self.code, self.replies())], [("disco_cheio", True), ("disco_cheio", False)])
 
-    def test_reply_carries_the_latest_attempt_even_if_an_earlier_one_arrives_late(self) -> None:
+    def test_reply_carries_the_highest_attempt_number_even_if_attempts_arrive_out_of_order(self) -> None:
         """The broker drops refusals of any attempt but the last."""
         request = self.request("publish", attempt=2, user="ana", channel="none", message="oi")
         self.deliver(request, request._replace(attempt=1))
@@ -149,7 +149,7 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.2)
         self.assertEqual(self.core.brokers.session, session)
 
-    def test_requests_are_handed_back_while_the_disk_is_congested(self) -> None:
+    def test_requests_are_handed_back_to_the_broker_while_the_disk_is_congested(self) -> None:
         self.congest(BACKLOG_BYTES_MAX + 1)
         self.cluster.run(0.3)
         self.assertIn(False, self.accepts())
@@ -174,7 +174,7 @@ class ServerTests(SynchronousTestCase):
         self.assertFalse(self.accepts()[0])
         self.assertTrue(self.core.is_drained(self.cluster.now))
 
-    def test_request_without_time_left_is_handed_back(self) -> None:
+    def test_request_too_close_to_its_deadline_is_handed_back_to_the_broker(self) -> None:
         self.deliver(self.request(left=50), self.request("users", left=50, leitura="local"))
         self.cluster.run(0.2)
         self.assertEqual(

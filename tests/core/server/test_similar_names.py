@@ -28,7 +28,7 @@ class SimilarNameTests(SynchronousTestCase):
             Refusal(Code.SIMILAR_NAME, "canal", similar="geral"),
         )
 
-    def test_name_that_differs_only_in_case_is_refused_only_for_careful_writes(self):
+    def test_name_differing_only_in_case_is_refused_only_if_the_careful_flag_is_set(self):
         for make_request, field, known in (
             (lambda careful: Login("Maria", careful), "user", "maria"),
             (lambda careful: Publish("Maria", "geral", "oi", careful), "user", "maria"),
@@ -47,7 +47,7 @@ class SimilarNameTests(SynchronousTestCase):
         for name in ("maria", "josé", "mario"):
             self.assertIsNone(self.refused(Login(name, careful=True)))
 
-    def test_careful_write_to_a_misspelled_target_gets_a_suggestion(self):
+    def test_misspelled_target_gets_a_suggestion_if_the_careful_flag_is_set(self):
         for request, refusal in (
             (Publish("maria", "GERAL", "oi", True), Refusal(Code.NO_SUCH_CHANNEL, "canal", similar="geral")),
             (

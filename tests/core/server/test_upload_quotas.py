@@ -34,7 +34,7 @@ class UploadTests(AttachmentTestCase):
         self.upload("1" * 32)
         self.assertEqual([self.resumes(file) for file in (FIRST, SECOND, THIRD)], [False, True, False])
 
-    def test_attached_file_and_upload_of_another_account_cannot_be_cancelled(self):
+    def test_user_cannot_cancel_an_already_attached_upload_or_another_users_upload(self):
         bia = self.token("bia")
         self.upload(FIRST)
         self.post(FIRST)

@@ -69,7 +69,7 @@ class WebhookTests(WebhookTestCase):
         for fields in ({"user": "builds"}, {"user": "bia"}, {"user": "ana"}, {"channel": "geral"}):
             self.assertEqual(self.post(**fields), "nao_autorizado", fields)
 
-    def test_hook_needs_a_valid_token_even_for_a_user_without_a_password(self):
+    def test_posting_as_a_webhook_needs_a_valid_token_even_for_a_user_without_a_password(self):
         for token in (None, "x", "bib_made_up"):
             self.assertEqual(self.post(user="bia", channel="geral", token=token), "nao_autorizado")
         self.assertEqual(self.texts(channel="geral"), [])
