@@ -77,7 +77,7 @@ def command(name: str, *arguments: str, data: Path | None = None, twistd_options
 
 
 def usage_name(name: str) -> str:
-    """Return the command for a twistd plugin as a usage line shows it, without a path or prefix."""
+    """Return the command that runs a twistd plugin, without a path or prefix, for use in a usage line."""
     return f"{BULLETIN} start" if name == BOARD and Path(sys.argv[0]).name == BULLETIN else f"{TWISTD} {name}"
 
 

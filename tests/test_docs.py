@@ -120,7 +120,7 @@ class DocumentTests(SynchronousTestCase):
         self.assertNotEqual(english, [])
         self.assertEqual(english, portuguese)
 
-    def test_named_files_exist(self):
+    def test_files_mentioned_in_the_docs_exist(self):
         """A file is named by its path from the repository's root, or a module by the end of its path."""
         for _, name, text in self.documents():
             for named in WHOLE_PATH.findall(text):
@@ -131,7 +131,7 @@ class DocumentTests(SynchronousTestCase):
                 if is_project_file and re.fullmatch(r"[\w/]+\.py", named):
                     self.assertTrue(any(file.endswith("/" + named) for file in FILES), f"{name}: {named}")
 
-    def test_modules_run_with_python_m_exist(self):
+    def test_documented_python_m_commands_name_existing_modules(self):
         for _, name, text in self.documents():
             for module in MODULE.findall(text):
                 self.assertIsNotNone(util.find_spec(module), f"{name}: {module}")

@@ -54,7 +54,7 @@ class CommandTests(SynchronousTestCase):
         self.patch(sys, "base_prefix", sys.prefix)
         self.patch(invocation.os, "environ", {"PATH": "/usr/bin"})
 
-    def test_command_is_spelled_for_the_program_that_was_started(self):
+    def test_suggested_command_uses_the_syntax_of_the_running_program(self):
         """``bulletin`` and ``twistd`` have different names for some commands."""
         self.patch(sys, "argv", ["/usr/bin/twistd"])
         self.assertEqual(command(ADMIN, "users", "ana"), "twistd bulletin-admin users ana")

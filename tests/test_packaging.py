@@ -99,7 +99,7 @@ class PackagingTests(SynchronousTestCase):
         )
         subprocess.run([sys.executable, "-c", code], check=True, cwd=ROOT)
 
-    def test_every_command_has_options_and_a_service_and_installs_no_reactor(self):
+    def test_every_plugin_module_defines_options_and_a_service_without_installing_a_reactor(self):
         modules = sorted(commands().values())
         result = subprocess.run(
             [sys.executable, "-c", INSPECT_COMMANDS, *modules],
@@ -139,7 +139,7 @@ class VersionTests(SynchronousTestCase):
         identity = ("-c", "user.name=test", "-c", "user.email=test@example.org")
         subprocess.run(["git", *identity, *arguments], cwd=self.tree, check=True, capture_output=True)
 
-    def test_version_increases_with_each_commit_without_tags(self):
+    def test_version_increases_with_each_commit_in_an_untagged_repository(self):
         self.git("init")
         versions = [Version("0.1.0")]
         for _ in range(2):

@@ -81,7 +81,10 @@ FILE: Final = Option(
     "file", OptionType(_parse_readable_paths, repeatable=True), N_("a file to attach; may be repeated")
 )
 _PASSWORD_FLAG: Final = OptionType(bool, flag=True)
-"""A flag that any value sets, because the variable of ``--password`` holds the password itself."""
+"""The type of ``--password``: a flag that any non-empty value turns on.
+
+Its environment variable holds the password itself, not a boolean.
+"""
 
 
 def limit_option(default: int) -> Option:

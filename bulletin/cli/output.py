@@ -179,7 +179,7 @@ class Printer:
         return text if post.edited is None else text + " " + self.language.translate(N_("(edited)"))
 
     def next_page_hint(self, option: str, cursor: int) -> None:
-        """Print the option that fetches the next page."""
+        """Tell the user which option to add to fetch the next page."""
         if self.json:
             self.record(type="more", **{option.removeprefix("--"): cursor})
         else:

@@ -229,7 +229,7 @@ class CommandParser(ProgramOptions):
 
     @property
     def secret(self) -> str:
-        """The value for `Board.secret`, or empty if the program stores none."""
+        """The secret that allows editing recent posts without a password, or empty if none is stored."""
         return ""
 
     def save_login(self, user: str, token: str) -> bool:

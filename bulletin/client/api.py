@@ -71,7 +71,7 @@ _ATTRIBUTES_BY_FIELD: Final[dict[str, tuple[str, ...]]] = {
     "qual": ("which",),
     "com": ("partner",),
 }
-"""Maps the field that a refusal reports to the request attributes that may hold the refused name."""
+"""The request attributes that may hold a refused name, by the protocol field that the refusal cites."""
 
 _NAME_ATTRIBUTES: Final = frozenset(chain.from_iterable(_ATTRIBUTES_BY_FIELD.values()))
 
@@ -147,7 +147,7 @@ class Board:
         return self._spellings.get(name, name)
 
     async def near(self, refused: Refused) -> str | None:
-        """Return the name that was probably meant by a request refused for an unknown name, or None."""
+        """Return the existing name closest to the unknown one that caused a refusal, or None."""
         refusal, name = refused.refusal, refused.name
         if refusal.similar is not None or refusal.code not in _UNKNOWN_NAME_CODES or not name:
             return refusal.similar
@@ -356,8 +356,8 @@ class Board:
     ) -> tuple[requests.Attachment, ...]:
         """Upload the attachments of a post.
 
-        If the upload is cancelled or fails permanently, its space is freed. After an outage it can be
-        resumed.
+        A cancellation or a permanent failure frees the uploaded data. An outage keeps it, so that a retry can
+        resume the upload.
         """
         started: dict[int, requests.Attachment] = {}
         ask = partial(self.link.ask, expected=replies.PieceStored)
@@ -644,7 +644,10 @@ class Board:
                     raise
 
     def _recover_from(self, refused: Refused) -> bool:
-        """Drop an expired token or learn a spelling, and return whether the request is worth retrying."""
+        """Try to fix the cause of a refusal, and return whether the request is worth retrying.
+
+        The fix is to drop a rejected token, or to adopt the board's spelling of a name.
+        """
         if refused.refusal.code is Code.NOT_AUTHORIZED and self.link.caller.token is not None:
             self.link.caller.token = None  # if an administrator has freed the name, it needs no token
             return True
@@ -674,7 +677,8 @@ class Board:
 def _default_device_name() -> str:
     """Return the default device name, which is the host name.
 
-    One name is avoided, because the tokens of a device with that name can only post as a webhook.
+    A host named ``webhook`` gets a suffix, because the board treats a device with that name as a webhook,
+    whose token can only post.
     """
     name = socket.gethostname()[:NAME_BYTES_MAX]
     return f"{name} (computer)" if name == LEGACY_WEBHOOK_DEVICE else name
@@ -699,7 +703,7 @@ def _read_level(*, local: bool) -> ReadLevel:
 
 
 def _refused_name(request: Write | Query, field: str | None) -> str | None:
-    """Return the name that the request has in the field that a refusal reports."""
+    """Return the user or channel name that was refused, given the protocol field that the refusal cites."""
     if isinstance(request, requests.EditPost | requests.React) and request.inbox and field == "user":
         field = "receptor"  # the board reports the field "user" for both the sender and the recipient
     source = request.query if isinstance(request, requests.History) else request

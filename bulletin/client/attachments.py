@@ -19,7 +19,7 @@ If a cancellation is lost, the board evicts the upload when it needs the space.
 """
 
 ReadBytes = Callable[[int], Awaitable[bytes]]
-"""A function that returns the next bytes of a file, given their number."""
+"""A function that takes a byte count, and reads that many bytes from a file."""
 
 
 async def upload(

@@ -109,7 +109,7 @@ class Config:
         self._store({name: value for name, value in values.items() if value or name not in SAVED_OPTIONS})
 
     def with_saved_options(self, explicit: Mapping[str, str], table: Sequence[Option]) -> dict[str, str]:
-        """Return the explicit options, plus the saved ones that no option or variable overrides."""
+        """Return the explicit options, with saved values for those that neither they nor the environment set."""
         saved = self.load()
         if "broker" in explicit or read_variable(self._environment, "BULLETIN_BROKER"):
             saved.pop("board-key", None)  # the saved key belongs to the saved board
@@ -123,7 +123,10 @@ class Config:
         return {**defaults, **explicit}
 
     def secret(self, user: str, brokers: Iterable[str]) -> str:
-        """Return the `Board.secret` for one user of one board, or an empty string if no seed can be stored."""
+        """Derive the secret with which a user edits recent posts on a board; see `Board.secret`.
+
+        The result is empty if the random seed can't be saved.
+        """
         saved = self.load()
         with suppress(UserError):
             if "secret" not in saved:

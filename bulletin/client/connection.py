@@ -73,7 +73,7 @@ class NoAnswer(Exception):
 
 
 def as_definite(refusal: Refusal) -> Refusal:
-    """Return the refusal marked as definite, for a read, which never has an effect."""
+    """Return a copy of a refusal that says the request certainly had no effect, as is true of any read."""
     return attrs.evolve(refusal, definite=True)
 
 
@@ -244,7 +244,7 @@ class BoardConnection:
         self.reader.leave(stream)
 
     def subscribe_to_presence(self, seen: Callable[[str], object]) -> None:
-        """Call ``seen`` with the name of each user who is online. A stream must be followed first."""
+        """Call ``seen`` with the user's name for each presence heartbeat. Call `follow` before this."""
         assert self._subscriber is not None
         self._on_presence = seen
         self._subscriber.subscribe(PRESENCE_TOPIC)

@@ -20,7 +20,10 @@ LANGUAGES: Final = (ENGLISH, PORTUGUESE)
 
 
 def decode_argument(word: str) -> str:
-    """Decode a command-line argument by the rules for all user input, not just by the locale as Python does."""
+    """Decode a command-line argument with `text_input.decode`, like all other user input.
+
+    Python's own decoding considers only the locale.
+    """
     try:
         return text_input.decode(os.fsencode(word))
     except (UnicodeDecodeError, UnicodeEncodeError) as error:

@@ -61,7 +61,7 @@ def silent_wav():
 
 
 class AttachmentTests(BrowserCase):
-    def test_attachments_are_cleaned_uploaded_displayed_and_cancelled(self):
+    def test_attachments_work_from_metadata_removal_through_upload_to_display(self):
         """The steps share one board and one browser, because starting them takes longer than any step."""
         self.page.write("channel", channel="geral")
         self.ana = self.person("ana")

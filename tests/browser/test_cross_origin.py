@@ -44,7 +44,7 @@ def static_site(status, body, port=0):
 
 
 class CrossOriginTests(BrowserCase):
-    def test_documented_page_works_from_an_allowed_origin_and_reconnects(self):
+    def test_example_page_from_the_docs_works_from_an_allowed_origin_and_reconnects(self):
         (text,) = re.findall(r"^```html\n(.*?)^```", MANUAL.read_text(), re.MULTILINE | re.DOTALL)
         address = self.page.address
         self.assertIn("http://127.0.0.1:5559", text)

@@ -27,7 +27,7 @@ class PasswordTests(BrowserCase):
             field.send_keys(password)
         person.find("#question footer button:last-child").click()
 
-    def test_passwords_are_length_checked_normalized_and_retried_on_overload(self):
+    def test_login_checks_password_length_normalizes_unicode_and_retries_on_overload(self):
         """A new password needs eight characters, but an existing one may be shorter. NFC and NFD both work."""
         composed, decomposed = (unicodedata.normalize(form, "corações") for form in ("NFC", "NFD"))
         ana = self.person("ana")

@@ -21,7 +21,7 @@ class RefreshTests(BrowserCase):
         self.addCleanup(self.ana.quit)
         self.ana.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": MANUAL_TIMER})
 
-    def test_page_catches_up_after_lost_connections_and_publications(self):
+    def test_page_catches_up_after_a_lost_connection_or_missed_live_updates(self):
         """The steps share one board and one browser, because starting them takes longer than any step."""
         self.write("channel", channel="geral")
         for number in range(1, 201):

@@ -56,7 +56,7 @@ class AttachmentTests(CommandTestCase):
         )
         self.assertIn("plan.pdf (197 kB)", self.run_command("history", "geral")[1])
 
-    def test_edit_fails_rather_than_drop_the_attachment_lines(self):
+    def test_edit_fails_if_the_attachments_of_the_post_cannot_be_looked_up(self):
         self.run_command(*self.post)
         before = self.board.texts()
         self.board.refuses = lambda request: isinstance(request, History) and Refusal(Code.DISK_FULL)
@@ -132,7 +132,7 @@ class AttachmentTests(CommandTestCase):
         self.pass_time(CANCEL_TIMEOUT_SECONDS + 0.1)
         self.assertEqual(self.statuses, [130])
 
-    def test_only_a_permanent_refusal_frees_the_uploads(self):
+    def test_uploads_are_freed_after_a_permanent_refusal_but_kept_after_a_transient_one(self):
         for code, kept in ((Code.NO_LEADER, self.file.stat().st_size), (Code.FORBIDDEN, 0)):
             self.board.refuses = lambda request, code=code: isinstance(request, Publish) and Refusal(code)
             self.begin(*self.post)

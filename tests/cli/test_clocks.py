@@ -104,7 +104,7 @@ class ClocksTests(CommandTestCase):
         self.stop()
         self.assertEqual(self.statuses, [0])
 
-    def test_once_and_watch_override_the_terminal_detection(self):
+    def test_once_and_watch_options_override_the_terminal_detection(self):
         self.assertNotIn("\x1b", self.run_clocks("--once", terminal=True, status=0))
         self.run_clocks("--watch")
         self.pass_time(2.0)

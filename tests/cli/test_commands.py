@@ -49,7 +49,7 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual(len({first, again, portuguese}), 3)
         self.assertEqual(self.board.users, ["ana"])
 
-    def test_users_and_channels_list_all_pages(self):
+    def test_users_and_channels_commands_list_all_pages(self):
         self.board.users = [f"user{number}" for number in range(7)]
         self.assertEqual(self.run_command("users"), self.board.users)
         self.board.channels = ["geral"]
@@ -136,7 +136,7 @@ class OneShotCommandTests(CommandTestCase):
 
         self.board.apply = refuse
 
-    def test_existing_spelling_of_a_name_is_used(self):
+    def test_typed_name_is_corrected_to_its_existing_spelling(self):
         """This applies to a name that looks the same, and to a channel that differs only in case."""
         self.suggest_existing_names("jose\u0301")
         self.run_command("login", "josé")
@@ -148,7 +148,7 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual((len(self.screen.lines), self.screen.stderr_lines), (1, []))
         self.run_command("--exact", "publish", "GERAL", "oi", status=1)
 
-    def test_new_name_that_differs_only_in_case_needs_exact(self):
+    def test_new_name_that_differs_only_in_case_needs_the_exact_option(self):
         """The case may be deliberate, so the refusal names both the existing user and ``--exact``."""
         self.suggest_existing_names("maria")
         self.run_command("login", "Maria", status=1)
@@ -186,7 +186,7 @@ class OneShotCommandTests(CommandTestCase):
         self.assertEqual(len(self.run_command("history", "--before", "3", "geral")), 2)
         self.assertEqual(self.screen.stderr_lines, [])
 
-    def test_reads_are_linearizable_unless_local_is_given(self):
+    def test_reads_are_linearizable_unless_the_local_option_is_given(self):
         self.board.channels = ["geral"]
         self.run_command("history", "geral")
         self.run_command("history", "--local", "geral")
@@ -259,7 +259,7 @@ class OneShotCommandTests(CommandTestCase):
         (error_line,) = self.screen.stderr_lines
         self.assertIn("64 bytes", error_line)
 
-    def test_silent_endpoint_gets_different_advice_than_a_closed_one(self):
+    def test_timeout_advice_distinguishes_a_silent_endpoint_from_an_unreachable_one(self):
         """A broker's port for servers is such an endpoint: it accepts requests and never replies."""
         endpoint, advice = "tcp://127.0.0.1:1", set()
         for self.sockets.unreachable, self.sockets.silent in (({endpoint}, set()), (set(), {endpoint})):
@@ -378,7 +378,7 @@ class TailTests(CommandTestCase):
         self.successResultOf(self.client.stopService())
         self.assertEqual(self.statuses, [0])
 
-    def test_tail_starts_after_since_and_stops_after_count(self):
+    def test_tail_honors_the_since_and_count_options(self):
         self.board.write("geral", *"abcdef")
         self.begin("tail", "--since", "2", "--count", "3", "geral")
         self.pass_time(0.1)

@@ -36,7 +36,7 @@ class PasswordTests(AccountTestCase):
         self.assertEqual(self.run_command("login", "ana"), ["bib_ana"])
         self.assertEqual(self.board.passwords, {"ana": "yes or no"})
 
-    def test_new_password_is_set_and_confirmed(self):
+    def test_new_password_option_changes_the_password_and_prints_a_notice(self):
         self.board.passwords["ana"] = "velha"
         self.set_stdin("velha\n")
         self.run_command("login", "ana", "--password")
@@ -88,7 +88,7 @@ class DeviceTests(AccountTestCase):
             for id_, name in ((THIS_LOGIN, "casa"), (LOST_LOGIN, "celular"), (OTHER_LOGIN, "celular"))
         }
 
-    def test_devices_lists_every_login(self):
+    def test_devices_command_lists_every_login(self):
         self.assertEqual(len(self.run_command("devices")), 3)
         first = json.loads(self.run_command("devices", "--json")[0])
         self.assertEqual((first["id"], first["aparelho"], first["este"]), (THIS_LOGIN, "casa", True))
@@ -118,7 +118,7 @@ class DeviceTests(AccountTestCase):
         self.assertTrue(any("ana" in line for line in self.screen.stderr_lines))
         self.run_command("logout", status=1)
 
-    def test_devices_fails_without_authentication(self):
+    def test_devices_command_fails_without_authentication(self):
         del self.board.settings[TOKEN]
         self.run_command("devices", status=1)
 

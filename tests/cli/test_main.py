@@ -52,7 +52,7 @@ class ScriptProcessTests(CommandProcessTestCase):
         shown = json.loads(shown)
         self.assertEqual((status, shown["broker"], shown["user"]), (0, self.router.endpoint, "ana"))
 
-    async def test_connect_accepts_options_before_its_name(self):
+    async def test_options_may_precede_the_connect_command(self):
         for words in (["--broker", self.router.endpoint, "connect"], ["--user", "bia", "connect"]):
             self.assertEqual((await self.end(self.begin(*words, before=UNSET_BROKER)))[0], 0)
         _, (shown,), _ = await self.end(self.begin("--json", "connect", before=UNSET_BROKER))

@@ -49,7 +49,7 @@ class ModerationTests(AccountTestCase):
                     requests.SetSetting("ana", what, "geral", which, value),
                 )
 
-    def test_channel_shows_topic_roles_and_active_mutes(self):
+    def test_channel_command_shows_topic_roles_and_active_mutes(self):
         self.board.settings = {
             TOPIC: "Avisos\x1b",
             PRIVATE: True,
@@ -73,7 +73,7 @@ class ModerationTests(AccountTestCase):
             self.run_command("publish", "geral", "oi", status=1)
             self.assertEqual(len(self.screen.stderr_lines), lines)
 
-    def test_title_is_set_directly_but_deletion_needs_confirmation(self):
+    def test_deleting_a_channel_needs_confirmation_but_setting_its_title_does_not(self):
         self.run_command("channel", "geral", "title", "Turma", "A")
         self.assertEqual(
             self.last_request(requests.SetSetting), requests.SetSetting("ana", TITLE, "geral", "", "Turma A")

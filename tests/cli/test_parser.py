@@ -59,7 +59,7 @@ class ParserTests(SynchronousTestCase):
             self.assertIn("--proxy", self.usage_error("--broker", broker, "tail", "a"))
             self.assertEqual(self.parse("--broker", broker, "users")["broker"], (broker,))
 
-    def test_help_in_place_of_the_text_is_not_posted(self):
+    def test_help_option_in_place_of_the_post_text_is_a_usage_error(self):
         self.assertIn("--help", self.usage_error("--user", "ana", "publish", "geral", "--help"))
 
     def test_every_command_parses_with_its_required_arguments(self):
@@ -69,7 +69,7 @@ class ParserTests(SynchronousTestCase):
             options = self.parse("--user", "ana", command.name, *words)
             self.assertIs(options.command, command)
 
-    def test_last_global_option_wins_over_earlier_ones_and_variables(self):
+    def test_last_value_of_a_global_option_overrides_earlier_values_and_the_environment(self):
         options = self.parse(
             "--user", "ana", "--timeout", "2", "users", "--user", "bia", "--json", BULLETIN_USER="caio"
         )
@@ -91,7 +91,7 @@ class ParserTests(SynchronousTestCase):
     def test_mistyped_option_after_an_argument_is_reported(self):
         self.assertIn("--sicne", self.usage_error("tail", "geral", "--sicne", "3"))
 
-    def test_command_options_are_read_from_variables(self):
+    def test_command_options_are_read_from_environment_variables(self):
         self.assertEqual(self.parse("history", "geral", BULLETIN_LIMIT="7")["limit"], 7)
 
     def test_broker_option_accepts_several_endpoints(self):
@@ -201,7 +201,7 @@ class ParserTests(SynchronousTestCase):
     def test_single_letter_options_are_rejected(self):
         self.assertIn("'-l'", self.usage_error("-l", "users"))
 
-    def test_arguments_are_decoded_like_the_text_of_a_file(self):
+    def test_arguments_are_decoded_with_bom_removal_newline_conversion_and_locale_fallback(self):
         """Text that a shell substitutes from a file may have a byte order mark and CRLF line endings."""
         self.patch(text_input, "locale_encoding", lambda: "iso8859-1")
         for word in ("\ufeffolá\r\n2\r", os.fsdecode("olá\n2\n".encode("latin-1"))):
@@ -216,7 +216,7 @@ class ParserTests(SynchronousTestCase):
         options = self.parse("clocks", "--reference", "::1", "--broker", "a:6555")
         self.assertEqual((options["reference"], options["broker"]), ("tcp://[::1]:5560", ("tcp://a:6555",)))
 
-    def test_help_lists_our_commands_and_none_of_twisteds(self):
+    def test_help_lists_the_client_commands_but_no_twistd_plugins(self):
         shown = Options({}).help()
         for command in COMMANDS:
             self.assertIn(command.name, shown)

@@ -38,7 +38,7 @@ class WebhookTests(CommandTestCase):
         self.run_command("webhook", "geral", "--revoke", second["id"], status=1)
         self.run_command("webhook", "geral", "--list", "--revoke", second["id"], status=2)
 
-    def test_taking_a_users_name_needs_confirmation_and_fails_if_it_has_a_password(self):
+    def test_webhook_named_after_a_user_needs_confirmation_and_is_refused_if_the_user_has_a_password(self):
         self.board.do("login", user="bia")
         self.assertEqual(self.run_command("webhook", "geral", "--name", "bia", status=1), [])
         self.run_command("webhook", "geral", "--name", "bia", "--yes")

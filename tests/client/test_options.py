@@ -55,7 +55,7 @@ class LibraryOptionsTests(SynchronousTestCase):
                 (words, variables),
             )
 
-    def test_library_and_command_agree_without_a_saved_board(self):
+    def test_library_and_command_line_use_the_same_defaults_if_no_board_is_saved(self):
         self.assert_same_as_the_command()
 
     def test_library_uses_the_board_user_and_token_that_the_command_saved(self):

@@ -6,7 +6,7 @@ from bulletin.client.suggestions import KnownNames, closest_match
 
 
 class SuggestionTests(SynchronousTestCase):
-    def test_name_resolves_to_its_only_match_ignoring_case_and_encoding(self):
+    def test_name_resolves_ignoring_case_and_unicode_form_unless_it_is_ambiguous(self):
         names = KnownNames()
         names.add_page(["jose\u0301", "Bia", "caio", "Caio", " eva"])
         for typed, expected in (

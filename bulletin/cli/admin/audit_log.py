@@ -16,7 +16,7 @@ from bulletin.runtime.escape import escape_controls
 
 _MUTED_EVERYWHERE: Final = "silenciado-no-mural"
 _BANNED: Final = "silenciado-para-sempre"
-"""Two variants of `settings.MUTED` that have their own messages."""
+"""Template keys for two special mutes: one on the whole board, and a permanent one in a channel."""
 
 _LEGACY_WEBHOOK: Final = "gancho-sem-canal"
 
@@ -57,7 +57,10 @@ _TEMPLATES: Final[dict[tuple[str, Any], str]] = {
     (settings.EDITED, True): N_("{by} edited message {value} by {whom} in {channel}"),
     (settings.DELETED, True): N_("{by} deleted message {value} by {whom} in {channel}"),
 }
-"""The message templates, keyed by action and value, or by action and whether there is a value."""
+"""The message template for each kind of audit log entry.
+
+A key is the action with either its exact value, or a bool that says whether it has a value.
+"""
 
 
 @command(

@@ -202,9 +202,10 @@ def parse_path(text: str) -> Path:
 
 
 def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
-    """Return the directory and the name of the new board's first server.
+    """Return the data directory and the name of the new board's first server.
 
-    :raises UserError: the directory is meant for a whole board, and already holds data.
+    :param name: the server's name if ``data`` is its own directory, or None if ``data`` is a whole board's.
+    :raises UserError: ``name`` is None and ``data`` is not empty.
     """
     if name is not None:
         return data, name
@@ -214,10 +215,10 @@ def _first_server(data: Path, name: str | None) -> tuple[Path, str]:
 
 
 def _print_next_steps(admin: Admin, *, is_single_server: bool, has_voters: bool = True) -> None:
-    """Print how to add more servers to a board of one server.
+    """Print how to add servers to the recovered board, which starts with only one.
 
-    :param is_single_server: whether ``--data`` is one server's directory, so that the reference has its own
-        elsewhere.
+    :param is_single_server: whether ``--data`` holds only one server instead of a whole board. The operator
+        must then clear the reference's data directory separately.
     :param has_voters: False if the old board kept its log in etcd.
     """
     show = admin.show

@@ -79,7 +79,10 @@ def _socket_directories(data: Path) -> list[Path]:
 
 
 async def fetch_local_states(admin: Admin) -> list[ServerState]:
-    """Return the states of the servers on this machine, best informed first."""
+    """Return the states of the servers on this machine.
+
+    Those that know of a leader come first, and then those that know the most servers.
+    """
     states: list[ServerState] = [json.loads(body) async for body in _local_replies(admin, "GET /state")]
     return sorted(
         states,
@@ -91,7 +94,7 @@ async def fetch_local_states(admin: Admin) -> list[ServerState]:
 
 
 async def set_vote(admin: Admin, member: str, *, votes: bool) -> VoteOutcome:
-    """Ask the leader to promote or demote a member. The caller must repeat this until the outcome is final."""
+    """Ask the leader to promote or demote a member. Call this again while the change is in progress."""
     request = f"POST /vote?member={member}&votes={'yes' if votes else 'no'}"
     return VoteOutcome(json.loads(await anext(_local_replies(admin, request)))["outcome"])
 

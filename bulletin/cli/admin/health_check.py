@@ -36,7 +36,7 @@ class HealthReport:
 
 
 async def check_roles(admin: Admin, extra_addresses: Iterable[HostPort]) -> list[HealthReport]:
-    """Check the health of the roles of ``bulletin-board``, and of those at ``extra_addresses``.
+    """Check the health of the roles that ``bulletin-board`` started, and of those at ``extra_addresses``.
 
     ``bulletin-board`` records the ports of its roles in ``--data`` or in the parent directory.
     """

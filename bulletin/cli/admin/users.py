@@ -48,7 +48,7 @@ def new_secret() -> str:
 
 
 def _parse_value(action: str | None, argument: str | None) -> Value:
-    """Return the value to which an action sets its setting."""
+    """Parse the argument of an action such as ``mute`` or ``admin`` into the setting's new value."""
     if action == "mute":
         return None if argument == "no" else parse_duration(argument or "")
     if action == "admin" and argument in {None, "no"}:
@@ -123,7 +123,10 @@ async def _webhooks_named(admin: Admin, name: str) -> list[Webhook]:
 async def _change_webhook_name(
     admin: Admin, name: str, webhooks: list[Webhook], value: Value, *, free: bool, yes: bool
 ) -> None:
-    """Free or mute a name that webhooks post under, which need not belong to a user."""
+    """Mute a name that webhooks post under, or free it for others by revoking those webhooks.
+
+    The name need not belong to a registered user.
+    """
     if not free:
         await send_request(admin, SetSetting("", settings.MUTED, "", name, value))
     else:

@@ -220,7 +220,7 @@ class Completion(NamedTuple):
 
 
 def partial_name(before: str) -> tuple[str, str] | None:
-    """Return the argument key and the prefix of the user or channel name being typed, or None.
+    """If a user or channel name is being typed, return its `Argument.key` and the text so far, else None.
 
     :param before: the line up to the cursor.
     """

@@ -209,7 +209,7 @@ class Outbox:
             self.announce_channel()
 
     async def _on_posted(self, stream: Stream, seq: int) -> None:
-        """Show the user's own post, or wait for the subscription to show it if its stream is followed."""
+        """Show an acknowledged post. If its stream is followed, wait for the subscription to show it."""
         post = None
         if self._subscriptions.is_following(stream):
             shown = self._board.start(self._subscriptions.until_shown(stream, seq))

@@ -49,10 +49,10 @@ class RetryingClient(Board):
         """Whether a script's request got no answer, which ends the script."""
 
     def learn(self, refused: Refused) -> bool:
-        """Accept a spelling correction only for the user's own name.
+        """Remember a suggested spelling only if it is for the user's own name.
 
-        A correction lasts for the whole session, and a new user may meanwhile register the name that was
-        typed.
+        A remembered spelling lasts for the whole session. For any other name it could become wrong, because a
+        new user may register the name exactly as it was typed.
         """
         return refused.name == self._user and super().learn(refused)
 
@@ -131,7 +131,7 @@ class RetryingClient(Board):
     async def resolve_name(self, typed: str, known: KnownNames) -> str:
         """Return the existing name that the typed one refers to, or the typed name if there is none.
 
-        A similar cached name still causes a refresh, because the exact name may have just been registered.
+        The cache is refreshed unless it has an exact match, because that name may have just been registered.
         """
         if typed not in known and not self.is_unreachable:
             await self.try_refresh_names()

@@ -208,7 +208,10 @@ class Session:
             _log.warn("Cannot save the read positions: {why}", why=error)
 
     async def close(self, seconds: float) -> None:
-        """End the session, waiting up to ``seconds`` each for queued input, the outbox and the read markers."""
+        """End the session after executing queued input, flushing the outbox and saving the read markers.
+
+        :param seconds: the timeout for each of these three steps.
+        """
         if not self.board.is_unreachable:
             await self.board.wait_at_most(seconds, self._draining)
         await self.outbox.flush(seconds)

@@ -333,7 +333,9 @@ async def with_(session: Session, user: str, line: str) -> None:
 
 
 def _reject_ambiguous_edit(session: Session, text: str) -> None:
-    """Reject an edit of the last message if another message may be meant, since the old text would be lost.
+    """Reject an edit of the last message if the user may have meant another message.
+
+    Editing the wrong message would lose its text.
 
     :raises UserError: the text starts with a number, or looks like the command line's ``edit CHANNEL NUMBER
         TEXT``.
@@ -365,8 +367,8 @@ def _reject_ambiguous_edit(session: Session, text: str) -> None:
 async def _target_post(session: Session, seq: int | None, partner: str) -> tuple[Stream, int]:
     """Return the stream and number of the post to edit or delete.
 
-    A number refers to the messages sent to ``partner``, or else to the current channel. Without a number, the
-    target is the user's last message in any stream.
+    ``seq`` is a number in the inbox of ``partner`` or, without a partner, in the current channel. If neither
+    is given, the user's last message in any stream is chosen.
     """
     if partner:
         if seq is None:

@@ -23,7 +23,10 @@ BACKLOG_POSTS_MAX: Final = 100
 """If more posts than this have arrived since the last session, only the most recent ones are shown."""
 
 SCANNED_CHANNELS_MAX: Final = 20
-"""The number of channels that are scanned to exclude own and deleted posts from the unread count."""
+"""The maximum number of channels whose unread posts are fetched to make their unread count exact.
+
+In further channels, the count includes deleted posts and the user's own.
+"""
 
 
 class Subscriptions:
@@ -50,11 +53,14 @@ class Subscriptions:
         The board stores these read markers only for users with a password.
         """
         self._unconfirmed: dict[str, int] = {}
-        """The number of the last post shown since the user's last input, keyed like the read markers."""
+        """The number of the last post shown but not yet marked as read, by channel or conversation partner.
+
+        The user's next input marks these posts as read.
+        """
         self._unsaved: dict[str, int] = {}
         self._awaited: dict[tuple[Stream, int], Deferred[None]] = {}
         self._reset_channels: set[str | None] = set()
-        """The channels known to belong to a new board since the user was last told about a reset."""
+        """The channels that have detected the latest board reset, so that the user is told about it only once."""
 
     @property
     def channels(self) -> list[str]:
@@ -76,7 +82,7 @@ class Subscriptions:
             await caught_up
 
     def skip_resume(self, channel: str | None) -> None:
-        """Remove a channel from those that are still to be resumed."""
+        """Remove a channel from the last session's channels that are waiting to be followed again."""
         if channel in self.to_resume:
             self.to_resume.remove(channel)
 
@@ -202,7 +208,10 @@ class Subscriptions:
     # Read markers
 
     async def load_markers(self) -> None:
-        """Fetch the read markers of all devices, and the channels that are newer than the user's account."""
+        """Fetch the read markers that the user's devices share.
+
+        A channel that has no marker and is newer than the user's account counts as entirely unread.
+        """
         if self._renderer.is_authenticated and self._board.is_interactive:
             settings = await self._board.settings()
             read = dict.fromkeys(settings.get("novos", ()), 0) | (settings.get(READ_MARKER) or {})
@@ -216,7 +225,7 @@ class Subscriptions:
                 self._markers[name] = self._unsaved[name] = seq
 
     async def save_markers(self) -> None:
-        """Send changed read markers to the board. A lost update is made up for when the next post is read."""
+        """Send changed read markers to the board. Failures are ignored: the next post read updates the marker."""
         unsaved, self._unsaved = self._unsaved, {}
         with suppress(NoAnswer, Refused):
             for name, seq in unsaved.items():

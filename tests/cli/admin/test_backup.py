@@ -43,7 +43,7 @@ class BackupCommandTests(TestCase):
         status = await self.start(*words)[1]
         return status, [json.loads(line) for line in self.out.getvalue().splitlines()]
 
-    async def test_backup_restores_into_a_new_board_or_a_named_server(self):
+    async def test_backup_can_be_restored_into_a_board_directory_or_a_single_server_directory(self):
         status, (result,) = await self.run_command("--data", self.data, "backup", self.file)
         self.assertEqual((status, result["file"], result["posts"]), (0, str(self.file.absolute()), 1))
         self.assertIn(b"100%", self.err.getvalue())

@@ -75,7 +75,7 @@ class FindingTests(SynchronousTestCase):
     def test_server_with_the_wrong_keys_is_reported_first(self):
         self.assertEqual(self.findings(local=[state(broker=None)])[0], ("wrong_key", "a"))
 
-    def test_new_server_with_the_wrong_keys_fails_the_inspection(self):
+    def test_inspection_reports_wrong_keys_if_they_keep_the_only_local_server_from_joining(self):
         """The server can't join, so there is no cluster to inspect."""
 
         async def states_here(_admin):
@@ -87,13 +87,13 @@ class FindingTests(SynchronousTestCase):
         ).value
         self.assertEqual(error.template, cluster_view.WRONG_KEYS)
 
-    def test_learners_are_reported_while_there_are_too_few_voters(self):
+    def test_learners_are_reported_as_lacking_a_vote_if_there_are_too_few_voters(self):
         """A restored board has one voter, and servers that join it are learners."""
         servers = [attrs.evolve(server, votes=server.leads) for server in SERVERS]
         self.assertEqual(self.findings(servers), [("no_vote", "b"), ("no_vote", "c")])
         self.assertEqual(self.findings(SERVERS[:1]), [])
 
-    def test_lost_server_is_reported_until_its_replacement_has_the_vote(self):
+    def test_dead_server_is_reported_as_silent_until_its_replacement_is_a_voter(self):
         new = attrs.evolve(SERVERS[1], member="new", votes=False)
         self.assertEqual(self.findings([*servers_with("b", answers=False), new]), [("server_silent", "b")])
         replaced = [*servers_with("b", answers=False, votes=False), attrs.evolve(new, votes=True)]
@@ -120,7 +120,7 @@ class FindingTests(SynchronousTestCase):
             Deferred.fromCoroutine(cluster_view.inspect_cluster(SimpleNamespace()))
         ).servers
 
-    def test_unresponsive_server_is_reported_with_its_own_reason_if_it_has_one(self):
+    def test_unresponsive_server_that_gives_a_reason_is_reported_as_not_ready_instead_of_silent(self):
         """Typical reasons are a full disk and a stale data directory."""
         unhealthy, healthy = ServerHealth("1", "It is ill."), ServerHealth("1", None)
         not_ready = {"name": "b", "ready": False, "reason": "It is ill."}
@@ -141,7 +141,7 @@ class FindingTests(SynchronousTestCase):
             self.findings(servers), [("no_leader", "board"), ("server_silent", "a"), ("server_silent", "c")]
         )
 
-    def test_clock_in_its_first_round_is_reported_only_if_it_is_slow(self):
+    def test_never_synchronized_clock_is_reported_only_if_its_probe_timed_out(self):
         for standing, expected in (
             (None, []),
             (RoundResult.COUNTED, []),
@@ -170,7 +170,7 @@ class FindingTests(SynchronousTestCase):
         for message in (NO_BROKER, NO_ANSWER_MESSAGE, DISK_TOO_SLOW, NAME_TAKEN):
             self.assertNotEqual(Language("pt").translate(message), message)
 
-    def test_missing_broker_hides_the_server_problems_that_it_causes(self):
+    def test_missing_broker_is_reported_instead_of_the_server_problems_that_it_causes(self):
         servers = servers_with("b", problem=NO_BROKER)
         self.assertEqual(self.findings(servers), [("server_not_ready", "b")])
         local = [state(broker=False)]

@@ -59,7 +59,7 @@ class AdminCommandTests(SynchronousTestCase):
         admin.startService()
         return statuses[0], [json.loads(line) for line in self.out.getvalue().splitlines()]
 
-    def test_webhooks_of_channels_and_legacy_ones_are_listed_revoked_and_logged(self):
+    def test_channel_webhooks_and_legacy_webhooks_can_be_listed_and_revoked_with_an_audit_entry(self):
         key = "bib_" + "k" * 32
         self.assert_succeeds("create_webhook", user="ana", channel="geral", name="alertas", key=key)
         legacy = self.assert_succeeds("login", user="antigo", password="segredo", device="webhook")["token"]
@@ -131,7 +131,7 @@ class AdminCommandTests(SynchronousTestCase):
             self.assertEqual(self.admin("users", "ana")[1][0]["password"], not confirms)
         self.assert_succeeds("login", user="ana")
 
-    def test_bot_token_authenticates_a_new_name_and_revokes_the_previous_token(self):
+    def test_token_action_creates_a_bot_user_and_revokes_its_previous_token(self):
         _, (first,) = self.admin("users", "bot", "token")
         self.assert_refused("nao_autorizado", "publish", user="bot", channel="geral", message="oi")
         self.assert_succeeds("publish", user="bot", channel="geral", message="oi", token=first["token"])
@@ -191,7 +191,7 @@ class AdminCommandTests(SynchronousTestCase):
         self.assertEqual(self.admin("page", f"{address}/"), (0, [{"page": address}]))
         self.assertEqual(self.admin("page"), (0, [{"page": address}]))
 
-    def test_limits_changes_only_the_given_limits(self):
+    def test_limits_command_changes_only_the_given_limits(self):
         _, (before,) = self.admin("limits")
         _, (after,) = self.admin("limits", "--file-max", "500M", "--open-space=2gib")
         self.assertEqual(after, before | {"file_max": 500 << 20, "open_space": 2 << 30})

@@ -149,7 +149,7 @@ class CompletionTests(SynchronousTestCase):
     def completions(self, before, language="en"):
         return [each.text for each in complete(before, self.names, Language(language))]
 
-    def test_commands_complete_in_the_users_language_first_with_a_summary(self):
+    def test_command_completion_prefers_the_users_language_and_includes_a_summary(self):
         self.assertEqual(self.completions("/jo"), ["/join "])
         self.assertEqual(self.completions("/en", "pt"), ["/entrar "])
         self.assertEqual(self.completions("/", "pt")[0], "/entrar ")

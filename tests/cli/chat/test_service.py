@@ -25,7 +25,7 @@ class UserNameTests(SessionTestCase):
             else apply(request, id_)
         )
 
-    def test_refused_name_is_prompted_for_again_and_starts_a_new_session(self):
+    def test_refused_name_causes_a_new_prompt_and_a_fresh_session(self):
         self.begin(None, "geral", "ana")
         self.assertEqual(self.errors, [IN_USE])
         self.set_connected(False)
@@ -40,7 +40,7 @@ class UserNameTests(SessionTestCase):
         self.type("/quit")
         self.assertEqual(self.status, 0)
 
-    def test_name_that_differs_only_in_case_must_be_corrected_or_repeated(self):
+    def test_name_that_differs_from_an_existing_one_only_in_case_must_be_corrected_or_typed_twice(self):
         self.board.users.append("Maria")
         session = self.begin("maria", "Maria")
         self.assertIn("Maria", self.lines[0])
@@ -48,7 +48,7 @@ class UserNameTests(SessionTestCase):
         session = self.begin(None, "maria", "maria")
         self.assertEqual((self.board.users, session.prompt), (["Maria", "maria"], "maria> "))
 
-    def test_name_that_looks_identical_logs_in_as_the_existing_user(self):
+    def test_name_that_looks_identical_to_an_existing_one_logs_in_as_that_user(self):
         self.board.users.append("jose\u0301")
         self.assertEqual(self.begin("josé").prompt, "jose\u0301> ")
         self.assertEqual(self.board.users, ["jose\u0301"])
@@ -96,7 +96,7 @@ class ScriptTests(SessionTestCase):
         self.board.refusal = Refusal(Code.NAME_IN_USE)
         self.assertEqual((self.run_script("oi"), self.stderr_messages), (1, [IN_USE]))
 
-    def test_script_accepts_an_identical_looking_name_but_not_one_in_another_case(self):
+    def test_script_logs_in_with_a_unicode_equivalent_name_but_not_with_different_letter_case(self):
         self.board.users.append("jose\u0301")
         self.assertEqual(self.run_script("/msg eva oi", user="josé"), 0)
         self.assertEqual(self.run_script("/msg eva oi", user="JOSÉ"), 1)

@@ -112,7 +112,7 @@ class ConversationTests(SessionTestCase):
         self.assertEqual(self.texts(), ["um", "olá", "dois", "três"])
         self.assertEqual(self.session.pending_rows(), [])
 
-    def test_text_is_posted_with_say_or_an_escaped_slash_and_must_be_valid_utf8(self):
+    def test_say_command_and_double_slash_post_text_but_invalid_utf8_is_rejected(self):
         """Presentation software uses a vertical tab as a line break, which must become a newline."""
         self.begin()
         self.type("/entrar geral", "/dizer oi", "/say /oi", "//oi", "Redes\vAula 1", "a\udcff", seconds=1)
@@ -193,7 +193,7 @@ class ConversationTests(SessionTestCase):
             ["Bia", "caio", "CAIO"],
         )
 
-    def test_newly_registered_exact_name_wins_over_a_cached_one_in_another_case(self):
+    def test_newly_registered_exact_name_wins_over_a_cached_name_with_different_letter_case(self):
         self.begin()
         self.board.users.append("maria")
         self.type("/users", "/msg Maria oi", seconds=1)
@@ -239,7 +239,7 @@ class ConversationTests(SessionTestCase):
         self.type("/history gerla")
         self.assertIn("geral", self.errors[-1])
 
-    def test_history_treats_a_trailing_number_as_part_of_the_name_unless_the_shorter_name_exists(self):
+    def test_history_reads_a_trailing_number_as_a_count_only_if_the_words_before_it_name_a_channel(self):
         self.board.write("Turma 2", "dois", "três")
         self.begin()
         self.type("/history turma 2")
@@ -494,7 +494,7 @@ class FailureTests(SessionTestCase):
         self.begin()
         self.assertEqual(len(self.notices), 1)
 
-    def test_endless_name_list_is_cut_off_at_the_board_limits(self):
+    def test_name_listing_that_never_ends_stops_at_the_maximum_number_of_users_or_channels(self):
         self.patch(api, "CHANNELS_MAX", 5)
         self.patch(api, "USERS_MAX", 3)
         self.begin()
@@ -655,7 +655,7 @@ class FailureTests(SessionTestCase):
         self.assertEqual((len(self.errors), self.unsent_texts), (1, ["a"]))
         self.assertEqual(self.pending(), [])
 
-    def test_missing_landmark_channel_counts_as_a_replaced_board(self):
+    def test_queued_message_is_not_sent_if_the_channel_that_identified_its_board_is_gone(self):
         self.begin()
         self.type("/join geral")
         self.set_connected(False)

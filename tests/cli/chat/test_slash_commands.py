@@ -149,7 +149,7 @@ class EditAndDeleteTests(AuthenticatedTestCase):
         self.assertEqual(self.board.posts[GERAL][0].message, "2 vezes")
         self.assertEqual(self.screen.prefilled, ["/edit #2 Bom dia"])
 
-    def test_edit_with_an_ambiguous_number_changes_nothing_and_shows_both_forms(self):
+    def test_edit_with_an_ambiguous_number_changes_nothing_and_suggests_a_command_for_each_meaning(self):
         """The number may refer to a post, or be the start of the new text."""
         self.type("dois", seconds=1)
         for line in (
@@ -178,7 +178,7 @@ class EditAndDeleteTests(AuthenticatedTestCase):
             self.type(f"/edit {text}", seconds=1)
             self.assertEqual(self.board.posts[GERAL][1].message, text)
 
-    def test_prefilled_edit_of_a_private_message_does_not_change_the_channel(self):
+    def test_prefilled_edit_of_a_private_message_leaves_channel_posts_unchanged(self):
         self.type("/msg bob 1 quilo", "/edit", seconds=1)
         (prefilled,) = self.screen.prefilled
         self.type(prefilled + " e meio", seconds=1)
@@ -336,7 +336,7 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.begin()
         self.assertEqual(self.texts(), [])
 
-    def test_read_markers_from_other_devices_skip_posts_and_give_unread_counts(self):
+    def test_posts_read_on_another_device_are_neither_shown_nor_counted_as_unread(self):
         self.board.write("avisos", *"abc")
         self.stop_session()
         self.board.write("geral", "dois", "três")
@@ -371,7 +371,7 @@ class ReadMarkerTests(AuthenticatedTestCase):
         self.type("/join novo", seconds=1)
         self.assertEqual(self.texts(), [f"{number}" for number in range(30, 40)])
 
-    def test_unopened_channel_counts_as_unread_only_if_newer_than_the_user(self):
+    def test_unopened_channel_counts_as_unread_only_if_created_after_the_user_registered(self):
         for channel in ("antigo", "prova"):
             self.board.write(channel, *"abc")
         self.board.unopened.append("prova")
@@ -431,7 +431,7 @@ class PresenceAndDisplayTests(SessionTestCase):
         self.publish("geral", "ana", "oi @Ana!")
         self.assertEqual(self.screen.bells, 1)
 
-    def test_ignore_persists_across_sessions_until_it_is_repeated(self):
+    def test_ignored_user_stays_hidden_across_sessions_until_the_ignore_command_is_repeated(self):
         self.board.users.append("bob")
         self.begin()
         self.type("/join geral", "/ignore bob", seconds=1)

@@ -258,7 +258,7 @@ class TerminalTests(SynchronousTestCase):
 
         self.run_screen(scenario)
 
-    def test_bell_rings_once_for_the_rows_that_request_it(self):
+    def test_bell_rings_only_for_output_that_requests_it(self):
 
         async def scenario():
             self.screen.show([row("one")])
