@@ -14,7 +14,7 @@ import attrs
 PREFIX: Final = "bulletin_"
 
 PEAK_WINDOW_SECONDS: Final = 60.0
-"""The window of `RecentMaximum`. By default, Prometheus scrapes at least this often."""
+"""`RecentMaximum` remembers a peak for at least this long, which is Prometheus's default scrape interval."""
 
 
 @attrs.frozen
@@ -55,7 +55,7 @@ def counters(prefix: str, source: object, helps: Mapping[str, str], /, **labels:
 
 
 class RecentMaximum:
-    """Tracks the maximum of the last one to two minutes, so that no scrape misses a peak."""
+    """Tracks the highest value seen in the last one to two minutes, so that no scrape misses a peak."""
 
     def __init__(self) -> None:
         self._window_start = float("-inf")

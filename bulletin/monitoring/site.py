@@ -26,12 +26,12 @@ class BoundedRequest(Request):
     _truncated = False
 
     def requestReceived(self, command: bytes, path: bytes, version: bytes) -> None:  # noqa: N802 - Twisted's name
-        """Drop ``Content-Type`` so that Twisted does not parse forms: a large one blocks for a second."""
+        """Drop ``Content-Type`` so that Twisted does not parse forms, which can block the reactor for a second."""
         self.requestHeaders.removeHeader(b"content-type")
         super().requestReceived(command, path, version)  # type: ignore[no-untyped-call]  # Twisted is untyped
 
     def gotLength(self, _length: int | None) -> None:  # noqa: N802 - Twisted's name
-        """Buffer the body in memory. Twisted would write a large one to a temporary file."""
+        """Buffer the body in memory, whereas Twisted would write a large body to a temporary file."""
         self.content = SpooledTemporaryFile(REQUEST_BYTES_MAX)  # noqa: SIM115 - closed with the request
 
     def handleContentChunk(self, data: bytes) -> None:  # noqa: N802 - Twisted's name

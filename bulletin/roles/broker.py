@@ -26,7 +26,10 @@ if TYPE_CHECKING:
 TICK_SECONDS: Final = 0.1
 
 _REFUSALS: Final = dict.fromkeys((REFUSED_BY_SERVER, *(code.value.code for code in Code)), 0)
-"""Every code is exported from the start, at 0: Prometheus misses the first increase of a new series."""
+"""A count of 0 for every refusal code, so that each metric series exists from startup.
+
+Prometheus would miss the first increase of a series that appears only later.
+"""
 
 _COUNTER_HELP: Final = {
     "taken": "Requests accepted.",
@@ -51,7 +54,7 @@ _WARNINGS: Final = {
     Code.DISK_FULL.value.code: "Requests refused because the disks of most servers are full: {count} so far. Free some space on them.",
     Code.TIMED_OUT.value.code: "Requests that no server answered in time: {count} so far. Check the servers, their disks and the network.",
 }
-"""Log warnings by refusal code; ``junk`` stands for malformed messages on the server port."""
+"""The warning to log for each refusal code. The key ``junk`` is for malformed messages on the server port."""
 
 
 class Options(ServingOptions):

@@ -145,9 +145,9 @@ class Reference(Role):
         self._flush()
 
     def _flush(self) -> None:
-        """Log the coordinator's messages, store its record, then send its replies.
+        """Write the coordinator's log messages, save its state if it has changed, then send its replies.
 
-        Storing the record blocks the reactor, but happens only a few times in a board's life.
+        Saving blocks the reactor, but happens only a few times in a board's life.
         """
         if self._router is None:
             return

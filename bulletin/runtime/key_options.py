@@ -21,7 +21,10 @@ from bulletin.transport.curve import CurveKeys, encrypted_endpoint
 from bulletin.transport.endpoints import parse_endpoint, quote_input
 
 _FORBIDDEN_MODE_BITS: Final = 0o007
-"""A key file must not be accessible to others. Group access is allowed, since systemd passes it that way."""
+"""The permission bits for "others", which a key file must not have.
+
+Group access is allowed, because that is how systemd gives a service access to the file.
+"""
 
 _SHELL_SAFE_KEY: Final = re.compile(rb"[A-Za-z0-9][A-Za-z0-9.+/=@:-]*")
 """Matches public keys that need no quoting in a shell: about one in a thousand."""
@@ -98,7 +101,10 @@ ENCRYPTED_ONLY: Final = Option("encrypted-only", FLAG, "accept only encrypted cl
 
 
 class ServingOptions(ProgramOptions):
-    """Options of a role that serves clients. With ``--keys``, ``self["encrypted"]`` has its encrypted endpoints."""
+    """The options of a role that serves clients.
+
+    With ``--keys``, ``self["encrypted"]`` holds the endpoints for encrypted client connections.
+    """
 
     client_endpoints_option: ClassVar[str]
     """The name of the option that holds the endpoints for clients."""

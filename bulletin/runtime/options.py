@@ -35,7 +35,10 @@ _TYPOGRAPHIC_DASH_OPTION: Final = re.compile(
 
 
 def listening(name: str, peers: str, port: int) -> Option:
-    """Return an option for the endpoints on which a role listens. ``peers`` says who connects, for the help."""
+    """Return an option for the endpoints on which a role listens.
+
+    :param peers: who connects to these endpoints, as worded in the ``--help`` text.
+    """
     doc = f"the endpoints that {peers} connect to, separated by commas"
     return Option(name, endpoints(listen=True), doc, f"{TCP}127.0.0.1:{port}")
 
@@ -48,7 +51,7 @@ PROXY: Final = Option(
 
 
 def _prepare_pid_file(twistd: Any) -> None:
-    """Disable twistd's default pid file in the foreground, and remove a stale pid file.
+    """Remove a stale pid file, and disable twistd's default pid file when running in the foreground.
 
     :param twistd: twistd's own options.
     """

@@ -69,5 +69,5 @@ class Process(MultiService):
 
 
 def make_process_service(service: Any, options: ProgramOptions) -> Process:
-    """Wrap a service in a `Process`, as ``makeService`` must return it."""
+    """Wrap a service in the `Process` that a role's ``makeService`` returns."""
     return Process(service, daemon=options.parent is not None and not options.parent["nodaemon"])

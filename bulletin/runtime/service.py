@@ -36,7 +36,7 @@ DRAIN_TIMEOUT_SECONDS: Final = 2.5
 """The grace period for open requests during shutdown."""
 
 CLOSE_TIMEOUT_SECONDS: Final = 1.5
-"""The timeout for closing everything else. With `DRAIN_TIMEOUT_SECONDS`, it keeps a shutdown under 5 s."""
+"""The timeout for closing a role after draining. Together, the two timeouts keep a shutdown under 5 s."""
 
 _SOCKET_COUNTER_HELP: Final = {
     "sent": "Messages sent.",
@@ -91,7 +91,7 @@ class Role(Service):
     # Hooks for subclasses
 
     def open(self) -> None:
-        """Create sockets and start timers. If this raises, for example `StartError`, they are closed again."""
+        """Create sockets and start timers. If this raises, the base class closes whatever was already opened."""
 
     def drain(self) -> Deferred[Any] | None:
         """Refuse new requests and finish those in progress. Sockets and timers are still running."""

@@ -12,7 +12,10 @@ from twisted.logger import Logger
 EXIT_FAILURE: Final = 1
 
 SHUTDOWN_TIMEOUT_SECONDS: Final = 5
-"""How long a clean shutdown may take when `stop_on_signals` is given an exit status to force."""
+"""The process is forced to exit if shutdown takes longer than this. The timeout is optional.
+
+It applies only if `stop_on_signals` was given a ``timeout_status``.
+"""
 
 
 def stop_on_signals(reactor: Any, timeout_status: int | None = None) -> None:

@@ -19,7 +19,10 @@ from bulletin.core.wire.texts import normalize_line_breaks
 from bulletin.runtime.errors import UsageError
 
 STDIN_BYTES_MAX: Final = 4 * MESSAGE_BYTES_MAX + 16
-"""The most bytes to read from standard input. In UTF-16, a CRLF line break takes four bytes."""
+"""The maximum number of bytes to read from standard input.
+
+It is about four times the message size limit, because a CRLF in UTF-16 shrinks from four bytes to one.
+"""
 
 _UNLIKELY_IN_CP1252: Final = re.compile("[^\0-\x7fÀÁÂÃÇÉÊÍÓÔÕÚÜàáâãçéêíóôõúüñÑªº°§€«»‘’“”–—…]")
 """Matches characters which suggest that text decoded as Windows-1252 was really in another encoding."""

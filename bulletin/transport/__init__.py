@@ -5,8 +5,8 @@ that the roles use, and `binding` binds them to endpoints.
 
 Pitfalls:
 
-- ZeroMQ's notification is edge-triggered, and any call on a socket may consume it. Call `Transport.use` with
-  every such call.
+- ZeroMQ's readiness notification is edge-triggered, and any call on a socket may consume it. Accompany every
+  such call with `Transport.use`, which schedules another read.
 - ZeroMQ's high-water mark counts messages per peer, not bytes or frames. `bounds` explains the resulting
   memory use.
 - Set socket options before the first bind or connect. Most have no effect on existing endpoints.

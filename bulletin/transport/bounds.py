@@ -7,7 +7,7 @@ import attrs
 from bulletin.core.limits import FRAME_BYTES_MAX, MIB, PUBLICATION_BYTES_MAX, REQUEST_BYTES_DISCONNECT
 
 TOPIC_BYTES_MAX: Final = 65
-"""The longest topic is the byte 0x00 followed by a name of maximum length."""
+"""The maximum length of a publication topic: a one-byte prefix (0x00) plus the longest allowed name."""
 
 
 @attrs.frozen
@@ -45,18 +45,21 @@ class SocketBounds:
 
 
 INTERNAL_BOUNDS: Final = SocketBounds()
-"""These limits apply between the board's own few processes, where a failure must be detected quickly."""
+"""The default limits, for connections between the board's own roles, where failures must be detected fast."""
 
 BROKER_TO_SERVERS_BOUNDS: Final = SocketBounds(receive_high_water_mark=8)
-"""These limits apply to the broker's port for servers.
+"""The limits of the broker's port for servers, which reads only a few messages ahead to save memory.
 
-One message carries all replies of a server's turn, up to 4 MiB. Requests for long pages produce many such
-messages, even after the broker has abandoned the requests. Those that the broker cannot read yet should queue
-at the server.
+A server batches its replies into messages of up to 4 MiB. Requests for long pages produce many such messages,
+even after the broker has abandoned the requests. Messages that the broker cannot read yet should queue at the
+server.
 """
 
 SERVER_TO_BROKERS_BOUNDS: Final = SocketBounds(send_high_water_mark=8)
-"""These limits apply to a server's connections to brokers. Further messages wait in the size-limited backlog."""
+"""The limits of a server's connections to brokers.
+
+ZeroMQ queues only a few messages. The rest wait in the server's backlog, which is limited in bytes.
+"""
 
 CLIENT_PORT_BOUNDS: Final = SocketBounds(
     receive_high_water_mark=100,
@@ -65,10 +68,10 @@ CLIENT_PORT_BOUNDS: Final = SocketBounds(
     peer_timeout_milliseconds=30_000,
     allows_anonymous=True,
 )
-"""These limits apply to the port that clients send requests to."""
+"""The limits of the broker's port for client requests."""
 
 PUBLISHER_PORT_BOUNDS: Final = SocketBounds(frame_bytes=4 * PUBLICATION_BYTES_MAX)
-"""These limits apply to the proxy's port that servers publish to."""
+"""The limits of the proxy's port for the servers' publications."""
 
 SUBSCRIBER_PORT_BOUNDS: Final = SocketBounds(
     receive_high_water_mark=1,
@@ -77,7 +80,7 @@ SUBSCRIBER_PORT_BOUNDS: Final = SocketBounds(
     peer_timeout_milliseconds=30_000,
     allows_anonymous=True,
 )
-"""These limits apply to the proxy's port for subscribers.
+"""The limits of the proxy's port for subscribers.
 
 Subscribers send only subscriptions (a 10-byte command and the topic) and a handshake, which takes 80 bytes
 with some libraries' metadata. ``receive_high_water_mark`` is 1 because XPUB periodically moves all of its peers' waiting

@@ -29,28 +29,31 @@ NOBLOCK: Final = int(zmq.NOBLOCK)
 MORE: Final = int(zmq.NOBLOCK) | int(zmq.SNDMORE)
 POLLIN: Final = int(zmq.POLLIN)
 EVENTS: Final = int(zmq.EVENTS)
-"""The flags are plain integers, because arithmetic on pyzmq's enums costs as much as sending a frame."""
+"""ZeroMQ's constants as plain integers, because arithmetic on pyzmq's enums is as slow as sending a frame."""
 
 POLLED_MESSAGES: Final = 4
-"""A read polls the socket before each of its first few messages, and afterwards relies on ``zmq.Again``.
+"""A read polls the socket for input before each of its first messages, up to this many.
 
-That exception costs about as much as this many polls.
+After that, it receives until ``zmq.Again`` is raised. That exception costs about as much as this many polls.
 """
 
 ROUNDS_PER_TURN: Final = 8
-"""A turn yields to the reactor's timers after at most this many rounds of reading."""
+"""The maximum number of passes over the sockets before the read loop yields to the reactor's timers."""
 
 TURN_SECONDS: Final = 0.1
-"""A turn also ends after this long, because a client can keep sending requests that take 10 ms each."""
+"""The read loop yields to the reactor after this long, even if messages are still waiting.
+
+A limit on their number is not enough, because a client can keep sending requests that take 10 ms each.
+"""
 
 CONNECT_TIMEOUT_MILLISECONDS: Final = 2000
-"""A connection attempt is restarted after this long, because a host that dropped packets may be back."""
+"""A connection attempt is restarted after this long, in case an unreachable host has come back."""
 
 KEEPALIVE_PROBES: Final = 3
 """The connection is closed after this many unanswered TCP keepalive probes."""
 
 DEFAULT_IO_THREAD: Final = 1
-"""This affinity bit selects the first I/O thread, used by sockets that listen or connect to an IP address."""
+"""The affinity bit of the first I/O thread, which serves all sockets that need no DNS lookup to connect."""
 
 RESOLVER_THREADS: Final = 7
 """Connections to host names use this many extra I/O threads, because a slow DNS lookup blocks its thread."""
@@ -70,12 +73,15 @@ class Transport(ZmqFactory):
     lingerPeriod = 250
     """Closing waits this many milliseconds for unsent messages. Roles normally drain their queues first."""
     lookup_timeout_seconds = 0.75
-    """Shutdown waits at most this long if host names are in use: enough to linger, but not for stalled DNS."""
+    """The shutdown timeout if any endpoint has a host name, whose DNS lookup could stall.
+
+    It is long enough for the linger period, in which unsent messages are delivered.
+    """
 
     seconds: Callable[[], float] = staticmethod(time.monotonic)
 
     keys: CurveKeys | None = None
-    """Set the board's keys before creating sockets to enable encryption.
+    """The board's keys, or None for no encryption. Set them before creating any socket.
 
     Sockets then accept only the board's own roles, except on client ports (`SocketBounds.allows_anonymous`).
     """
@@ -93,19 +99,19 @@ class Transport(ZmqFactory):
         self._pending_calls: dict[Callable[[], object], None] = {}
         self._is_in_turn = False
         self._turn_deadline = 0.0
-        """The current turn should end at this time."""
+        """The monotonic time at which the read loop must yield to the reactor."""
         self._scheduled_turn: Any = None
         self._authenticator: ZapAuthenticator | None = None
 
     # Turns
 
     def use(self, connection: "Connection") -> None:
-        """Schedule a socket that was just used to be read again, in this turn or the next."""
+        """Schedule a read of a socket that was just used, since using it may have consumed its notification."""
         self._pending_reads[connection] = None
         self._schedule_turn()
 
     def soon(self, function: Callable[[], object]) -> Callable[[], object]:
-        """Schedule a function to run after the messages of this turn or the next.
+        """Schedule a function to run after the read loop's current or next pass over the sockets.
 
         :returns: a function that cancels the call.
         """
@@ -114,7 +120,10 @@ class Transport(ZmqFactory):
         return partial(self._pending_calls.pop, function, None)
 
     def turn(self, begin: Callable[[], object] | None = None) -> None:
-        """Call ``begin``, then read sockets and run scheduled calls, so that replies can be batched."""
+        """Run the read loop once: call ``begin``, read the sockets and run the scheduled calls.
+
+        Doing all this before returning to the reactor allows replies to be batched.
+        """
         if self._is_in_turn:
             if begin is not None:
                 begin()
@@ -234,7 +243,7 @@ class Connection(ZmqConnection):
     settings: ClassVar[tuple[tuple[int, int], ...]] = ()
     """Subclasses list additional socket options here, which are set before the first bind or connect."""
     auxiliary: ClassVar[bool] = False
-    """An auxiliary socket only serves other sockets of this process, and is closed after them."""
+    """Whether the socket is a helper of other sockets, such as a monitor. Helpers are closed last."""
 
     highWaterMark = 1000
     reconnectIntervalMax = 1000
@@ -256,13 +265,13 @@ class Connection(ZmqConnection):
         self._received = received
         self._turn_ended = turn_ended
         self._ipv6_endpoints: set[str] = set()
-        """These endpoints' host names are resolved to IPv6 addresses, and all others to IPv4."""
+        """The endpoints whose host names are resolved to IPv6 addresses. All others are resolved to IPv4."""
         self._auxiliaries: list[Connection] = []
         self._log = transport.log
         self._frame: Any = None
-        """The last received frame is kept because it identifies the connection that it arrived on."""
+        """The last received frame, kept because it identifies the connection that it arrived on."""
         self.open = False
-        """This is True from the end of the constructor until the socket is closed."""
+        """True from the end of the constructor until the socket is closed."""
         super().__init__(transport, None, identity)
         self._recv = self.socket.recv
         self._get_option = super(zmq.Socket, self.socket).get  # type: ignore[misc]  # the compiled class's is twice as fast

@@ -24,7 +24,7 @@ ROLES_ZAP_DOMAIN: Final = b"roles"
 """Libzmq consults the `ZapAuthenticator` only on ports that have this ZAP domain."""
 
 SocketOptions = tuple[tuple[int, int | bytes], ...]
-"""These pairs of libzmq option and value apply to endpoints that are added after they are set."""
+"""Libzmq socket options as ``(option, value)`` pairs. They affect only endpoints that are added later."""
 
 
 @attrs.frozen

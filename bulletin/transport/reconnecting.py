@@ -117,9 +117,9 @@ class ReconnectingConnection(Connection):
         self._scheduled_retries: dict[str, Any] = {}
         """Maps each endpoint to its scheduled connection attempt."""
         self._has_handshake_failed = False
-        """This is True if libzmq reported the last handshake as failed, so that it is not logged as a wrong port."""
+        """Whether the last handshake failed. If so, the disconnect that follows is not logged as a wrong port."""
         self.locked_out = False
-        """This is True if the last handshake failed because the keys differ, or only one side has a key."""
+        """Whether the last handshake failed because the keys differ, or because only one side has a key."""
         super().__init__(transport, connect=self._targets, **arguments)
 
     def _before_endpoints(self) -> None:
@@ -172,9 +172,10 @@ class ReconnectingConnection(Connection):
     def _on_handshake_failed(self, event: int, value: int, endpoint: str) -> None:
         """Log a failed handshake if a key mismatch caused it.
 
-        A peer with a different key simply closes the connection. A peer with keys often does the same to a
-        socket without keys, before it has announced encryption, and so does a tunnel whose far end is down. A
-        socket without keys therefore blames the keys only once an attempt receives the complete greeting.
+        If this socket has keys, a connection closed during the handshake counts as a mismatch: that is how a
+        peer with a different key reacts. If it has none, a closed connection is ambiguous: the peer may
+        require keys, or be a tunnel whose far end is down. A mismatch is then logged only once the peer's
+        greeting announces encryption.
         """
         if (
             event == _PROTOCOL_MISMATCH
@@ -223,7 +224,7 @@ class ListeningConnection(Connection):
     """Accepts connections, optionally also on encrypted client ports, and logs attempts with a wrong key."""
 
     events: ClassVar[int] = _HANDSHAKE_FAILED
-    """The socket subscribes to these monitor events."""
+    """The bit mask of the ZeroMQ connection events that are monitored on this socket."""
 
     def listen_encrypted(self, endpoints: Iterable[str]) -> None:
         """Bind additional, encrypted endpoints for clients that know the board's public key.

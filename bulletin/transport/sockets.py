@@ -125,7 +125,7 @@ class BackXPub(ListeningConnection):
         """Maps each connection's file descriptor to its topics."""
         self._closing: set[int] = set()
         self.topics = 0
-        """This is the total number of topics over all connections."""
+        """The total number of topics over all connections."""
         super().__init__(transport, bounds=bounds, received=subscribed, **arguments)
 
     @property
@@ -221,9 +221,9 @@ ENVELOPE_FRAMES_MAX: Final = 8
 
 
 LARGE_MESSAGE_BYTES: Final = 16 * KIB
-"""Messages above this size are tracked until they are sent.
+"""Messages above this size count against a limit on queued bytes until ZeroMQ has sent them.
 
-The high-water mark limits smaller ones to 16 MiB per peer.
+Smaller ones need no tracking: the high-water mark limits them to 16 MiB per peer.
 """
 
 UNREAD_BYTES_MAX: Final = 16 * MIB
@@ -260,7 +260,7 @@ class Router(ListeningConnection):
         self, transport: Transport, *, bounds: SocketBounds = CLIENT_PORT_BOUNDS, **arguments: Any
     ) -> None:
         self._large_messages: list[tuple[zmq.MessageTracker, bytes, int]] = []
-        """These large messages were still queued at the last check. Each item has the tracker, the peer and the size."""
+        """The ``(tracker, peer, size)`` of each large message that ZeroMQ had not sent yet when last checked."""
         super().__init__(transport, bounds=bounds, **arguments)
         self.socket.copy_threshold = LARGE_MESSAGE_BYTES
 
@@ -331,7 +331,7 @@ class Dealer(ReconnectingConnection):
     def send(self, *parts: bytes) -> None:
         """Send one message, or add it to the backlog if no peer accepts it now.
 
-        :raises bulletin.transport.bounds.Full: the backlog is full too. The message is dropped and counted.
+        :raises QueueFull: the backlog is full or the socket is closed. The message is dropped and counted.
         """
         if self.open and not self._backlog:
             try:

@@ -99,7 +99,7 @@ class BotTestCase(SynchronousTestCase):
 
 
 class TrafficTests(BotTestCase):
-    def test_bot_reads_back_every_post_and_journals_both(self):
+    def test_bot_reads_back_every_post_and_journals_its_writes_and_reads(self):
         self.start_bot(seconds=5.0)
         self.pass_time(10)
         posts = self.stored()
@@ -111,7 +111,7 @@ class TrafficTests(BotTestCase):
         self.assertEqual(sorted(line["id"] for line in self.journal_entries("read")), ids)
         self.assertEqual({line["seq"] for line in self.journal_entries("began")}, {0})
 
-    def test_statistics_are_logged_every_second_and_add_up(self):
+    def test_statistics_are_logged_every_second_and_match_the_stored_posts(self):
         self.start_bot(seconds=5.0)
         self.pass_time(8)
         reports = [
@@ -151,7 +151,7 @@ class TrafficTests(BotTestCase):
         self.pass_time(2)
         self.assertEqual((self.metric("read_total"), len(self.stored())), (1, 2))
 
-    def test_bot_sends_private_messages_to_authors_it_has_read(self):
+    def test_bot_sends_private_messages_to_the_authors_of_posts_that_it_read(self):
         self.start_bot(rate=20.0)
         self.pass_time(1)
         self.board.write("geral", "oi")
@@ -211,7 +211,7 @@ class FailureTests(BotTestCase):
         self.stop()
         self.assertEqual({line["erro"] for line in self.journal_entries("refused")}, {"canal_inexistente"})
 
-    def test_bot_adds_a_suffix_if_a_channel_has_its_name(self):
+    def test_bot_adds_a_suffix_to_its_name_if_the_name_is_taken(self):
         apply = self.board.apply
 
         def answer(request, id_):
@@ -278,7 +278,7 @@ class ShutdownTests(BotTestCase):
         self.assertEqual(len({line["id"] for line in self.journal_entries("unsettled")}), left)
         self.assertTrue(self.lines[-1].endswith(f"; unsettled={left:.0f}"))
 
-    def test_bot_stops_immediately_before_it_has_joined(self):
+    def test_bot_that_has_not_joined_yet_stops_without_delay(self):
         self.drops_requests = True
         self.start_bot()
         self.pass_time(1)

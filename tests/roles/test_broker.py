@@ -102,7 +102,7 @@ class InMemoryBrokerTests(SynchronousTestCase):
         self.assertEqual([request.attempt for request in self.dispatched(b"B")], [2])
         self.assertEqual(self.samples()["broker_unsent_total",], 1)
 
-    def test_request_skips_a_server_with_a_full_queue_without_counting_an_attempt(self):
+    def test_skipping_a_server_with_a_full_queue_does_not_count_as_an_attempt(self):
         self.ready(b"A")
         self.ready(b"B")
         self.servers.gone.add(b"A")
@@ -153,7 +153,7 @@ class InMemoryBrokerTests(SynchronousTestCase):
         self.assertEqual((samples["broker_pending",], samples["broker_in_flight", "0"]), (1, 1))
         self.assertEqual((samples["broker_answered_total",], samples["broker_succeeded_total",]), (1, 1))
 
-    def test_sockets_limit_frame_size_and_read_ahead(self):
+    def test_sockets_limit_the_frame_size_and_the_receive_queue(self):
         """These limits bound the memory that the sockets can use."""
         self.assertEqual(self.clients.bounds.frame_bytes, 4 * REQUEST_BYTES_MAX)
         self.assertLessEqual(self.clients.bounds.receive_high_water_mark, 100)

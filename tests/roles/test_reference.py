@@ -114,7 +114,7 @@ class ReferenceTests(SynchronousTestCase):
         self.deliver((b"2", rank_request("b")))
         self.assertEqual(self.sent(), [(b"2", RankReply(2, None))])
 
-    def test_cluster_is_bootstrapped_and_its_document_is_stored(self):
+    def test_reference_sends_and_stores_the_bootstrap_document(self):
         self.reactor.advance(2)
         for name in "abc":
             self.deliver((b"r", rank_request(name)))

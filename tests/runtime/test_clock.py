@@ -57,10 +57,10 @@ class SteadyClockTests(SynchronousTestCase):
             machine.awake += 0.1
         return violations
 
-    def test_error_bounds_hold_while_ntp_slews_the_system_clock(self):
+    def test_timestamp_error_bounds_hold_while_ntp_slews_the_system_clock(self):
         self.assertEqual(self.count_bound_violations(self.steady), 0)
 
-    def test_error_bounds_are_violated_with_clock_boottime(self):
+    def test_timestamp_error_bounds_would_be_violated_if_clock_boottime_were_used(self):
         self.assertGreater(self.count_bound_violations(partial(self.machine.read, time.CLOCK_BOOTTIME)), 100)
 
     def test_steady_clock_advances_during_suspend(self):

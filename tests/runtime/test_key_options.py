@@ -51,7 +51,7 @@ class ServingOptionsTests(SynchronousTestCase):
         self.file = Path(self.mktemp()).absolute()
         create_key_file(self.file)
 
-    def test_keys_add_an_encrypted_port_and_encrypted_only_closes_the_plain_one(self):
+    def test_keys_option_adds_an_encrypted_port_and_encrypted_only_option_removes_the_plain_port(self):
         for module, name in ((broker, "clients"), (proxy, "subscribers")):
             for words, plain, encrypted in (
                 ([], 1, 0),

@@ -202,7 +202,7 @@ class UsageErrorTests(SynchronousTestCase):
     def test_long_value_is_shortened_in_the_error(self):
         self.assertLess(len(self.usage_error("--rate", "9" * 10_000)), 200)
 
-    def test_check_can_reject_a_combination_of_options(self):
+    def test_subclass_can_reject_a_combination_of_options(self):
         class Checked(Example):
             table = Example.table
 
@@ -234,7 +234,7 @@ class TwistdTests(SynchronousTestCase):
         options.parseOptions([])
         return file.exists(), options.parent["pidfile"] == str(file)
 
-    def test_pid_file_is_removed_unless_its_process_is_a_twistd(self):
+    def test_pid_file_is_removed_unless_it_names_a_running_twistd_process(self):
         """After a power cut, an unrelated process may have the pid, or the file may be empty."""
         program = [sys.executable, "-c", "input(1)", "twistd"]
         running = subprocess.Popen(program, stdin=PIPE, stdout=PIPE, stderr=subprocess.DEVNULL)

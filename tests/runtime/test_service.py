@@ -98,7 +98,7 @@ class RoleTests(SynchronousTestCase):
         self.assertGreater(len(failures), 90)
         self.assertEqual(len(self.flushLoggedErrors(ValueError)), role.rate_limited_log.burst)
 
-    def test_shutdown_waits_for_the_drain_up_to_a_timeout(self):
+    def test_shutdown_waits_for_open_requests_up_to_a_timeout(self):
         role = self.start_role()
         role.drained = Deferred()
         stopped = role.stopService()

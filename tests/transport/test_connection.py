@@ -71,7 +71,7 @@ class ReadingTests(InprocTestCase):
         self.reactor.settle()
         self.assertEqual(self.heard, [[b"early"]])
 
-    def test_a_turn_takes_a_bounded_time(self):
+    def test_read_loop_yields_after_a_time_limit(self):
         """Some requests are slow to handle, and timers must run in between."""
         now = [0.0]
         self.transport.seconds = lambda: now[0]
@@ -89,7 +89,7 @@ class ReadingTests(InprocTestCase):
             sizes.append(len(self.heard) - sum(sizes))
         self.assertEqual(sizes, [3, 3, 2])
 
-    def test_a_turn_reads_a_bounded_number_of_messages(self):
+    def test_read_loop_yields_after_a_limited_number_of_messages(self):
         self.transport.seconds = lambda: 0.0
         pull = self.pull()
         peer = self.plain(zmq.PUSH, "inproc://pull")
@@ -102,7 +102,7 @@ class ReadingTests(InprocTestCase):
             sizes.append(len(self.heard) - sum(sizes))
         self.assertEqual(sizes, [messages_per_turn, messages_per_turn, 5])
 
-    def test_turn_ended_is_called_once_and_only_after_messages(self):
+    def test_end_of_turn_callback_runs_once_and_only_if_messages_arrived(self):
         events = []
         Pull(
             self.transport,
@@ -175,7 +175,7 @@ class ReadingTests(InprocTestCase):
 
 
 class SendingTests(InprocTestCase):
-    def test_a_failed_send_loses_no_wakeup(self):
+    def test_waiting_message_is_still_read_after_a_failed_send(self):
         """A send that fails with EAGAIN consumes the edge-triggered notification, although a reply is waiting."""
         bounds = SocketBounds(send_high_water_mark=1, receive_high_water_mark=1)
         dealer = Dealer(
@@ -199,7 +199,7 @@ class SendingTests(InprocTestCase):
         self.reactor.settle()
         self.assertEqual(self.heard, [[b"answer"]])
 
-    def test_send_outside_a_turn_schedules_a_read(self):
+    def test_send_outside_the_read_loop_schedules_a_read(self):
         router = Router(
             self.transport, listen=["inproc://router"], received=lambda *message: self.heard.append(message)
         )
@@ -209,7 +209,7 @@ class SendingTests(InprocTestCase):
         self.reactor.settle()
         self.assertEqual(len(self.heard), 1)
 
-    def test_a_timer_that_fails_loses_no_wakeup(self):
+    def test_waiting_message_is_still_read_after_a_timer_raises(self):
         """The timer has used the socket, which may have consumed the notification."""
         router = Router(
             self.transport, listen=["inproc://router"], received=lambda *message: self.heard.append(message)
@@ -225,7 +225,7 @@ class SendingTests(InprocTestCase):
         self.reactor.settle()
         self.assertEqual(len(self.heard), 1)
 
-    def test_send_from_turn_ended_loses_no_wakeup(self):
+    def test_message_that_arrives_during_the_end_of_turn_callback_is_still_read(self):
         """By then the read loop has seen EAGAIN, and a message that arrives in between is signalled only once."""
         late = []
 
@@ -246,7 +246,7 @@ class SendingTests(InprocTestCase):
         self.reactor.settle()
         self.assertEqual(self.heard, [b"1", b"2"])
 
-    def test_the_backlog_is_bounded_and_counted(self):
+    def test_messages_beyond_the_backlog_limit_are_dropped_and_counted(self):
         dealer = Dealer(self.transport, connect=["tcp://127.0.0.1:1"], received=ignore, max_backlog=3)
         for _ in range(3):
             dealer.send(b"x")
@@ -254,7 +254,7 @@ class SendingTests(InprocTestCase):
         self.assertRaises(QueueFull, dealer.send, b"x")
         self.assertEqual((dealer.counters.backlog, dealer.counters.dropped, dealer.counters.sent), (3, 2, 0))
 
-    def test_the_backlog_is_bounded_in_bytes_too(self):
+    def test_backlog_is_limited_by_its_total_size_in_bytes(self):
         """A single message may wait regardless of its size."""
         bounds = SocketBounds(backlog_bytes=1000)
         dealer = Dealer(self.transport, connect=["tcp://127.0.0.1:1"], received=ignore, bounds=bounds)
@@ -397,7 +397,7 @@ class OptionsTests(InprocTestCase):
                 self.assertEqual(router.socket.get(option), value)
             router.close()
 
-    def test_clients_may_queue_a_hundred_frames_of_four_mebibytes(self):
+    def test_client_port_limits_queues_to_100_in_and_1000_out_and_frames_to_4_mib(self):
         self.assertEqual(
             (
                 CLIENT_PORT_BOUNDS.receive_high_water_mark,

@@ -145,7 +145,7 @@ class InvalidEndpointTests(SynchronousTestCase):
 
 
 class WildcardTests(SynchronousTestCase):
-    def test_only_unspecified_tcp_hosts_are_wildcards(self):
+    def test_only_an_asterisk_or_an_all_zero_address_is_a_wildcard_host(self):
         for text in ("tcp://*:5561", "tcp://0.0.0.0:5561", "tcp://[::]:5561", "tcp://[0:0::0]:5561"):
             self.assertTrue(is_wildcard(text), text)
         for text in ("tcp://127.0.0.1:5561", "tcp://[::1]:5561", "ipc://x", "ipc://*:1", "tcp://a:1"):

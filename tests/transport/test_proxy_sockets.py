@@ -40,7 +40,7 @@ class PublicationTests(ProxyTestCase):
         publisher.send_multipart([b"geral", b"2"])
         self.assertEqual(await self.heard(subscriber), [[b"geral", b"2"]])
 
-    async def test_publisher_that_connects_later_is_forwarded(self):
+    async def test_publications_of_a_publisher_that_connects_later_are_forwarded(self):
         """The proxy repeats its single subscription to the new publisher, which never sees the clients' subscriptions."""
         subscriber = await self.subscriber(b"geral")
         for body in (b"early", b"late"):
@@ -175,7 +175,7 @@ class SubscriptionTests(ProxyTestCase):
         publisher.send_multipart([b"geral", b"x"])
         self.assertEqual(await self.heard(subscriber), [[b"geral", b"x"]])
 
-    async def test_unsubscribing_from_other_topics_does_not_evade_the_limit(self):
+    async def test_unsubscribing_from_topics_never_subscribed_to_does_not_evade_the_topic_limit(self):
         """The limit applies to the set of topics, not to the number of subscribes minus unsubscribes."""
         hostile = self.peer(zmq.XSUB, self.back.endpoint, SNDHWM=0, RECONNECT_IVL=-1)
         for number in range(1500):

@@ -17,7 +17,7 @@ class RateLimitedLogTests(SynchronousTestCase):
         lines, self.events[:] = [formatEvent(event) for event in self.events], []
         return lines
 
-    def test_lines_beyond_the_burst_are_suppressed_and_counted_in_the_next_period(self):
+    def test_excess_lines_are_suppressed_and_their_number_is_logged_in_the_next_period(self):
         written = [self.limited.warn("bad", "Bad {what!r}", what=number) for number in range(100)]
         self.assertEqual((sum(written), self.lines()), (2, ["Bad 0", "Bad 1"]))
         self.now = 9.9

@@ -222,7 +222,7 @@ class ConnectionStateTests(LoopbackTestCase):
 
 
 class PublicationTests(LoopbackTestCase):
-    async def test_topic_and_body_are_two_frames(self):
+    async def test_topic_and_body_are_published_as_separate_frames(self):
         """The ``publish`` method of txZMQ would join them into one frame."""
         publisher = Publisher(self.transport, listen=["tcp://127.0.0.1:0"])
         plain = self.peer(zmq.SUB, publisher.endpoint, SUBSCRIBE=b"geral")

@@ -34,9 +34,10 @@ _log = Logger()
 ServerState = dict[str, Any]
 """The response body of ``GET /state``.
 
-``servers`` lists the cluster's members, and is empty until this server has joined. Without a leader, their
-``behind`` and ``silent`` are None. ``roles`` lists the connections to brokers, proxies and the reference.
-``keys`` is the path of the board's key file.
+``servers`` lists the cluster's members, and is empty until this server has joined. Each member has ``behind``
+(the number of log entries that it lacks) and ``silent`` (the seconds since it last answered the leader); both
+are None if no leader answers. ``roles`` lists the connections to brokers, proxies and the reference. ``keys``
+is the path of the board's key file.
 """
 
 

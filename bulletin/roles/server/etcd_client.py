@@ -21,7 +21,7 @@ from bulletin.roles.server.options import EtcdAddress
 LOGIN_PATH: Final = "/v3/auth/authenticate"
 
 UNAVAILABLE: Final = 14
-"""The gRPC status code for an error that may not occur on another etcd member."""
+"""The gRPC status code for a transient error: the request may succeed on another etcd member."""
 
 UNAUTHENTICATED: Final = 16
 """The gRPC status code for an expired token."""
@@ -64,7 +64,10 @@ class _LineReader(Protocol):
 
 
 def _parse_response(line: bytes, status: int) -> Json:
-    """Decode a response line for the core. Since etcd 3.6, only the HTTP status identifies an error."""
+    """Decode one line of an etcd response, adding the keys ``error`` and ``message`` if the request failed.
+
+    Since etcd 3.6, only the HTTP status identifies an error.
+    """
     try:
         response = json.loads(line)
     except ValueError:
@@ -109,7 +112,7 @@ class EtcdClient:
         self._pending: set[Deferred[None]] = set()
 
     def send(self, request: EtcdRequest) -> None:
-        """Send a request. If it is for another etcd member than the last one, cancel all pending requests."""
+        """Send a request. If it targets a different etcd member than the last one, first cancel pending requests."""
         if request.member_number != self._member_index:
             self.close()
             self._member_index = request.member_number
@@ -159,7 +162,7 @@ class EtcdClient:
             self.answered(request, reason)
 
     async def _post(self, path: str, body: Json, on_response: Callable[[Json], None]) -> str:
-        """Post a request, pass on each response line, and return the reason why the response ended."""
+        """POST a request, call ``on_response`` for each response line, and return why the response ended."""
         member_index, data = self._member_index, FileBodyProducer(BytesIO(json.dumps(body).encode()))
         response = await self._agent.request(b"POST", (self._url + path).encode(), self._headers, data)
         lines = _LineReader(

@@ -14,7 +14,10 @@ from bulletin.core.store.interface import Store
 from bulletin.monitoring.metrics import Sample
 
 _REFUSALS: Final = dict.fromkeys((code.value.code for code in Code), 0)
-"""Every code is exported from the start, at 0: Prometheus misses the first increase of a new series."""
+"""A count of 0 for every refusal code, so that each metric series exists from startup.
+
+Prometheus would miss the first increase of a series that appears only later.
+"""
 
 _ROLES: Final = ("follower", "pre-candidate", "candidate", "leader")
 

@@ -154,7 +154,7 @@ class Options(ProgramOptions):
 
     etcd_tls: Any = None
     place: PoolSlot | None = None
-    """The slot taken in ``--data-pool``. It stays locked until the process exits."""
+    """The directory claimed from ``--data-pool``. It stays locked until the process exits."""
 
     table: ClassVar = (
         Option("name", NAME, "the server's name, which must be unique"),

@@ -47,7 +47,7 @@ DISK_CHECK_INTERVAL_SECONDS: Final = 5.0
 """How often free disk space is measured, and how often startup is retried while the disk is full."""
 
 FREE_SPACE_BALLAST_FACTOR: Final = 8
-"""A server refuses writes while its free disk space is below this multiple of ``--ballast``."""
+"""Writes are refused while free disk space is below this multiple of the reserved space (``--ballast``)."""
 
 _log = Logger()
 

@@ -1,4 +1,4 @@
-"""A server's sockets: one for each broker and peer, for the proxies, for the reference, and for listening.
+"""A server's listening socket, and its connections to brokers, peers, proxies and the reference.
 
 Messages to a role that is down or not reading are dropped; each protocol retransmits what matters. Only
 replies to a connected broker are queued, up to a limit.

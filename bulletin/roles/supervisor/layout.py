@@ -49,7 +49,11 @@ class RoleSpec:
         return [f"bulletin-{self.name.rstrip(digits)}", *arguments]
 
     def endpoints(self) -> Iterator[tuple[str, str]]:
-        """Yield ``(purpose, endpoint)`` for each endpoint on which the role listens. The purpose may be empty."""
+        """Yield ``(label, endpoint)`` for each endpoint on which the role listens.
+
+        The label is the option's name, such as ``clients`` or ``clients, encrypted``. It is empty for
+        ``--listen``.
+        """
         for name, endpoint in self.options.items():
             if name == "listen":
                 yield "", endpoint

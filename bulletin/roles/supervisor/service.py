@@ -62,7 +62,7 @@ BANNER_TIMEOUT_SECONDS: Final = 7.0
 """The banner is shown after this time even if some roles are not ready."""
 
 UNREADY_WARNING_SECONDS: Final = 15.0
-"""A role is reported after being unready for this long. An election takes less time."""
+"""The user is warned when a role has been unready for this long, which is longer than an election takes."""
 
 SHUTDOWN_TIMEOUT_SECONDS: Final = 4.5
 """Roles that are still running this long after SIGTERM are killed."""
@@ -73,7 +73,7 @@ _log = Logger()
 
 
 class Child:
-    """A supervised role and its process. The reactor polls it as a reader to detect the process's exit.
+    """A supervised role and its process. It is registered with the reactor to detect when the process exits.
 
     :param http_port: the port of the role's health endpoints.
     :param on_exit: called with this object when the process has exited.
@@ -83,7 +83,10 @@ class Child:
     """The role's `multiprocessing.Process`, or None while it is not running."""
     health = Health(ready=False)
     last_ready = 0.0
-    """When the role was last ready or started. Infinity once it has been reported as not ready."""
+    """The time when the role was last ready, or was started.
+
+    It is set to infinity after the "not ready" warning, so that the warning is not repeated.
+    """
     reported_down = False
     """Whether the user was told that the role exited or is not ready."""
     restart_delay = 0.0

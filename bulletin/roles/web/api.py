@@ -1,4 +1,4 @@
-"""The board's operations over HTTP, with the same operation and field names as the service envelope."""
+"""Exposes the board's operations over HTTP, under the operation and field names that ZeroMQ clients use."""
 
 import re
 from codecs import BOM_UTF16_LE

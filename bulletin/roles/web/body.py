@@ -9,7 +9,7 @@ from bulletin.core.errors import Code, Reason, Refusal
 from bulletin.core.limits import KIB
 
 BUFFER_BYTES: Final = 256 * KIB
-"""Reading from the connection pauses while this much is buffered and no handler is waiting for it."""
+"""Reading from the connection pauses once this many bytes are buffered, unless a handler awaits more."""
 
 
 class Disconnected(Exception):

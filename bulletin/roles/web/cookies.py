@@ -2,7 +2,7 @@
 
 A token arrives in the ``Authorization`` header or in an HttpOnly cookie. There is one cookie per user,
 because each tab may have its own user, and per board, because browsers send cookies to all ports of a host.
-Behind a proxy, boards may differ only by path, so the cookie gets the request's path, such as
+Behind a proxy, boards may differ only by path, so the cookie is scoped to the request's path, such as
 ``/class-a/api``.
 """
 
@@ -52,7 +52,7 @@ def set_token_cookie(request: Request, user: str, token: str) -> None:
 
 
 def set_read_positions_cookie(request: Request, cookie: bytes) -> bool:
-    """Store the read positions of a user without a password in a cookie.
+    """Set the cookie that records how far a user without a password has read.
 
     The server sets the cookie because Safari deletes whatever scripts store after seven days without a visit.
 

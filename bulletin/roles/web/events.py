@@ -34,7 +34,7 @@ PRESENCE_TIMEOUT_SECONDS: Final = 3 * PRESENCE_INTERVAL_SECONDS
 """A user is shown as away after this long without a presence announcement."""
 
 UNREAD_BYTES_MAX: Final = 256 * 1024
-"""A listener that falls further behind is disconnected. It reconnects and catches up from the history."""
+"""A listener with more unread bytes than this is disconnected. It reconnects and reads what it missed."""
 
 _log = Logger()
 
@@ -82,7 +82,7 @@ class EventHub:
 
     def __init__(self, link: BoardConnection, seconds: Callable[[], float]) -> None:
         self.requires_login = True
-        """Whether reading requires authentication. It is assumed to until the board has answered."""
+        """Whether reading the board requires authentication. It is True until the board says otherwise."""
         self.board_reachable = False
         """Whether the board answered the latest request for its channel list."""
         self._link = link
@@ -107,7 +107,7 @@ class EventHub:
         self._initialize(listener)
 
     def remove(self, listener: Listener) -> None:
-        """Remove a listener. Unsubscribe after the last one, so that the servers can stop publishing."""
+        """Remove a listener. If none remain, unsubscribe from the proxy so that the servers can stop publishing."""
         self._listeners.pop(listener, None)
         if all(other.user != listener.user for other in self._listeners):
             self._forget(listener.inbox)
@@ -198,7 +198,10 @@ class EventHub:
             self.refresh_channels()
 
     def _update_channel(self, channel: Stream, seq: int | None) -> None:
-        """Apply one entry of the channel list. ``seq`` is the channel's head, or None if it is private."""
+        """Update how a channel is followed, given its entry in the board's channel list.
+
+        :param seq: the channel's latest sequence number, or None if the channel is private.
+        """
         if seq is None:
             self._mark_private(channel)
         elif channel in self._reader.streams:

@@ -71,7 +71,7 @@ class StreamingChannel(HTTPChannel):
     _body_decoder: Any = None
     _owes_continue = False
     _linger_timer: Any = None
-    """After a refusal, the timer that closes the connection, and then the one that aborts it."""
+    """The timer that closes the connection after a refused request, and later aborts it if closing stalls."""
     _discarded_bytes = 0
 
     def dataReceived(self, data: bytes) -> None:

@@ -44,7 +44,7 @@ ORIGINS: Final = Option(
     OptionType(_parse_origins),
     "other origins allowed to call this board (CORS), such as https://class.example.org",
 )
-"""``--hostnames`` and ``--origins`` are shared by all commands that serve the web page."""
+"""The ``--origins`` option, shared by all commands that serve the web page."""
 
 
 class Options(ProgramOptions):

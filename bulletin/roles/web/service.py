@@ -41,7 +41,8 @@ KEEPALIVE_INTERVAL_SECONDS: Final = 10.0
 TCP_USER_TIMEOUT_SECONDS: Final = 30.0
 """A connection is dropped when the client has acknowledged nothing for this long.
 
-By default Linux waits 15 minutes for a sleeping phone, and each reconnect meanwhile adds another listener.
+By default, Linux keeps a sleeping phone's connection for 15 minutes, so stale event streams would pile up as
+the phone reconnects.
 """
 
 

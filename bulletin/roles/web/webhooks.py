@@ -37,7 +37,10 @@ _VERSION_MISMATCH_CODES: Final = (Code.UNKNOWN_OPERATION, Code.UNSPECIFIED)
 """Refusals from servers that are older or newer than this role. They are temporary during an upgrade."""
 
 _INLINE_BYTES_MAX: Final = 16 * KIB
-"""Larger bodies are converted in a thread: a megabyte takes up to a second, before the token is checked."""
+"""Bodies above this size are converted in a thread, so that they do not block the reactor.
+
+A megabyte takes up to a second, and anyone can send one, since the token is checked only afterwards.
+"""
 
 _FENCE: Final = "```"
 

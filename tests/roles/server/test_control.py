@@ -108,7 +108,7 @@ class ControlTests(TestCase):
             self.listen(self.data / name, fake_server(name, has_leader=name == "beta"))
         self.assertEqual(await self.names(), ["beta", "alfa", "caio"])
 
-    async def test_vote_change_returns_the_outcome(self):
+    async def test_promoting_or_demoting_a_member_returns_the_outcome(self):
         admin = SimpleNamespace(reactor=reactor, options={"data": self.data, "timeout": 30.0})
         self.listen(self.data, fake_server("alfa"))
         self.assertIs(await set_vote(admin, (b"m" * 16).hex(), votes=True), VoteOutcome.DONE)
@@ -154,7 +154,7 @@ class ControlTests(TestCase):
         await control.stopService()
         await self.assert_lookup_fails(UserError)
 
-    async def test_hung_server_does_not_hide_the_others(self):
+    async def test_responsive_server_is_found_although_another_one_hangs(self):
         (self.data / "hangs").mkdir()
         with socket.socket(socket.AF_UNIX) as hung:
             hung.bind(str(self.data / "hangs" / CONTROL_SOCKET_NAME))

@@ -25,7 +25,7 @@ class OptionsTests(SynchronousTestCase):
     def usage_error(self, *arguments):
         return str(self.assertRaises(usage.UsageError, self.parse, *arguments))
 
-    def test_defaults_suit_the_first_server_on_a_single_machine(self):
+    def test_defaults_use_localhost_and_expect_three_servers(self):
         options = self.parse("--name", "alfa", "--listen", "tcp://127.0.0.1:0", "--advertise", "tcp://a:1")
         self.assertEqual(options["broker"], ("tcp://127.0.0.1:5556",))
         self.assertEqual(options["proxy"], ("tcp://127.0.0.1:5557",))

@@ -126,7 +126,7 @@ class ProcessTests(SynchronousTestCase):
         assert reply.id == request.id
         return msgpack.unpackb(reply.body)["data"]
 
-    def test_server_keeps_posts_across_a_kill_guards_its_directory_and_stops_cleanly(self):
+    def test_server_keeps_posts_after_sigkill_and_locks_its_directory_and_stops_cleanly(self):
         process = self.start()
         self.bootstrap()
         self.connect_broker()

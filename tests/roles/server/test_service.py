@@ -311,7 +311,7 @@ class ServiceTests(SynchronousTestCase):
         self.assertEqual(self.failed, [])
         self.stop()
 
-    def test_metrics_include_the_raft_role_and_the_digest(self):
+    def test_metrics_include_the_raft_role_and_the_state_digest(self):
         self.become_ready()
         samples = {(s.name, tuple(s.labels.values())): s.value for s in self.server.samples()}
         self.assertEqual(samples["log_role", ("leader",)], 1.0)

@@ -98,7 +98,7 @@ class QrCodeTests(SynchronousTestCase):
         self.patch(sys, "__stdout__", terminal)
         return banner.qr_code(LINK).splitlines()
 
-    def test_qr_code_is_15_lines_high_and_sets_both_colours(self):
+    def test_qr_code_is_15_lines_high_and_sets_foreground_and_background_colours(self):
         lines = self.code()
         self.assertEqual(len(lines), 15)
         for line in lines:  # the terminal's own colours must not show through

@@ -83,7 +83,7 @@ class OptionsTests(SynchronousTestCase):
         self.parse_with_base_port()
         self.assertIn(str(self.directory), self.usage_error())
 
-    def test_port_in_use_suggests_another_base_port_only_for_a_new_board(self):
+    def test_port_in_use_error_suggests_another_base_port_only_for_a_new_board(self):
         self.occupy_port(self.base + 6)
         message = self.usage_error("--base-port", self.base)
         self.assertIn(str(self.base + 6), message)

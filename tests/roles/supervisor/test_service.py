@@ -145,14 +145,14 @@ class SupervisorTests(SynchronousTestCase):
         self.assertEqual(self.output_during(60), "")
         self.assertEqual(self.supervisor.health().ready, True)
 
-    def test_banner_names_a_directory_of_damaged_data(self):
+    def test_banner_shows_the_directory_that_holds_a_servers_damaged_data(self):
         """The server with the damaged data reports ready, but is no longer a voter."""
         damaged = self.directory / "server2" / "damaged"
         damaged.mkdir(parents=True)
         self.become_ready()
         self.assertIn(str(damaged), self.output_during(STARTUP_CHECK_INTERVAL_SECONDS))
 
-    def test_banner_shown_early_is_repeated_when_all_roles_are_ready(self):
+    def test_banner_is_shown_after_a_timeout_and_again_when_all_roles_are_ready(self):
         self.assertIn("bulletin chat", self.output_during(BANNER_TIMEOUT_SECONDS))
         self.assertNotIn(ALL_READY, "\n".join(self.lines))
         self.become_ready()
@@ -197,7 +197,7 @@ class SupervisorTests(SynchronousTestCase):
         self.output_during(1)
         self.assertEqual(len(self.running()), 6)
 
-    def test_unready_role_is_reported_once_and_again_when_it_recovers(self):
+    def test_user_is_told_once_that_a_role_is_unready_and_once_that_it_recovered(self):
         self.become_ready()
         self.output_during(STARTUP_CHECK_INTERVAL_SECONDS)
         self.become_unready(SERVER1, "It is full.")

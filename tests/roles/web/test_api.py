@@ -9,7 +9,7 @@ from tests.support.fake_browser import HOST, Connection, WebTestCase
 
 
 class OperationTests(WebTestCase):
-    def test_posts_can_be_written_and_read_with_the_service_field_names(self):
+    def test_posts_can_be_published_and_read_over_http(self):
         self.assertIs(self.request("/api/login", body={"user": "ana"}).json["existente"], False)
         self.request("/api/channel", body={"channel": "geral", "user": "ana"})
         for text in ("um", "dois", "três"):
@@ -80,7 +80,7 @@ class OperationTests(WebTestCase):
         self.pass_time(2)
         self.assertEqual(response.transport.value(), b"")
 
-    def test_body_may_have_a_bom_but_not_be_malformed_or_oversized(self):
+    def test_body_with_a_bom_is_accepted_but_a_malformed_or_oversized_one_is_refused(self):
         self.assertEqual(self.request("/api/login", body=b'\xef\xbb\xbf{"user":"ana"}\r\n').status, 200)
         for body in (b"user", b"[]", b"\xff\xfe{", b'{"user":', b"--x\r\n", b"\xc3\xa1\xe1"):
             self.assertEqual(self.request("/api/login", body=body).json["erro"], "formato_invalido")
@@ -100,7 +100,7 @@ class OperationTests(WebTestCase):
         self.assertEqual(self.request("/api/unknown").status, 404)
         self.assertEqual(len(self.board.users), before)
 
-    def test_http_request_reaches_the_board_like_a_zeromq_request(self):
+    def test_http_fields_are_parsed_like_those_of_a_zeromq_request(self):
         self.request("/api/login", body={"user": "ana", "conferir": True})
         self.assertEqual(self.board.seen[-1].request, requests.Login("ana", careful=True))
 

@@ -143,7 +143,7 @@ class EventTests(AuthenticationTestCase):
     def publish_heads(self, *heads):
         self.sockets.publish(*write_heads([Head(*head) for head in heads], 9, WALL_TIME))
 
-    def test_private_streams_send_fetch_events_instead_of_posts(self):
+    def test_listeners_get_only_the_sequence_numbers_of_private_posts(self):
         self.board.write("geral", "um")
         self.board.write("segredo", "psiu")
         self.board.secret |= {SECRET, Stream(StreamKind.INBOX, "ana")}
@@ -156,7 +156,7 @@ class EventTests(AuthenticationTestCase):
         self.assertEqual(ana.events[1:], [secret, private])
         self.assertEqual(bia.events[1:], [secret])
 
-    def test_settings_changes_are_announced_and_a_newly_public_channel_appears(self):
+    def test_listeners_are_told_of_changed_settings_and_of_a_channel_that_becomes_public(self):
         self.board.write("geral", "um")
         self.board.write("segredo", "psiu")
         self.board.secret.add(SECRET)

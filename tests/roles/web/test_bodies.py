@@ -85,7 +85,7 @@ class BodyTests(WebTestCase):
         self.reactor.advance(LINGER_SECONDS)
         self.assertTrue(connection.closed)
 
-    def test_refused_client_that_never_confirms_the_close_is_aborted(self):
+    def test_refused_connection_is_aborted_if_closing_it_stalls(self):
         connection = self.send_headers("/api/login", "POST", 400 * MIB)
         aborted = []
         connection.transport.loseConnection = lambda: None  # as with TLS

@@ -50,7 +50,7 @@ class FileTests(WebTestCase):
         for part in ("content-type: image/png", "nosniff", "sandbox", "filename*=utf-8''ol%c3%a1.png"):
             self.assertIn(part, head)
 
-    def test_upload_with_a_channel_is_posted_with_its_message(self):
+    def test_upload_that_names_a_channel_is_posted_there_with_the_given_message(self):
         self.assertEqual(self.put(query="user=ana&channel=geral&message=O%20plano").json["seq"], 1)
         (post,) = self.request("/api/history?channel=geral").json["messages"]
         self.assertTrue(post["message"].startswith("O plano\n"))

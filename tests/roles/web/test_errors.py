@@ -126,7 +126,7 @@ class EncodingTests(WebTestCase):
             self.assertEqual(self.request("/api/publish", body=body).status, 200, body)
             self.assertEqual(self.board.seen[-1].request.message, "Olá")
 
-    def test_form_body_supports_numbers_and_passwords_and_limits_its_fields(self):
+    def test_form_body_may_hold_numbers_and_passwords_but_not_too_many_fields(self):
         edited = b"user=ana&channel=reuni%C3%A3o&seq=1&message=2"
         self.request("/api/edit", body=edited)
         request = self.board.seen[-1].request

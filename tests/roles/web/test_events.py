@@ -27,7 +27,7 @@ class EventStreamTests(WebTestCase):
         self.board.post(Stream(StreamKind.INBOX, user), "ana", text, f"p:{text}")
         return write_post(self.board.posts[Stream(StreamKind.INBOX, user)][-1])
 
-    def test_listener_gets_the_heads_and_then_every_new_post(self):
+    def test_listener_gets_the_latest_sequence_numbers_and_then_every_new_post(self):
         listener = self.listen()
         self.assertEqual(listener.events, [("heads", {"channels": {"geral": 2, "jogos": 1, "vazio": 0}})])
         self.sockets.publish(*self.board.write("geral", "três"), *self.board.write("jogos", "damas"))
@@ -36,8 +36,8 @@ class EventStreamTests(WebTestCase):
         self.pass_time(1)
         self.assertEqual(texts(listener), ["três", "damas", "quatro", "cinco"])
 
-    def test_channel_keeps_its_head_after_all_its_posts_are_removed(self):
-        """If the head went back to 0, browsers would assume that the board was replaced."""
+    def test_channel_keeps_its_last_sequence_number_after_all_its_posts_are_removed(self):
+        """If the number went back to 0, browsers would assume that the board was replaced."""
         self.board.gone[Stream(StreamKind.CHANNEL, "geral")] = 2
         listener = self.listen(channel=["geral"])
         self.assertEqual(listener.events, [("heads", {"channels": {"geral": 2}})])
@@ -45,7 +45,7 @@ class EventStreamTests(WebTestCase):
         self.sockets.publish(*self.board.write("geral", "três"))
         self.assertEqual((texts(listener), listener.closed), (["três"], False))
 
-    def test_client_ids_that_collide_with_the_web_roles_own_do_not_block_it(self):
+    def test_web_role_keeps_working_when_a_client_uses_its_request_ids(self):
         post = {"user": "ana", "channel": "geral", "message": "Oi"}
         session, _, number = self.request("/api/publish", body=post).json["id"].partition(":")
         self.sockets.silent.add("tcp://127.0.0.1:5555")
@@ -135,7 +135,7 @@ class EventStreamTests(WebTestCase):
         self.pass_time(IDLE_POLL_SECONDS + 1)
         self.assertEqual(set(texts(listener)), {"três", "psiu"})
 
-    def test_heads_are_resent_after_the_proxy_reconnects(self):
+    def test_latest_sequence_numbers_are_resent_after_reconnecting_to_the_proxy(self):
         """Publications may have been lost while the proxy was unreachable."""
         listener = self.listen(user="bia")
         page, self.board.page = self.board.page, lambda query: Refusal(Code.NO_LEADER)
@@ -165,7 +165,7 @@ class EventStreamTests(WebTestCase):
         self.sockets.publish(*self.board.write("canal 2999", "um"))
         self.assertEqual(texts(listener), ["um"])
 
-    def test_listeners_wait_until_older_servers_are_upgraded(self):
+    def test_listeners_get_no_events_until_older_servers_are_upgraded(self):
         """Older servers list channels without sequence numbers."""
         channels = self.board.apply
         self.board.apply = lambda request, id_: (
@@ -178,7 +178,7 @@ class EventStreamTests(WebTestCase):
         self.pass_time(3)
         self.assertEqual([name for name, _ in listener.events], ["heads"])
 
-    def test_web_role_unsubscribes_without_listeners_and_catches_up_for_the_next(self):
+    def test_web_role_unsubscribes_while_nobody_listens_and_catches_up_for_a_new_listener(self):
         self.listen(user="bia").transport.loseConnection()
         self.pass_time(3)
         self.assertEqual(self.sockets.subscribers[0].topics, [])
@@ -195,7 +195,7 @@ class EventStreamTests(WebTestCase):
 
 
 class UnreachableBoardTests(WebTestCase):
-    def test_listener_gets_the_heads_once_the_board_is_reachable(self):
+    def test_listener_gets_the_latest_sequence_numbers_once_the_board_is_reachable(self):
         self.sockets.silent.add("tcp://127.0.0.1:5555")
         listener = self.listen()
         self.pass_time(12)

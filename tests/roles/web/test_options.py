@@ -15,7 +15,7 @@ def parse(*words):
 
 
 class OptionsTests(SynchronousTestCase):
-    def test_proxy_defaults_to_the_brokers_host_and_tls_is_off(self):
+    def test_by_default_the_proxy_is_on_the_brokers_host_and_tls_is_off(self):
         options = parse("--broker=tcp://10.0.0.1:6555")
         self.assertEqual(options["listen"], HostPort("127.0.0.1", 0))
         self.assertEqual(options["proxy"], ("tcp://10.0.0.1:6558",))
@@ -32,7 +32,7 @@ class OptionsTests(SynchronousTestCase):
         own = {"box.example.org", "box", "box.local", "box.fritz.box", "box.lan"}
         self.assertLessEqual(own, set(local_hostnames("box.example.org")))
 
-    def test_origins_are_normalized_and_include_the_own_hostnames(self):
+    def test_allowed_origins_are_normalized_and_include_the_configured_hostnames(self):
         self.assertEqual(
             parse("--origins=https://A.example:443/, http://localhost:8000")["origins"],
             ("https://a.example", "http://localhost:8000"),

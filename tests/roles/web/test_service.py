@@ -33,7 +33,7 @@ class ListeningSocketTests(TestCase):
 
 
 class StaticRouteTests(TestCase):
-    def test_subfolders_are_served_without_type_declarations(self):
+    def test_static_routes_include_subfolders_but_omit_typescript_declaration_files(self):
         page = Path(self.mktemp())
         (page / "media").mkdir(parents=True)
         for name in ("index.html", "media/photos.js", "media/types.d.ts"):

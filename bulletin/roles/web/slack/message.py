@@ -34,7 +34,7 @@ _MENTIONS: Final = {
     "channel": ("#", "channel_id"),
     "color": ("", "value"),
 }
-"""Maps each rich text element type that displays a single field to a prefix and that field's name."""
+"""Maps rich text element types, such as mentions, to the prefix and the field that make up their text."""
 
 _STYLES: Final = {"code": "`", "bold": "*", "italic": "_", "strike": "~~"}
 _INDENT_MAX: Final = 8
@@ -43,8 +43,8 @@ _INDENT_MAX: Final = 8
 def message_to_text(message: Node) -> str:
     """Return the text to post for a Slack message, or an empty string if it has no visible content.
 
-    Senders often repeat a block or an attachment in ``text``, for notifications. Only that repetition is
-    dropped.
+    The top-level ``text`` is omitted if it only repeats a block or an attachment, as senders often do for
+    notifications. All other repeated content is kept.
     """
     parts = list(_blocks(message.get("blocks")))
     for attachment in _nodes(message.get("attachments")):
@@ -208,7 +208,11 @@ def _code_points(numbers: str) -> str:
 
 
 def _styled(text: str, style: object) -> str:
-    """Wrap text in the board's style markers, which work only within one line and directly next to words."""
+    """Wrap text in the board's markers for bold, italics, strikethrough or code.
+
+    Markers must touch the words and cannot span lines, so surrounding whitespace stays outside them and
+    multi-line text is returned unchanged.
+    """
     words = text.strip()
     if not isinstance(style, dict) or not words or "\n" in words:
         return text

@@ -27,7 +27,7 @@ _CONTROL_SEQUENCE: Final = re.compile(
 )
 
 _SHORT_CODES: Final = re.compile(r"://[^\s|>]++|(?<![^\W_]|:)((?::[a-z\d_+-]{1,60}+:){1,50})(?![^\W_])")
-"""Matches a run of short codes, or a URL so that it is skipped.
+"""Matches consecutive emoji short codes. It also matches URLs, so that codes inside them are left alone.
 
 Times, IPv6 addresses and ``a:b:c`` do not match.
 """
