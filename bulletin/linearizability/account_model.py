@@ -62,11 +62,11 @@ class Accounts:
     values: dict[tuple[str, str, str], Any] = attrs.Factory(dict)
 
     def get(self, setting: str, subject: str = "", which: str = "") -> Any:
-        """Return a setting's value, or None if it is not set."""
+        """Return the value stored under ``(setting, subject, which)``, or None if it is not set."""
         return self.values.get((setting, subject, which))
 
     def of(self, setting: str, subject: str = "") -> dict[str, Any]:
-        """Return all values of a setting, keyed by ``which``."""
+        """Return all values of a setting for one subject, keyed by the third part of their keys."""
         return {key[2]: value for key, value in self.values.items() if key[:2] == (setting, subject)}
 
     def _rank(self, requester: Requester, channel: str) -> int:
@@ -102,7 +102,7 @@ class Accounts:
         return any((self.get("silenciado", where, user) or 0.0) > time for where in ("", channel))
 
     def write_refusal(self, requester: Requester, command: Command) -> Code | None:
-        """Return the error code that forbids this write or this use of a name, or None if it is allowed."""
+        """Return the error code if the requester may not make this write under their user name, or None."""
         if requester.auth is AuthMethod.ADMINISTRATOR:
             return None
         is_open = not self.get("senha", requester.user) and self.get("politica") in (None, "aberto")
@@ -134,7 +134,7 @@ class Accounts:
         return Code.FORBIDDEN if outside or self.get("arquivado", channel) else None
 
     def text_refusal(self, requester: Requester, channel: str, time: float) -> Code | None:
-        """Return the error code that forbids writing a topic or title despite sufficient rank, or None."""
+        """Return an error code if muting or archiving bars the requester from setting a topic or title."""
         if requester.auth is not AuthMethod.ADMINISTRATOR and self._muted(requester.user, channel, time):
             return Code.MUTED
         return (

@@ -43,7 +43,7 @@ class Kind(Enum):
     """A read shows a write that was invoked only after the read had completed."""
 
     REORDERED = "reordered"
-    """A write is ordered after one that was invoked only after the first had completed."""
+    """Write B was invoked after write A had completed, but is ordered before A."""
 
     SKIP = "skip"
     """A reader received a later post without receiving the one before it."""

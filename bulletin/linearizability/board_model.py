@@ -270,7 +270,10 @@ class BoardModel:
         return self._post(command, extras) if command.kind in _POSTS else WriteOutcome(existing=existing)
 
     def _extras_refusal(self, requester: Requester, command: Command, extras: PostExtras) -> Code | None:
-        """Check that a reply refers to an existing post, and that attachments are complete, unused and the sender's."""
+        """Return an error code if a new post replies to a missing post or has an invalid attachment.
+
+        An attachment must be fully uploaded, belong to the sender, and not be attached to another post.
+        """
         if command.kind is CommandKind.PUBLISH and extras.reply > len(self._posts[command.target]):
             return Code.NO_SUCH_POST
         for file in (self._files.get(referenced[0]) for referenced in extras.files):
@@ -355,11 +358,14 @@ class BoardModel:
                 file.gone = True
 
     def _kind_of(self, name: str) -> StreamKind | None:
-        """Return the kind of stream that a name has now. A deleted channel has none, but its name stays reserved."""
+        """Return whether a name is currently a channel or an inbox, or None if it is neither.
+
+        A deleted channel is neither, although its name stays reserved.
+        """
         return None if self.accounts.get("removido", name) else self._kinds.get(name)
 
     def _name_refusal(self, name: str, kind: StreamKind) -> Code | None:
-        """Return the error code that forbids a name for a user or a channel, or None."""
+        """Return the error code if this name cannot be registered as this kind of stream, or None."""
         if kind is StreamKind.CHANNEL and self._has_title(name, besides=name):
             return Code.NAME_IN_USE
         existing_kind = self._kinds.get(name)
@@ -380,7 +386,10 @@ class BoardModel:
         return False
 
     def _edit_or_delete(self, requester: Requester, command: Command) -> WriteOutcome:
-        """Apply an edit or deletion. A deleted post stays deleted, and its author comes from the stored post."""
+        """Apply an edit or deletion. A deleted post stays deleted.
+
+        Permissions are checked against the author of the stored post.
+        """
         edit = PostEdit.unpack(command.detail)
         kind = StreamKind.INBOX if edit.inbox else StreamKind.CHANNEL
         posts = self._posts[command.target] if self._kind_of(command.target) is kind else []
@@ -519,7 +528,10 @@ class BoardModel:
         return None if sent or reads(reader, file.stream) else forbidden
 
     def _readable_sides(self, page: PageQuery, reader: str) -> list[tuple[str, str | None]]:
-        """Return the ``(inbox, sender)`` pairs of a query that a user may read. None stands for any sender."""
+        """Return the parts of a private-message query that the reader may see.
+
+        Each part is an ``(inbox, sender)`` pair, where a sender of None stands for any sender.
+        """
         if page.partner is None:
             return [(page.stream, None)] if self.accounts.can_read_inbox(reader, page.stream) else []
         both = dict.fromkeys([(page.stream, page.partner), (page.partner, page.stream)])
@@ -660,7 +672,7 @@ _POSTS: Final = {
 
 
 def _owner(requester: Requester) -> str:
-    """Return the owner under which a requester's files are stored."""
+    """Return the name that owns a requester's uploads: the user, or empty if unauthenticated."""
     return "" if requester.auth is AuthMethod.UNAUTHENTICATED else requester.user
 
 
@@ -677,7 +689,10 @@ _SHOWN_CHARACTERS: Final = 200
 def _compare_prefix(
     expected: list[ModelPost] | list[str], actual: list[ModelPost] | list[str], *, more: bool, limit: int
 ) -> str | None:
-    """Describe how ``actual`` differs from ``expected``, allowing a truncation that ``more`` announces."""
+    """Describe how a reply's items differ from the expected ones, or return None if they match.
+
+    The reply may be a prefix of the expected items if it sets ``more``.
+    """
     if actual != expected[: len(actual)]:
         wrong = next((pair for pair in zip(actual, expected, strict=False) if pair[0] != pair[1]), None)
         if wrong is None:

@@ -164,7 +164,7 @@ class _Replay:
         init=False, factory=dict
     )
     _tokens: dict[str, tuple[int, WriteOutcome, str]] = attrs.field(init=False, factory=dict)
-    """Password logins by token id. All attempts of a login yield the same token; the first success counts."""
+    """The first successful password login for each token id. All attempts of a login share one token."""
     _logged_in: set[str] = attrs.field(init=False, factory=set)
     _called: set[tuple[OperationId, RequestContent]] = attrs.field(init=False, factory=set)
     _last: int = attrs.field(init=False, default=0)
@@ -324,7 +324,7 @@ class _Replay:
 
 
 def _is_server_issued(command: RequestContent) -> bool:
-    """Return whether servers issue this command themselves."""
+    """Return whether servers issue this command without a client, as they do to remove old posts."""
     return isinstance(command[-1], SettingChange) and command[-1].setting == "apagado_ate"
 
 

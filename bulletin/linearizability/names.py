@@ -134,7 +134,10 @@ def _check_creations(
 def _check_listing(
     kind: str, final: Sequence[str], positions: dict[str, int], listing: Listing, effects: list[Effect]
 ) -> list[Anomaly]:
-    """Check that a listing is a slice of the final one, and reaches the newest name unless it sets ``more``."""
+    """Check that a listing is a contiguous slice of the final listing.
+
+    Unless it sets ``more``, it must end with the name that was newest at the time.
+    """
     what = "a listing" if listing.after is None else f"a listing after {listing.after}"
     start = 0 if listing.after is None else positions.get(listing.after)
     if start is None:

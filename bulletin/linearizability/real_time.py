@@ -47,11 +47,17 @@ _KINDS: Final = {
     (True, False): Kind.FUTURE_READ,
     (True, True): Kind.REORDERED,
 }
-"""The kind of anomaly, by whether the late call writes and whether the call that had already returned does."""
+"""The kind of anomaly for two calls that violate real-time order.
+
+The key says whether each is a write: first the call that was invoked later, then the earlier call.
+"""
 
 
 def check_real_time(where: str, effects: Iterable[Effect]) -> list[Anomaly]:
-    """Return an anomaly for each call that was invoked too late for its position in the order."""
+    """Return an anomaly for each call that violates real-time order.
+
+    Such a call is ordered before another that had already returned when it was invoked.
+    """
     not_after: defaultdict[int, list[Effect]] = defaultdict(list)
     not_before: defaultdict[int, list[Effect]] = defaultdict(list)
     for effect in effects:

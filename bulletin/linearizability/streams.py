@@ -214,7 +214,11 @@ def _check_reads(stream: str, reads: Sequence[StreamRead], rows: Sequence[Stored
 def _check_real_time(
     stream: str, posts: Sequence[PostCall], reads: Sequence[StreamRead], rows: Sequence[StoredPost]
 ) -> list[Anomaly]:
-    """Check real-time order: a post takes effect at its number, and a read between its head and the next post."""
+    """Check that a stream's posts and reads respect real-time order.
+
+    Posts are ordered by sequence number. A read comes after the newest post that it proves to exist and, if
+    that was the stream's last post, before the next one.
+    """
     by_id = {post.id: post for post in posts}
     effects = []
     for row in rows:

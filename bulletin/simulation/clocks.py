@@ -272,7 +272,10 @@ class ClockCluster:
         self.board: CorrectedClock | None = None
         self.reference_started_at = 0.0
         self.lost_at = 0.0
-        """When the reference last started a new timeline, because at most one honest server knew the old one."""
+        """When the reference last restarted without being able to recover the board's time.
+
+        This happens if fewer than two honest servers still have a synchronized clock.
+        """
         self.servers = [ClockServer(self, n, self._machine(), self._link()) for n in range(1, good + 1)]
         for lie in self.options.lies:
             liar = LyingServer(self, len(self.servers) + 1, self._machine(), self._link())
@@ -387,7 +390,7 @@ class ClockCluster:
         return None if self.board is None else self.board.target(self.machine.now)
 
     def exchange(self, server: ClockServer) -> None:
-        """Count the two messages of a post."""
+        """Add a post's request and reply to the server's message count."""
         server.timekeeping.count_messages(2)
 
     # Agreement

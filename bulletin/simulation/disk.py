@@ -39,7 +39,7 @@ class SimulatedFiles:
         self._writes: list[_Write] = []
         """All changes since the last sync."""
         self._previous_sizes: dict[int, int] = {}
-        """The size of each file before the last sync."""
+        """The size that each file had before the most recent sync."""
         self.is_corrupt = False
         """Whether a synced sector was ever zeroed or garbled."""
 

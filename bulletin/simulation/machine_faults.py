@@ -58,7 +58,7 @@ class MachineFaults(NetworkFaults[int]):
             self._undo_later(victim.start, 0.5)
 
     def _lone_leader(self) -> None:
-        """Partition the leader, which keeps accepting requests until it notices."""
+        """Cut the leader off from its peers. It keeps accepting requests until it notices."""
         leader = self.leader()
         if leader is not None:
             self._cut_off(leader)

@@ -66,7 +66,7 @@ class Network(Generic[Name, PacketT]):
         """The constant part of a link's delay. Healing the network does not remove it."""
         self.lost = 0
         self.latest_arrival = 0.0
-        """The arrival time of the last packet in flight."""
+        """The time by which all packets now in flight will have arrived."""
         self._time = time
         self._rng = rng
         self._deliver = deliver

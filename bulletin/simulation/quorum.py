@@ -17,9 +17,9 @@ def has_quorum(members: Collection[bytes], memberships: Iterable[Membership]) ->
 def minimal_quorum(
     running: Collection[bytes], stopped: Collection[bytes], memberships: Collection[Membership], rng: Random
 ) -> list[bytes] | None:
-    """Return a random quorum from which no server can be removed, or None if there is no quorum.
+    """Return a random minimal quorum, or None if the servers cannot form a quorum.
 
-    Stopped servers are left out first, so that the faults decide who is missing.
+    Running servers are preferred to stopped ones, so that the injected faults decide which are left out.
     """
     quorum = [*rng.sample([*stopped], len(stopped)), *rng.sample([*running], len(running))]
     if not has_quorum(quorum, memberships):

@@ -46,7 +46,7 @@ DIRECTORIES_MAX: Final = 1024
 """A pool holds at most this many directories, because the reference cannot rank more servers."""
 
 CLAIM_TIME_STEP_NANOSECONDS: Final = 1_000_000
-"""The lock files' modification times record the order of claims, and differ by at least this much."""
+"""The minimum difference between lock files' modification times, which record the order of claims."""
 
 _DIRECTORY_NAME: Final = re.compile(re.escape(DIRECTORY_PREFIX) + r"([1-9][0-9]{0,3})\Z")
 
@@ -121,7 +121,10 @@ def _choose(pool: Path) -> PoolSlot:
 
 
 def _try_claim(directory: Path, claim_time: int) -> PoolSlot | None:
-    """Claim a directory, or return None if another process holds it, through the pool or ``--data``."""
+    """Claim a directory, or return None if another process is using it.
+
+    That process may have claimed it from the pool, or been given it with ``--data``.
+    """
     try:
         descriptor = lock_file(_lock_path(directory))
     except StoreBusy:
@@ -150,7 +153,11 @@ def _is_free(directory: Path) -> bool:
 
 
 def _priority(directory: Path) -> int:
-    """Return 0 for a member's or a damaged directory, 1 for a server waiting to join, and 2 for an empty one."""
+    """Return a directory's priority for being claimed, lowest first.
+
+    It is 0 if the directory is a cluster member's or is damaged, 1 if its server is waiting to join, and 2 if
+    it is empty.
+    """
     if not (directory / DATABASE_FILE).exists():
         return 2
     try:

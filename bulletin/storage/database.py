@@ -38,7 +38,9 @@ _HEADER_MAGIC: Final = b"SQLite format 3\0"
 _APPLICATION_ID_OFFSET: Final = 68
 _FORMAT_FIELDS_OFFSET: Final = 18
 _FORMAT_FIELDS: Final = bytes((2, 2, 0, 64, 32, 32))
-"""The header must specify write and read version 2 (WAL), no reserved bytes per page, and three format constants.
+"""The bytes that a database's header must have in its file format fields.
+
+They are write and read version 2 (WAL), no reserved bytes per page, and three constants.
 
 SQLite rejects other values with errors that look like those of a failing disk.
 """

@@ -9,7 +9,7 @@ from bulletin.storage.log_files import log_paths
 
 
 def read_log(directory: Path) -> Journal:
-    """Open a server's log of format 8 or later read-only. The log ends at the first damage."""
+    """Open a server's log read-only, up to its first damaged record. It must have format 8 or later."""
     return Journal(cast("LogFiles", _ReadOnlyFiles(directory)), read_only=True)
 
 

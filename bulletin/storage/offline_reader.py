@@ -168,7 +168,7 @@ def _log_end(directory: Path, connection: apsw.Connection) -> tuple[int, int]:
 
 
 def _with_unapplied_entries(directory: Path, offline_data: OfflineData) -> OfflineData:
-    """Return the data with the log entries added that the tables have not applied yet."""
+    """Return a copy of ``offline_data`` that includes the log entries not yet applied to the tables."""
     applied, term = offline_data.last
     old = _salvage_legacy_log(directory, offline_data.connection)
     if old is not None:

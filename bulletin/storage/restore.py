@@ -164,7 +164,7 @@ def _write_identity(connection: apsw.Connection, document: BootstrapDocument) ->
 
 
 def change_owner(paths: Iterable[Path], owner: os.stat_result) -> None:
-    """Change the owner of these paths to the server's user, if this process is_running as root."""
+    """Give these paths to the user and group of ``owner``, if this process runs as root."""
     if os.geteuid() == 0:
         for path in paths:
             os.chown(path, owner.st_uid, owner.st_gid)

@@ -64,7 +64,7 @@ REBUILD_DELAY_SECONDS: Final = 600.0
 """If a rebuilt index fails too, the next rebuild is delayed by this long."""
 
 FREE_BYTES_MIN: Final = 16 * MIB
-"""Indexing pauses while the disk has less than this free, on top of the reserve."""
+"""Indexing pauses while the disk has fewer free bytes than this plus the server's reserve."""
 
 NOTICE_THRESHOLD_POSTS: Final = 10_000
 """The operator is notified when the index is behind by more than this many posts."""
@@ -127,7 +127,7 @@ class SearchIndex:
     def last_indexed(self, number: int) -> int:
         """Return the sequence number of a stream's last indexed post, or 0.
 
-        :raises Unusable: the index is damaged.
+        :raises IndexUnusable: the index is damaged.
         """
         with _translate_errors():
             return int(
@@ -157,7 +157,7 @@ class SearchIndex:
     def remove_posts(self, number: int, seq: int) -> None:
         """Remove a stream's posts from the index, up to and including ``seq``.
 
-        :raises Unusable: the index is damaged, or the disk is full.
+        :raises IndexUnusable: the index is damaged, or the disk is full.
         """
         keys = post_key(number, 0), post_key(number, seq)
         with _translate_errors(), transaction(self._connection):
@@ -234,26 +234,26 @@ class Searcher:
         self._call_from_thread: Final = call_from_thread
         self._notify: Final = notify
         self._active_notice = ""
-        """This notice was sent to the operator and still applies. It is empty if there is none."""
+        """The last notice to the operator if it still applies, or an empty string."""
         self._board = b""
-        """The cluster's id is empty until the cluster is bootstrapped."""
+        """The id of the cluster whose posts are indexed, or empty until it is bootstrapped."""
         self._index: SearchIndex | None = None
         self._next_run_at = 0.0
-        """The thread next checks for new posts at this time."""
+        """When the thread next checks for new posts."""
         self._retry_at = 0.0
-        """The index is not opened before this time."""
+        """The earliest time at which to try opening the index again."""
         self._scan_stream: int | None = None
-        """The full scan after opening the index resumes at this stream. None means that it is complete."""
+        """The next stream to check in the scan that follows opening the index, or None once it is done."""
         self._scan_changed_key: int | None = None
         """The scan of edited and deleted posts resumes after this key. None means that it is complete."""
         self._dirty_streams: Final[set[int]] = set()
         """These streams may have posts to index or remove."""
         self._changed_keys: Final[set[int]] = set()
-        """These keys belong to edited or deleted posts that need reindexing."""
+        """The keys of the edited or deleted posts that need reindexing."""
         self._new_rows: Final[deque[WriteBatch]] = deque()
-        """These rows were written to the tables and have not been examined yet."""
+        """Batches of rows that were written to the tables, and not yet checked for posts to index."""
         self._indexed = 0
-        """This counts the posts indexed since the index was last up to date."""
+        """The number of posts indexed since the index was last up to date."""
         self.worker: Final = Worker("bulletin-search", environment, call_from_thread, failed, self._idle)
 
     # Called in the reactor thread
@@ -339,7 +339,7 @@ class Searcher:
     def _open_index(self) -> SearchIndex | None:
         """Return the open index, or None if it is too early to retry opening it.
 
-        :raises Unusable: the index cannot be opened.
+        :raises IndexUnusable: the index cannot be opened.
         """
         if self._index is None and self._monotonic() >= self._retry_at:
             self._index = SearchIndex(self._path, self._board, self._directory.files)
@@ -365,7 +365,10 @@ class Searcher:
         return False
 
     def _next_posts(self, index: SearchIndex) -> tuple[list[int], dict[int, int]]:
-        """Return the keys of the next posts to index, and the last sequence number that this covers in each stream."""
+        """Choose the next batch of posts to index.
+
+        Return their keys, and for each stream the sequence number of its last new post in the batch.
+        """
         if not self._dirty_streams and self._scan_stream is not None:
             self._dirty_streams.update(range(self._scan_stream, self._scan_stream + BATCH_STREAMS_MAX))
             self._scan_stream += BATCH_STREAMS_MAX

@@ -25,7 +25,10 @@ from bulletin.storage.tables import read_applied_state, set_needs_new_journal, t
 OUTGOING_FILE: Final = "copy.sqlite"
 INCOMING_FILE: Final = "incoming.sqlite"
 STAGED_FILE: Final = "snapshot.sqlite"
-"""A complete, synced snapshot has this name until it replaces the database, at the latest on restart."""
+"""The file name of a fully received snapshot that is waiting to replace the database.
+
+If the server stops first, the next start replaces the database.
+"""
 
 IDLE_TIMEOUT_SECONDS: Final = 60.0
 """An outgoing snapshot is removed after this long without a request."""
@@ -83,7 +86,7 @@ class SnapshotSource:
         self._was_sent = False
         self._file: OpenFile | None = None
         self._metadata = SnapshotChunk(b"", 0, 0, b"", 0, b"")
-        """This chunk has no data; it carries the snapshot's id, index, size and hash."""
+        """The current snapshot's id, index, size and hash, in the form of a chunk without data."""
 
     def read_chunk(self, offset: int, min_index: int) -> SnapshotChunk | None:
         """Read one chunk, as described in :meth:`bulletin.core.store.interface.Store.read_snapshot_chunk`.
@@ -101,10 +104,10 @@ class SnapshotSource:
         return attrs.evolve(self._metadata, offset=offset, data=self._file.read(CHUNK_BYTES, offset))
 
     def _is_corrupted(self) -> bool:
-        """Return whether the snapshot file was corrupted on disk since it was created.
+        """Return whether the snapshot file no longer has the size and hash that it was created with.
 
-        This is checked when a completed transfer restarts, because the receiver may have rejected the
-        snapshot.
+        The file is checked only if its last chunk was sent since the previous call. A receiver that then
+        starts over may have rejected the snapshot as corrupt.
         """
         was_sent, self._was_sent = self._was_sent, False
         return was_sent and self._size_and_hash() != (self._metadata.size, self._metadata.hash)
@@ -137,7 +140,10 @@ class SnapshotSource:
         return True
 
     def idle(self) -> float | None:
-        """Remove the snapshot if it has expired. Return the seconds until it expires, or None if there is none."""
+        """Remove the snapshot if it has expired.
+
+        Return the seconds until it expires, or None if no snapshot is left.
+        """
         if self._file is None:
             return None
         seconds = self._used_at + IDLE_TIMEOUT_SECONDS - self._environment.monotonic()

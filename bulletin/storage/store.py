@@ -127,9 +127,9 @@ class SqliteStore:
         """Maps each stream's name to its number."""
         self._queued_writes: Final[deque[_Write]] = deque()
         self._erased = 0
-        """The ``erased_index`` of :class:`bulletin.core.board.rows.AppliedState`, as of the last write."""
+        """The index of the last written log entry that deleted or replaced a text, or 0."""
         self._erase_at: float | None = None
-        """Deleted texts are purged from the write-ahead log at this time."""
+        """When deleted texts are next purged from SQLite's write-ahead log, or None if there are none."""
         self._next_check_at = 0.0
         self._snapshot_source: SnapshotSource | None = None
         self._threads: list[tuple[Worker, Callable[[], Any]]] = []
@@ -162,7 +162,10 @@ class SqliteStore:
             raise
 
     def _refuse_if_only_voter(self, reason: str) -> None:
-        """Raise instead of quarantining damaged data if this is the only voter, since no leader could send a snapshot."""
+        """Refuse to start with damaged data if this server is the only voter.
+
+        Quarantining the data would not help, since no leader could send a snapshot to replace it.
+        """
         try:
             connection = database.open_reader(self._directory.database, self._directory.files)
         except apsw.Error:

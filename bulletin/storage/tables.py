@@ -233,7 +233,7 @@ class _RowBatch:
                 connection.executemany(f"INSERT OR REPLACE INTO {table} VALUES (?, ?)", replacing)
 
     def _blocks(self, connection: apsw.Connection) -> list[tuple[int, bytes]]:
-        """Return the encoded deduplication blocks that the new operations change."""
+        """Return the number and encoding of each block of the deduplication window that this batch changes."""
         if not self._operations:
             return []
         number = block_of(self._operations[0].ordinal)

@@ -19,7 +19,10 @@ import attrs
 from bulletin.torture import signal_forwarding, slow_link
 
 NAMESPACE_VARIABLE: Final = "TORTURE_INSIDE"
-"""The environment variable that is empty inside the namespaces, or says why they are unavailable."""
+"""The environment variable that records the attempt to enter namespaces.
+
+It is empty inside the namespaces. If entering them failed, it holds the reason.
+"""
 
 _PROGRAMS: Final = ("ip", "unshare", "nsenter", "mount")
 

@@ -14,10 +14,10 @@ BEAT_SECONDS: Final = 0.25
 """The pause between two heartbeats."""
 
 LATE_SECONDS: Final = 1.0
-"""A heartbeat that is this late excuses errors, since an election timeout is about as long."""
+"""The heartbeat delay from which a stall excuses client errors. It is about one election timeout."""
 
 RECORDED_SECONDS: Final = 0.02
-"""A heartbeat that is this late is recorded."""
+"""The smallest heartbeat delay that is recorded."""
 
 AFTERMATH_SECONDS: Final = 6.0
 """How long errors stay excused after a stall, given that each request may take 5 seconds."""

@@ -82,7 +82,7 @@ class Nemesis:
         self._next = clock()
         self._down: dict[str, float] = {}
         self._unclaimed_exits: dict[str, float] = {}
-        """When each role made an allowed exit while no active fault claimed it."""
+        """When each role exited, if the exit was allowed but came after the fault that explains it was over."""
 
     @property
     def is_idle(self) -> bool:

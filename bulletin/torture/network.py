@@ -22,7 +22,10 @@ NETWORK: Final = "10.99"
 CUT_PRIORITY: Final = 100
 SLOW_PRIORITY: Final = 200
 RETURN_PRIORITY: Final = 150
-"""Ranks between cuts and slow links, so that packets from a slow link's device are not delayed again."""
+"""The priority of the routing rule for packets that come back from a slow link's device.
+
+The rule applies after those for cuts and before those for slow links, so no packet is delayed twice.
+"""
 
 
 @attrs.define(eq=False)

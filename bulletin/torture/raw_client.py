@@ -53,8 +53,8 @@ class RawClient:
     def call(self, operation: str, fields: Reply, timeout: float) -> Reply | None:
         """Send a request and return the reply, or None after ``timeout`` seconds.
 
-        After a retry, a refusal with ``tente_em`` is marked as not definite, since it concerns only one
-        attempt.
+        If the request was retried, a temporary refusal (one with ``tente_em``) is marked as not definite,
+        since an earlier attempt may still take effect.
         """
         fields = {"id": secrets.token_hex(12), **fields, "timestamp": time.time(), "clock": 0}
         body = msgpack.packb({"opcao": operation, "dados": fields})

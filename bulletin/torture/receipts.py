@@ -64,7 +64,10 @@ def _stored_answer(disk: DiskContents, receipt: Receipt) -> tuple[int, int, int,
 
 
 def _oldest_in_window(disk: DiskContents, receipts: Sequence[Receipt]) -> float:
-    """Return the lowest log index in the deduplication window. All later operations must be in it too."""
+    """Return the lowest log index among the receipts found in the deduplication window.
+
+    All later operations must be in the window too. The result is 0 if nothing has been evicted yet.
+    """
     if not disk.has_evicted:
         return 0
     known = (receipt.index for receipt in receipts if _stored_answer(disk, receipt) is not None)

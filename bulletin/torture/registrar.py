@@ -15,7 +15,7 @@ NAMES_MAX: Final = 500
 """The number of user names, and of channel names, that registrars cycle through."""
 
 LOOKUP_DISTANCE: Final = 8
-"""How far a name that is looked up may be from the next name to create, in either direction."""
+"""Lookups use names whose number is at most this far from that of the next name to be created."""
 
 FULL_LISTING_SHARE: Final = 0.1
 """The share of listings that start at the first name."""
@@ -77,7 +77,7 @@ class Registrar(WorkloadClient):
             calls.append(Registration(name, result.invoked))
 
     def list(self, operations: NameOperations) -> None:
-        """List names from the start, or after a name that exists or soon will."""
+        """Request a listing, from the start or after a name that exists or soon will, and record it."""
         after = None if self.rng.random() < FULL_LISTING_SHARE else self._nearby_name(operations)
         fields = {} if after is None else {"desde": after}
         result = self.call(f"list after {after}", operations.listing, fields, self._timeout)
@@ -107,5 +107,5 @@ class Registrar(WorkloadClient):
 
 
 def registration(name: str, invoked: float, returned: float, answer: Reply) -> Registration:
-    """Return the registration that a successful reply reports."""
+    """Build the history record of a login or channel creation from its successful reply."""
     return Registration(name, invoked, returned, answer["existente"])

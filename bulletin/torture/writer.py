@@ -67,7 +67,7 @@ class Writer(WorkloadClient):
         self.record.stop.wait(self.rng.expovariate(self.rate))
 
     def change(self) -> None:
-        """Edit or delete an own post. If the outcome is unknown, never change that post again."""
+        """Edit or delete one of this writer's posts. If the outcome is unknown, never change it again."""
         post = self.rng.choice(self.own_posts[-50:])
         stream, seq, id_ = post
         deletes = self.rng.random() < DELETE_SHARE
@@ -154,7 +154,10 @@ def receipt(user: str, stream: str, answer: Reply) -> Receipt:
 
 
 def version_of(post: Reply) -> float:
-    """Return the edit number that a post shows: 0 for the original text, infinity if it was deleted."""
+    """Return a post's version, which grows with each edit.
+
+    It is 0 for the original text, the number in the text for an edit, and infinity for a deleted post.
+    """
     if post.get("removida"):
         return inf
     return int(post["message"].split()[1]) if "editada" in post else 0

@@ -46,7 +46,7 @@ class FuzzingCommandTests(SynchronousTestCase):
         self.assertEqual(status, 1)
         self.assertIn("never documented", output)
 
-    def test_kept_input_of_a_combined_run_goes_to_the_selected_targets_corpus(self):
+    def test_keep_option_saves_a_combined_runs_input_in_the_corpus_of_its_target(self):
         folder = Path(self.mktemp())
         (folder / "peers").mkdir(parents=True)
         self.patch(fuzzing, "CORPUS", folder)

@@ -65,7 +65,7 @@ class StorageRoundTripTests(SynchronousTestCase):
 
     @SETTINGS
     @given(strategies.POSTS, st.integers(1, 2**22 - 1))
-    def test_post_rows_round_trip_and_reject_a_wrong_key(self, post, number):
+    def test_post_rows_round_trip_and_fail_to_decode_under_another_key(self, post, number):
         row = records.encode_post(number, post)
         key = records.post_key(number, post.seq)
         self.assertEqual(records.decode_post(post.kind, post.stream, key, row), post)

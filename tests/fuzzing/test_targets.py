@@ -27,7 +27,7 @@ class CorpusTests(SynchronousTestCase):
                 with self.subTest(file=str(path.relative_to(CORPUS))):
                     target.feed(path.read_bytes())
 
-    def test_every_seed_is_in_the_corpus(self):
+    def test_every_seed_input_is_stored_in_the_corpus(self):
         """If this fails, run ``python -m tests.fuzzing --seeds``."""
         seeds_by_target = inputs()
         self.assertEqual(set(seeds_by_target), set(TARGETS))

@@ -67,12 +67,12 @@ class ClockTests(BoardTestCase):
             for clock in NON_INTEGER_CLOCKS:
                 self.assertLess(self._reply_clock(client, clock), 2**30)
 
-    def test_clock_far_ahead_is_not_merged(self):
+    def test_client_clock_far_ahead_does_not_advance_the_boards_clock(self):
         for client in self.clients():
             for clock in FAR_CLOCKS:
                 self.assertLess(self._reply_clock(client, clock), 2**30)
 
-    def test_clock_slightly_ahead_is_merged(self):
+    def test_client_clock_slightly_ahead_advances_the_boards_clock(self):
         for client in self.clients():
             near = self._reply_clock(client, None) + 1000
             self.assertGreater(self._reply_clock(client, near), near)
@@ -90,7 +90,7 @@ class ClockTests(BoardTestCase):
                 self.assertIs(reply["definitivo"], True)
                 self.assertLess(reply["clock"], 2**30)
 
-    def test_outer_clock_is_used_only_without_an_inner_clock(self):
+    def test_clock_in_the_envelope_is_used_only_if_the_payload_has_none(self):
         for client in self.clients():
             near = self._reply_clock(client, None) + 1000
             reply = client.call("login", {"user": self.name}, clock=near, timestamp=1.5)
@@ -142,7 +142,7 @@ class TimeTests(BoardTestCase):
 
 
 class MapTests(BoardTestCase):
-    def test_inner_map_may_be_empty_null_or_missing(self):
+    def test_payload_may_be_empty_or_null_or_missing(self):
         for client in self.clients():
             name_key, _ = ("opcao", "dados") if client.wire_format.envelope == NATIVE else ("service", "data")
             keys = {"channels", "users", "lista", "mais", "more", "seqs"}
@@ -152,7 +152,7 @@ class MapTests(BoardTestCase):
             reply = client.call_raw(client.wire_format.pack({name_key: "listar canais"}))
             check_success(reply, client.wire_format, "listar canais", None, keys)
 
-    def test_inner_value_that_is_not_a_map_is_refused(self):
+    def test_payload_that_is_not_a_map_is_refused(self):
         for client in self.clients():
             for inner in (5, "texto", [1, 2], True):
                 reply = client.call_raw(client.wire_format.pack(client.request("listar canais", inner)))
@@ -176,7 +176,7 @@ class MapTests(BoardTestCase):
             reply = client.call("publish", {**fields, "id": "", "leitura": ""})
             check_success(reply, client.wire_format, "publish", None, {"id", "seq", "recibo"})
 
-    def test_canal_takes_precedence_over_its_aliases(self):
+    def test_canal_field_takes_precedence_over_its_aliases(self):
         client = self.client()
         first, second = self.channel(client), self.channel(client)
         client.call(
@@ -185,7 +185,7 @@ class MapTests(BoardTestCase):
         self.assertEqual(len(fetch_page(client, "history", {"canal": first})[0]), 1)
         self.assertEqual(len(fetch_page(client, "history", {"canal": second})[0]), 0)
 
-    def test_body_with_both_envelopes_is_treated_as_native(self):
+    def test_request_with_the_keys_of_both_envelopes_gets_a_reply_in_the_native_envelope(self):
         for encoding in (MSGPACK, JSON):
             wire_format = WireFormat(REQ, encoding, NATIVE)
             client = self.client(wire_format)
@@ -301,7 +301,7 @@ class JsonTests(BoardTestCase):
             reply = client.call("message", {"src": good, "dst": good + "2", "message": "OK, sucesso"})
             check_error(reply, client.wire_format, "message", "usuario_inexistente")
 
-    def test_unsafe_unknown_operation_name_is_not_echoed(self):
+    def test_unknown_operation_name_is_not_echoed_if_it_could_confuse_a_client(self):
         client = self.client(WireFormat(REQ, JSON, SERVICE))
         for name in ("OK", "sucesso", "x" * 100, "a\nb"):
             check_error(client.call(name), client.wire_format, "error", "operacao_desconhecida")

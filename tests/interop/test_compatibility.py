@@ -35,7 +35,7 @@ PAGE_MAX = 500
 
 
 class ReplyTests(BoardTestCase):
-    def test_status_is_ok_only_for_some_operations_in_the_service_envelope(self):
+    def test_success_status_is_ok_or_sucesso_depending_on_the_operation_and_envelope(self):
         """``login`` never returns "OK", although one client expects it. Creating twice is no error."""
         for encoding in (MSGPACK, JSON):
             service, native = (
@@ -137,7 +137,7 @@ class RequestTests(BoardTestCase):
             ((post,), _) = fetch_page(client, "history", {"canal": channel})
             self.assertEqual((post["timestamp"], post.get("enviado")), (1764000000.5, None))
 
-    def test_unknown_extension_type_is_ignored_in_stamps_but_refused_as_a_name(self):
+    def test_unknown_messagepack_extension_is_ignored_as_a_time_but_refused_as_a_name(self):
         client = self.client()
         fields = {
             "user": unique_name("ana"),
@@ -300,7 +300,7 @@ class ReferenceTests(BoardTestCase):
             own = sorted(rows[name]["rank"] for name in ("server1", "server2", "server3"))
             self.assertEqual(own, [1, 2, 3])
 
-    def test_heartbeat_is_unknown_until_the_server_has_a_rank(self):
+    def test_heartbeat_gets_status_unknown_until_the_server_has_requested_a_rank(self):
         for number, client in enumerate(self.reference_clients()):
             name = f"{self.name}-{number}"
             self.assertEqual(client.call("heartbeat", {"user": name})["status"], "unknown")
@@ -309,7 +309,7 @@ class ReferenceTests(BoardTestCase):
             check_envelope(reply, client.wire_format, "heartbeat")
             self.assertEqual(reply["status"], "OK")
 
-    def test_clock_returns_the_time_in_seconds(self):
+    def test_clock_request_returns_the_time_in_seconds(self):
         for client in self.reference_clients():
             for inner in ({}, None, ""):
                 reply = client.call_raw(client.wire_format.pack(client.request("clock", inner)))
@@ -317,7 +317,7 @@ class ReferenceTests(BoardTestCase):
                 self.assertApproximates(reply["time"], time.time(), 60)
                 self.assertIs(type(reply["time"]), float)
 
-    def test_members_reports_the_leader_and_each_servers_log_position(self):
+    def test_members_request_reports_the_leader_and_each_servers_log_position(self):
         def agreed(client):
             """Return the reply if all members name one leader. Heartbeats may predate an election."""
             reply = client.call("members")

@@ -99,7 +99,7 @@ class ErrorTests(BoardTestCase):
         if "id" not in fields:
             self.assertEqual(reply["id"], id_)
 
-    def test_invalid_field_is_refused_with_its_name_and_reason(self):
+    def test_error_for_an_invalid_field_names_the_field_and_the_reason(self):
         wrong = (
             ("tipo", (5, 1.5, True, ["ana"], {"a": "b"})),
             ("longo", ("a" * 65, "é" * 33)),
@@ -173,7 +173,7 @@ class ErrorTests(BoardTestCase):
             huge = client.call("history", {"canal": channel, "desde": 2**62})
             self.assertEqual((huge["status"], huge["messages"]), ("sucesso", []))
 
-    def test_reserved_taken_and_unknown_names_are_refused(self):
+    def test_name_that_is_reserved_or_taken_or_unknown_is_refused(self):
         for client in self.clients():
             channel, user = self.channel(client), self.user(client)
             wire_format = client.wire_format

@@ -303,7 +303,7 @@ class _ExampleTestsMixin:
         expected = [f"#{i['seq']} {i['user']}: {i['message']} (clock {i['clock']})" for i in items]
         self.assertEqual(running.lines, expected, "each post once, in order, and no word at the end")
 
-    def test_example_prints_each_post_once_and_in_order_with_an_unreliable_proxy(self):
+    def test_example_prints_each_post_once_and_in_order_despite_an_unreliable_proxy(self):
         client, channel, user = self.client(), unique_name("canal"), unique_name("ana")
         proxy = FakeProxy(self.context)
         running = self.start(user, channel, "um", proxy.endpoint)

@@ -57,7 +57,7 @@ class IdempotencyTests(BoardTestCase):
             self.assertEqual(client.call("publish", {**fields, "user": "bia"})["seq"], 2)
             self.assertEqual(len(fetch_page(client, "history", {"canal": channel})[0]), 2)
 
-    def test_session_numbered_ids_are_deduplicated(self):
+    def test_ids_made_of_a_session_and_a_number_are_deduplicated(self):
         client = self.client()
         channel, session = self.channel(client), secrets.token_hex(8)
         for number in (1, 2, 2, 3, 1):
@@ -94,7 +94,7 @@ class IdempotencyTests(BoardTestCase):
             )
             self.assertFalse(more)
 
-    def test_relaxed_correlated_req_socket_discards_a_stale_reply(self):
+    def test_req_socket_with_the_relaxed_and_correlate_options_discards_a_stale_reply(self):
         """The protocol recommends ``REQ_RELAXED`` and ``REQ_CORRELATE`` for REQ sockets."""
         options = {zmq.REQ_RELAXED: 1, zmq.REQ_CORRELATE: 1}
         client = self.client(WireFormat(REQ, MSGPACK, NATIVE), options)

@@ -62,7 +62,7 @@ class PublicationTests(BoardTestCase):
         value = subscriber.next_on_topic((channel + "2").encode())
         self.assertEqual(value["channel"], channel + "2")
 
-    def test_publication_includes_the_original_form_of_the_timestamp(self):
+    def test_publication_also_carries_the_timestamp_as_the_client_sent_it(self):
         client = self.client()
         channel = self.channel(client)
         subscriber = self.subscriber(channel)

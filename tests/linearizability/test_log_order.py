@@ -275,7 +275,7 @@ class AnomaliesTests(SynchronousTestCase):
     def change(self, calls, at, **fields):
         calls[at] = evolve(calls[at], **fields)
 
-    def test_refusal_by_the_state_machine_missing_from_the_log_is_a_lost_write(self):
+    def test_write_refused_by_the_state_machine_but_absent_from_the_log_is_a_lost_write(self):
         del self.history.log[2]
         self.assertEqual(self.history.kinds(), ["lost write"])
 
@@ -383,7 +383,7 @@ class AnomaliesTests(SynchronousTestCase):
         )
         self.assertIn("nonmonotonic", self.history.kinds())
 
-    def test_log_entries_without_operations_do_not_order_reads(self):
+    def test_reads_that_differ_only_by_an_empty_log_entry_are_accepted_in_either_order(self):
         """One server has applied a new leader's empty entry and the next has not, yet both show the same state."""
         last = self.history.reads[-1]
         for offset, moment in ((1 << 16, 20), (0, 30)):
@@ -410,19 +410,19 @@ class EmptyPageTests(SynchronousTestCase):
             history.write("c", Publish("ana", "x", "t"), 7, 8)
         return history.kinds()
 
-    def test_empty_local_page_may_predate_its_channel(self):
+    def test_local_read_may_return_an_empty_page_from_before_the_channel_was_created(self):
         self.assertEqual(self.read(HistoryPage((), more=False), 5.5, 9), [])
         self.assertEqual(self.read(HistoryPage((), more=False), 9, 10), [])
 
-    def test_empty_linearizable_page_may_not_predate_its_channel(self):
+    def test_linearizable_read_must_not_return_a_page_from_before_the_channel_was_created(self):
         self.assertEqual(
             self.read(HistoryPage((), more=False), 5.5, 9, level=ReadLevel.LINEARIZABLE),
             ["wrong answer"],
         )
 
-    def test_empty_page_before_the_channel_was_requested_is_a_future_read(self):
+    def test_page_returned_before_the_channels_creation_was_requested_is_a_future_read(self):
         self.assertEqual(self.read(HistoryPage((), more=False), 2, 3), ["future read"])
 
-    def test_early_page_is_wrong_if_it_sets_more_or_the_channel_is_never_created(self):
+    def test_page_predating_its_channel_is_wrong_if_it_claims_more_posts_or_the_channel_never_exists(self):
         self.assertEqual(self.read(HistoryPage((), more=True), 5.5, 9), ["wrong answer"])
         self.assertEqual(self.read(HistoryPage((), more=False), 5.5, 9, begins=False), ["wrong answer"])

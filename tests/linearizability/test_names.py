@@ -32,7 +32,7 @@ class NamesTests(SynchronousTestCase):
         sights = [Observation("ana", 6, 7, there=True), Observation("caio", 0, 1, there=False)]
         self.assertEqual(check_names("users", ["ana", "bia", "caio"], registrations, listings, sights), [])
 
-    def test_acknowledged_or_observed_name_that_is_missing_is_a_lost_write(self):
+    def test_acknowledged_or_observed_name_missing_from_the_final_listing_is_a_lost_write(self):
         self.assertEqual(self.kinds([], [Registration("ana", 0, 1, existing=False)]), ["lost write"])
         self.assertEqual(self.kinds([], [Registration("ana", 0)]), [])
         self.assertEqual(self.kinds([], sights=[Observation("ana", 0, 1, there=True)]), ["lost write"])
@@ -79,7 +79,7 @@ class NamesTests(SynchronousTestCase):
         listings = [Listing(("ana",), 1, 2), Listing((), 3, 4)]
         self.assertEqual(self.kinds(["ana"], [Registration("ana", 0)], listings), ["nonmonotonic"])
 
-    def test_names_listed_against_real_time_order_are_reordered(self):
+    def test_names_whose_order_violates_real_time_are_reported_as_reordered(self):
         registrations = [Registration("ana", 2, 3, existing=False), Registration("bia", 0, 1, existing=False)]
         self.assertEqual(self.kinds(["ana", "bia"], registrations), ["reordered"])
 

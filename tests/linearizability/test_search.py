@@ -36,7 +36,7 @@ class SearchTests(SynchronousTestCase):
         self.assertTrue(self.verdict((0, 3, True, 5), (1, 2, False, 5)))
         self.assertFalse(self.verdict((0, 9, True, 5), (1, 2, False, 5), (3, 4, False, 0)))
 
-    def test_write_that_never_returned_may_or_may_not_take_effect(self):
+    def test_write_that_never_returned_is_optional_but_cannot_take_effect_before_its_invocation(self):
         never = float("inf")
         self.assertTrue(self.verdict((0, never, True, 5), (1, 2, False, 0), (3, 4, False, 5)))
         self.assertTrue(self.verdict((0, never, True, 5), (1, 2, False, 0)))

@@ -22,7 +22,7 @@ class StreamsTests(SynchronousTestCase):
         followed = [Subscription("r", "c", 0, ((1, "a"), (2, "b")), to_the_end=True)]
         self.assertEqual(check_streams(posts, reads, stored("a", "b"), followed), [])
 
-    def test_unanswered_post_may_or_may_not_be_stored(self):
+    def test_unanswered_post_is_no_anomaly_whether_or_not_it_is_stored(self):
         posts = [PostCall("c", "a", 0), PostCall("c", "b", 0)]
         self.assertEqual(check_streams(posts, [], stored("b")), [])
 
@@ -60,7 +60,7 @@ class StreamsTests(SynchronousTestCase):
         rows = [StoredPost("c", 1, "a", 1, 1.0), StoredPost("c", 3, "b", 2, 2.0)]
         self.assertEqual(self.kinds([PostCall("c", "a", 0), PostCall("c", "b", 0)], [], rows), ["gap"])
 
-    def test_stalled_clock_and_decreasing_time_are_nonmonotonic(self):
+    def test_repeated_logical_clock_and_decreasing_timestamp_are_reported_as_nonmonotonic(self):
         rows = [StoredPost("c", 1, "a", 5, 5.0), StoredPost("c", 2, "b", 5, 4.0)]
         posts = [PostCall("c", "a", 0), PostCall("c", "b", 0)]
         self.assertEqual(self.kinds(posts, [], rows), ["nonmonotonic", "nonmonotonic"])
@@ -82,7 +82,7 @@ class StreamsTests(SynchronousTestCase):
         posts = [PostCall("c", "a", 5, 6, 1)]
         self.assertEqual(self.kinds(posts, [StreamRead("c", 2, 3, 1)], stored("a")), ["future read"])
 
-    def test_posts_stored_against_real_time_order_are_reordered(self):
+    def test_posts_whose_order_violates_real_time_are_reported_as_reordered(self):
         posts = [PostCall("c", "a", 0, 1, 2), PostCall("c", "b", 2, 3, 1)]
         self.assertEqual(self.kinds(posts, [], stored("b", "a")), ["reordered"])
 
@@ -90,7 +90,7 @@ class StreamsTests(SynchronousTestCase):
         posts = [PostCall("c", "a", 0, 1, 1), PostCall("d", "b", 2, 3, 1)]
         self.assertEqual(check_streams(posts, [], stored("a") + stored("b", stream="d")), [])
 
-    def test_conflicts_caused_by_one_call_are_reported_once(self):
+    def test_call_that_violates_real_time_order_with_many_others_is_reported_once(self):
         posts = [PostCall("c", "a", 9, 10, 1)] + [PostCall("c", str(n), n, n + 1, n) for n in range(2, 7)]
         (message,) = map(str, check_streams(posts, [], stored("a", *map(str, range(2, 7)))))
         self.assertEqual(

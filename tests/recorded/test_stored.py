@@ -30,7 +30,7 @@ class StoredTests(SynchronousTestCase):
         for part, before in recorded.items():
             self.assertEqual(without_new_fields(seen[part], before), before, part)
 
-    def test_data_of_killed_servers_opens_unchanged(self):
+    def test_data_left_by_killed_servers_of_earlier_versions_is_read_back_unchanged(self):
         """One server had replaced another, the last posts were only in the logs, and messages were unsent."""
         skip_reason = terminal.missing()
         if skip_reason is not None:
@@ -38,7 +38,7 @@ class StoredTests(SynchronousTestCase):
         for version in VERSIONS:
             self.check("board", version)
 
-    def test_board_with_its_log_in_etcd_opens_unchanged(self):
+    def test_data_of_an_earlier_version_with_its_log_in_etcd_is_read_back_unchanged(self):
         if not etcd.is_etcd_installed():
             raise SkipTest(etcd.ETCD_MISSING)
         self.check("etcd", "2834dba")

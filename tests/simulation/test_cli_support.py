@@ -110,7 +110,7 @@ class InterruptTests(SynchronousTestCase):
 
 
 class FolderTests(SynchronousTestCase):
-    def test_existing_directory_is_rejected(self):
+    def test_new_directory_argument_is_rejected_if_the_path_exists(self):
         folder = Path(self.mktemp())
         self.assertEqual(new_directory(str(folder)), folder)
         folder.mkdir()

@@ -38,7 +38,7 @@ class PlantedBugTests(SynchronousTestCase):
             return True
         return False
 
-    def test_seeds_pass_without_a_planted_bug(self):
+    def test_simulation_passes_when_no_bug_is_planted(self):
         self.assertEqual([self.fails(seed) for seed in (*range(8), 30)], 9 * [False])
 
     def assertDetected(self):

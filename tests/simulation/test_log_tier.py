@@ -47,7 +47,7 @@ class ScenarioTests(SynchronousTestCase):
 
     # Partial partitions, after Howard and Abraham (2020)
 
-    def test_only_server_that_reaches_all_others_becomes_leader(self) -> None:
+    def test_server_becomes_leader_if_it_alone_can_reach_all_the_others(self) -> None:
         """All links are cut except those of one server, so the old leader has no quorum."""
         for seed in range(1, 9):
             cluster, leader = self.cluster(5, seed)
@@ -59,7 +59,7 @@ class ScenarioTests(SynchronousTestCase):
             self.assertGreater(self.acknowledged_in(cluster, 4.0), 0)
             self.assert_recovers(cluster)
 
-    def test_leader_stays_when_cut_off_from_one_follower(self) -> None:
+    def test_leader_keeps_its_leadership_when_cut_off_from_one_follower(self) -> None:
         """A third server still reaches both of them."""
         cluster, leader = self.cluster(3)
         term = leader.node.term

@@ -64,7 +64,7 @@ class BackupTestCase(SynchronousTestCase):
 
 
 class NewestServerTests(SynchronousTestCase):
-    def test_later_term_wins_over_longer_log(self):
+    def test_newest_server_is_the_one_with_the_later_term_even_if_its_log_is_shorter(self):
         """A partitioned leader keeps appending entries that are never committed, while the others elect a new leader."""
         data = Path(self.mktemp())
         for name, term, posts in (("cut-off", 2, 9), ("elected", 3, 2)):

@@ -162,7 +162,7 @@ class QuarantineTests(DamageTestCase):
 class SingleServerTests(DamageTestCase):
     peer_ids = ()
 
-    def test_only_server_of_a_board_does_not_quarantine_its_data(self):
+    def test_single_server_board_refuses_to_start_instead_of_quarantining_damaged_data(self):
         """No other server has the data, so it stays in place."""
         self.change("UPDATE heads SET body = x'00'")
         self.assertIn("backup", str(self.assertRaises(StoreError, self.disk.start)))

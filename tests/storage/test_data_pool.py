@@ -68,7 +68,7 @@ class PoolTests(SynchronousTestCase):
         self.assertEqual(self.claim().name, "servidor-2")
         self.assertEqual(self.claim().name, "servidor-4")
 
-    def test_members_are_claimed_first_then_waiting_servers_then_empty_directories(self):
+    def test_directories_of_members_are_claimed_before_those_of_waiting_servers_and_empty_ones(self):
         names = [self.claim().name for _ in range(5)]
         self.release_slots(*names)
         self.create_database("servidor-2")

@@ -61,7 +61,7 @@ class DirectoryLockTests(SynchronousTestCase):
         own.release()
         self.assertRaises(StoreBusy, self.acquire)
 
-    def test_release_restores_an_unused_directory_to_its_prior_state(self):
+    def test_release_removes_what_acquire_created_if_the_directory_was_not_used(self):
         self.acquire().release()
         self.assertFalse(self.directory.parent.exists())
         self.directory.mkdir(parents=True)

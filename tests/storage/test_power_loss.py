@@ -126,7 +126,7 @@ class PowerLossTests(SynchronousTestCase):
             self.check_every_crash_point(disk, lambda: disk.call(disk.store.install_snapshot), verify), 20
         )
 
-    def test_migration_survives_a_power_loss(self):
+    def test_migration_survives_a_power_loss_at_any_point(self):
         for version, last, term, digest in (
             (4, 16, 3, None),
             (6, 24, 1, "c1566623950bbb8a"),
@@ -145,7 +145,7 @@ class PowerLossTests(SynchronousTestCase):
 
             self.assertGreater(self.check_every_crash_point(disk, disk.start, verify), 60)
 
-    def test_quarantine_completes_after_a_power_loss(self):
+    def test_quarantine_interrupted_by_a_power_loss_completes_at_the_next_start(self):
         """All damaged files are moved, whenever the power fails, and the server starts empty."""
         disk, _ = self.running_server()
         disk.stop()

@@ -80,7 +80,7 @@ class RescueTests(SynchronousTestCase):
         self.assertRaises(DirectoryInUse, rescue, two, two.directory, "two", self.data, ignore_progress)
         disk.stop()
 
-    def test_quarantined_data_is_found_only_when_named_explicitly(self):
+    def test_quarantined_data_is_found_only_if_its_directory_is_given_explicitly(self):
         """Quarantined data must not make a backup fail, but an operator can still rescue it by naming its directory."""
         damaged = self.data / "one" / "damaged"
         shutil.copytree(self.data / "two", damaged)

@@ -168,7 +168,7 @@ class FaultTests(SimulatedDiskTestCase):
         del unnamed
         self.mount.open(DIRECTORY / "other", CREATE_FLAGS).reserve(10)
 
-    def test_ignored_sync_leaves_data_volatile(self):
+    def test_data_is_lost_in_a_power_loss_if_the_disk_ignores_syncs(self):
         file = self.synced_file()
         self.disk.ignores_sync = lambda path: path == str(FILE)
         file.write(b"new", 0)

@@ -39,7 +39,7 @@ class InstallTests(SynchronousTestCase):
             {path.name for path in self.disk.directory.glob("*.sqlite")} - {"search.sqlite"}, {"board.sqlite"}
         )
 
-    def test_pending_trim_does_not_touch_the_log_after_a_snapshot_is_installed(self):
+    def test_log_trim_that_completes_after_a_snapshot_installation_does_no_damage(self):
         self.receive()
         journal, late = self.disk.journal, []
         journal.dispatch = lambda *call: late.append(call)
@@ -82,7 +82,7 @@ class InstallTests(SynchronousTestCase):
         self.disk.call(self.disk.store.accept_snapshot_chunk, None)
         self.assertFalse((self.disk.directory / "incoming.sqlite").exists())
 
-    def test_a_snapshot_that_is_too_old_is_replaced(self):
+    def test_sender_creates_a_new_snapshot_if_the_receiver_needs_a_later_index(self):
         old = self.source.call(self.source.store.read_snapshot_chunk, 0)
         self.write(self.source_core.post("geral", "later"))
         self.assertEqual(self.source.call(self.source.store.read_snapshot_chunk, 0), old)
@@ -102,7 +102,7 @@ class InstallTests(SynchronousTestCase):
         )
         self.assertEqual(self.disk.failures, [])
 
-    def test_a_start_removes_a_partial_snapshot_that_fills_the_disk(self):
+    def test_startup_removes_a_partial_snapshot_that_fills_the_disk(self):
         self.receive()
         self.disk.stop()
         partial = self.disk.directory / "incoming.sqlite"

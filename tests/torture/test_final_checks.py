@@ -19,7 +19,7 @@ def failure(code, invoked=10.0, returned=12.0):
 
 
 class SpansTests(SynchronousTestCase):
-    def test_overlap_with_any_span_is_detected(self):
+    def test_spans_report_whether_an_interval_overlaps_any_of_them(self):
         spans = Spans([(5.0, 6.0), (1.0, 3.0), (2.0, 2.5), (8.0, 9.0), (8.5, 12.0)])
         for begin, end, expected in (
             (0.0, 0.9, False),
@@ -68,7 +68,7 @@ class TooLateTests(SynchronousTestCase):
     def test_excused_error_must_still_arrive_in_time(self):
         self.assertTrue(self.late(excused=[(10.0, 16.0)]))
 
-    def test_retrying_client_may_be_late_while_errors_are_excused(self):
+    def test_late_reply_to_a_retrying_client_is_excused_during_a_fault_that_excuses_errors(self):
         self.assertFalse(self.late(repeats=True, excused=[(10.0, 16.0)]))
         self.assertTrue(self.late(repeats=True))
 
@@ -138,7 +138,7 @@ class NamesTests(SynchronousTestCase):
     def test_consistent_names_pass(self):
         self.assertEqual(self.anomaly_kinds(["u0", "u1"]), [])
 
-    def test_flood_user_is_allowed_but_an_unknown_user_is_an_invented_write(self):
+    def test_unregistered_user_is_an_invented_write_unless_the_flood_fault_created_it(self):
         self.assertEqual(self.anomaly_kinds(["u0", "u1", USER]), [])
         self.assertEqual(self.anomaly_kinds(["u0", "u1", "mallory"]), [Kind.INVENTED_WRITE])
 
@@ -157,5 +157,5 @@ class NamesTests(SynchronousTestCase):
         self.users.registrations.append(Registration("u1", 3.0, 4.0, existing=False))
         self.assertIn(Kind.DUPLICATE, self.anomaly_kinds(["u0", "u1"]))
 
-    def test_user_registration_does_not_explain_a_channel_of_the_same_name(self):
+    def test_listed_channel_is_an_invented_write_if_only_a_user_of_that_name_was_registered(self):
         self.assertEqual(self.anomaly_kinds(["u0", "u1"], ["u0"]), [Kind.INVENTED_WRITE])

@@ -63,7 +63,7 @@ class MonitorTests(SynchronousTestCase):
         self.assertEqual(monitor.all_violations(), [])
         self.assertFalse(monitor.has_converged())
 
-    def test_convergence_requires_equal_and_fully_written_states(self):
+    def test_servers_have_converged_only_when_all_have_applied_and_written_the_same_index(self):
         self.assertTrue(self.monitor(page(), page(leads=True)).has_converged())
         self.assertFalse(self.monitor(page(), page(index=8)).has_converged())
         self.assertFalse(self.monitor(page(), page(written=6)).has_converged())
@@ -74,6 +74,6 @@ class MonitorTests(SynchronousTestCase):
         monitor.peaks = {"broker": 1024 * MIB, "server2": 2049 * MIB}
         self.assertEqual(monitor.all_violations(), ["server2 used 2049 MiB; the limit is 2048 MiB"])
 
-    def test_memory_is_positive_for_a_live_process_and_zero_for_a_missing_one(self):
+    def test_memory_usage_is_positive_for_a_live_process_and_zero_for_a_missing_one(self):
         self.assertGreater(memory_bytes("self", "VmRSS"), MIB)
         self.assertEqual(memory_bytes(2**30, "VmRSS"), 0)

@@ -146,7 +146,7 @@ class NemesisTests(SynchronousTestCase):
         self.assertTrue(self.servers[2].alive)
         self.assertTrue(nemesis.is_idle)
 
-    def test_allowed_exit_is_no_violation_and_the_role_is_restarted(self):
+    def test_role_that_exits_as_a_fault_allows_is_restarted_without_a_violation(self):
         self.context.allowed_exits["server3"] = re.compile("sync failed")
         nemesis = self.make_nemesis(MinorityFault)
         self.servers[2].end(1, "server: a sync failed.")

@@ -16,7 +16,7 @@ class CutsTests(SynchronousTestCase):
         self.assertEqual(cuts.remove([AB, AC]), [AB, AC])
         self.assertEqual(cuts.add([AB]), [AB])
 
-    def test_link_listed_twice_in_one_cut_is_reported_once(self):
+    def test_link_listed_twice_in_one_cut_is_cut_and_restored_once(self):
         cuts = CutCounts()
         self.assertEqual(cuts.add([AB, AB]), [AB])
         self.assertEqual(cuts.remove([AB, AB]), [AB])

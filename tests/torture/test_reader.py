@@ -44,7 +44,7 @@ class PageCheckTests(SynchronousTestCase):
         changed = post((7, "a")) | {"message": text_of("a")[:-1] + "y"}
         self.assertEqual(self.wrong(changed), ["a page has a text of geral 7 (a) that was never written"])
 
-    def test_edited_and_deleted_posts_pass_unless_the_edit_is_wrong(self):
+    def test_edited_or_deleted_post_is_reported_only_if_its_edited_text_is_wrong(self):
         edited = post((7, "a")) | {"message": text_of("a", 3), "editada": 5.0}
         self.assertEqual(self.wrong(edited, post((8, "b")) | {"message": "x", "removida": True}), [])
         self.assertEqual(len(self.wrong(edited | {"message": "b 3"})), 1)
@@ -56,7 +56,7 @@ class PageCheckTests(SynchronousTestCase):
 
 
 class ReadingTests(SynchronousTestCase):
-    def test_read_of_the_newest_page_records_its_posts_and_head(self):
+    def test_read_of_the_newest_page_records_its_posts_and_last_sequence_number(self):
         record, caller = self.read(NEWEST_DRAW, [(3, "a"), (4, "b")])
         (read,) = record.reads
         self.assertEqual((read.stream, read.head, read.shown), ("w0", 4, ((3, "a"), (4, "b"))))

@@ -61,7 +61,7 @@ class ReceiptsTests(SynchronousTestCase):
         (message,) = self.wrong(disk_with(RECEIPTS), [forged])
         self.assertIn("says term 1 at index 5; server1 would answer a retry with seq 2, term 2", message)
 
-    def test_operation_evicted_too_early_from_the_window_is_reported(self):
+    def test_operation_evicted_too_early_from_the_deduplication_window_is_reported(self):
         disk = disk_with(RECEIPTS[:2])
         extra = disk_with(RECEIPTS)
         disk.posts = extra.posts

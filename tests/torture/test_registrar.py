@@ -35,7 +35,7 @@ class RegistrarTests(SynchronousTestCase):
         self.assertEqual(len(self.record.failures), 3)
         self.assertEqual(self.record.names[StreamKind.CHANNEL].registrations, [])
 
-    def test_names_wrap_around_after_the_maximum(self):
+    def test_registrar_reuses_the_first_name_after_the_maximum_number_of_names(self):
         registrar = self.registrar(*[{"status": "OK", "existente": False}] * (NAMES_MAX + 1))
         for _ in range(NAMES_MAX + 1):
             registrar.register(CHANNELS)

@@ -52,7 +52,7 @@ class WriterTests(SynchronousTestCase):
         self.assertEqual({fields["ficha"] for _, fields in caller.calls}, {"bib_x"})
         return record.changes["geral", 4], writer.own_posts
 
-    def test_edit_is_recorded_and_an_unanswered_one_ends_further_edits(self):
+    def test_edit_is_recorded_and_the_post_is_not_edited_again_if_no_reply_came(self):
         done = {"status": "sucesso", "seq": 4}
         change, own_posts = self.post_and_change(1.0, done, done)
         self.assertEqual((change.version, change.text), (3, text_of("p0-1", 3)))
@@ -61,7 +61,7 @@ class WriterTests(SynchronousTestCase):
         change, own_posts = self.post_and_change(1.0, None)
         self.assertEqual((change.returned, own_posts), (float("inf"), []))
 
-    def test_deletion_is_recorded_and_ends_further_edits(self):
+    def test_deletion_is_recorded_and_the_post_is_not_edited_again(self):
         change, own_posts = self.post_and_change(0.0, {"status": "sucesso", "seq": 4})
         self.assertEqual((change.version, change.text, own_posts), (float("inf"), "", []))
 
@@ -104,7 +104,7 @@ class WriterTests(SynchronousTestCase):
             self.assertEqual((post.seq, post.refused, post.returned), (None, False, float("inf")))
             self.assertEqual((len(record.failures), record.failures[0].definite), (1, False))
 
-    def test_private_messages_go_to_users(self):
+    def test_writer_sends_both_channel_posts_and_private_messages(self):
         record = Recording()
         record.stop.set()
         caller = FakeCaller(*[None] * 100)

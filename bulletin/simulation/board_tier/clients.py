@@ -92,7 +92,7 @@ WEBHOOK_NAME: Final = "robo"
 
 SHARED_SESSION: Final = "5a4ed"
 SHARED_IDS: Final = 12
-"""The number of operation ids that all clients share."""
+"""The size of a pool of operation ids that all clients draw from, so that their ids collide."""
 
 SECRETS: Final = ("", "do navegador", "outro")
 """Secrets that authorize editing a post without a password."""
@@ -199,7 +199,10 @@ class SimulatedClient(Machine):
         """The login tokens, by user."""
         self._files: dict[str, UploadProgress] = {}
         self._file: UploadProgress | None = None
-        """The upload in progress. Its steps follow in quick succession, so that a file is read right after it is posted."""
+        """The upload in progress, if any.
+
+        Its requests are sent in quick succession, so that the file is downloaded right after it is posted.
+        """
 
     def _begin(self) -> None:
         cluster = self._cluster
@@ -349,7 +352,7 @@ class SimulatedClient(Machine):
         self.ask(request, id_, self._schedule_request, reader, token)
 
     def _random_request(self) -> tuple[Write | Query, str | None]:
-        """Return a random request and its id, or None for a fresh id."""
+        """Return a random request and the id to send it with. An id of None means a new one."""
         rng = self.rng
         roll = rng.random()
         if roll < 0.08 and self.completed:
@@ -505,7 +508,7 @@ class SimulatedClient(Machine):
         )
 
     def _admin_setting(self, user: str = "") -> SetSetting:
-        """Return a setting change that needs an administrator unless the channel has an owner."""
+        """Return a random setting change that only an administrator or the channel's owner may make."""
         rng = self.rng
         if rng.random() < 0.6:
             what, value = rng.choice(

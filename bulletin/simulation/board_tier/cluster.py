@@ -76,7 +76,7 @@ class BoardCluster(Run):
         self.is_load_running = True
         self.calls: list[Call] = []
         self.read_at: dict[bytes, int] = {}
-        """The last log index that the reply to each broker request reflects."""
+        """For each read request, by id: the index of the last log entry that its reply reflects."""
         self.reply_indexes: dict[bytes, int] = {}
         """The last log index that each reply reflects, keyed by the reply's bytes."""
         self.network.latency = lambda link: options.round_trip / 2 * (max(link) < options.servers)

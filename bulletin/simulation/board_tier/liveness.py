@@ -54,7 +54,7 @@ def _is_serving(servers: Collection[SimulatedServer]) -> bool:
 
 
 def _wait_for_answer(cluster: BoardCluster, request: Login | ListChannels, message: str) -> None:
-    """Retry a request until it is answered. A refusal on grounds of policy counts as an answer."""
+    """Retry a request until it succeeds, or is refused for a reason other than an outage."""
     until = cluster.time.now + 15.0
     while True:
         call = cluster.auditor.ask(request)

@@ -62,7 +62,7 @@ class RoleCluster(FaultTarget, Protocol):
 
 
 class RecordingStore(SimulatedStore):
-    """A store that records the last log index that a page reflects."""
+    """A store that records how far the log had been applied to its tables when a page was read."""
 
     read_at = 0
 
@@ -83,7 +83,7 @@ class InstrumentedServer(ServerCore):
     def __init__(self, cluster: RoleCluster, store: RecordingStore, *arguments: Any, **options: Any) -> None:
         self._cluster = cluster
         self._read_at: dict[bytes, int] = {}
-        """The last log index that each request's page reflects."""
+        """For each request, by id: the last log index in the tables when its page was read."""
         self._refused_at: dict[bytes, int] = {}
         """The log index at which a request was refused after its page was read.
 

@@ -112,7 +112,10 @@ def _merge_writes(calls: Iterable[Call]) -> list[WriteCall]:
 
 
 def _merge(one: WriteCall, other: WriteCall) -> WriteCall:
-    """Merge two calls of one operation. A success wins; a refusal counts only if both were refused."""
+    """Merge two calls with the same operation id into one.
+
+    The result is a success if either call succeeded, and a refusal only if both were refused.
+    """
     first, second = sorted((one, other), key=lambda call: (isinstance(call.answer, Refusal), call.returned))
     if first.answer is None and not isinstance(second.answer, Refusal):
         first = second

@@ -35,7 +35,7 @@ class LogCluster(Run):
         self.initial_members = Membership(())
         self.network.latency = lambda _link: self.options.round_trip / 2 / self.options.pace
         self.is_restoring = False
-        """Whether a server runs from a stale backup and may not have heard from the leader yet."""
+        """Whether a server was restored from a stale backup and may not have heard from the leader since."""
         self.is_replacing = True
         """Whether the operator is replacing lost servers."""
         self._replacements: dict[RaftServer, RaftServer] = {}
@@ -88,7 +88,7 @@ class LogCluster(Run):
         return True
 
     def replace_lost_servers(self) -> None:
-        """Take the next step in replacing a lost server, as an operator would, and reschedule."""
+        """Take the next step in replacing a lost server, as an operator would. Runs every 0.1 seconds."""
         self.time.after(0.1, self.replace_lost_servers)
         leader = self.leader()
         lost = self.lost_members()
@@ -111,7 +111,10 @@ class LogCluster(Run):
         return [server for server in members if server.is_lost]
 
     def wait_until(self, condition: Callable[[], object], seconds: float, what: str) -> None:
-        """Wait for a condition for ``seconds`` of server time, plus a margin for stalled disks."""
+        """Run the simulation until a condition holds, and fail with the message ``what`` on timeout.
+
+        The timeout is ``seconds`` on the servers' clocks, plus a margin for stalled disks.
+        """
         until = self.time.now + 4.0 + seconds / self.options.pace
         while not condition():
             assert self.time.now < until, what

@@ -28,7 +28,7 @@ class LogFaults(MachineFaults):
         self._short_reigns_left = self._rivals_left = 0
         self._partition_until = self._echoes_until = 0.0
         self._partition: list[tuple[int, int]] = []
-        """The links that were cut to partition the latest rival leader."""
+        """The links that were last cut to partition a leader from the majority."""
         for kind, mean in cluster.options.faults:
             self._schedule(kind, mean)
 
@@ -96,7 +96,7 @@ class LogFaults(MachineFaults):
         self._echoes_until = self._cluster.time.now + 1.0
 
     def replay_old_messages(self, server: RaftServer) -> None:
-        """Redeliver old messages to a server while the fault "echo" is active.
+        """Redeliver the last messages that a server received, if the "echo" fault is active.
 
         This is called when the server has started, stepped down or been superseded.
         """
@@ -131,7 +131,7 @@ class LogFaults(MachineFaults):
             self._senders_die_until = cluster.time.now + seconds + 1.0
 
     def on_snapshot_started(self, sender: RaftServer) -> None:
-        """Crash the sender of a snapshot while the fault "sender_dies" is active."""
+        """Crash the sender of a snapshot, if the "sender_dies" fault is active."""
         if self._cluster.time.now < self._senders_die_until and self._may_inject():
             sender.crash(power=False)
             self._undo_later(sender.start)

@@ -48,7 +48,7 @@ def check_quorum(cluster: LogCluster) -> bool:
 
 
 def _check_reads(cluster: LogCluster, members: Collection[bytes]) -> None:
-    """Check that each of these servers can complete a linearizable read, if it is a member."""
+    """Check that each of these servers that is still a member can complete a linearizable read."""
     cluster.wait_until(cluster.leader, 6.0, "L1: no leader was elected")
     leader = cluster.leader()
     assert leader is not None
@@ -111,7 +111,7 @@ def _check_trimming(cluster: LogCluster, members: list[RaftServer]) -> None:
 
 
 def _check_promotion(cluster: LogCluster) -> None:
-    """Check that only a running learner is promoted to voter.
+    """Check that a learner is promoted to voter only while it is running.
 
     As many voters as possible are crashed first, so that one more dead voter would cost the quorum.
     """

@@ -33,7 +33,7 @@ class LogSafety:
         self._votes: dict[tuple[int, int], bytes] = {}
         """The vote of each server in each term."""
         self._entries: dict[tuple[int, int], tuple[int, bytes]] = {}
-        """The previous entry's term and the record, for each index and term."""
+        """Each entry sent so far, by index and term: its predecessor's term and its encoded record."""
         self.committed_entries: dict[int, tuple[int, EntryKind, bytes, bytes]] = {}
         """The committed entries, each with the digest of the state after it."""
         self.committed = (BOOTSTRAP_INDEX, BOOTSTRAP_TERM)

@@ -82,7 +82,10 @@ class RaftServer(ServerMachine):
         self.acknowledged = (0, 0)
         """The term and index of the last entry that this server acknowledged."""
         self.may_need_snapshot = number >= cluster.options.servers
-        """Whether this server was ever outside the membership, so that no log was retained for it."""
+        """Whether this server may lack entries that its peers were allowed to trim.
+
+        This is so once it has been outside the membership or restored from a backup.
+        """
         self.last_received: dict[tuple[int, type], Sent] = {}
         """The last message received, by sender and kind."""
         Journal(self.files).reset(BOOTSTRAP_INDEX, BOOTSTRAP_TERM)
@@ -162,7 +165,7 @@ class RaftServer(ServerMachine):
         self.later(self._tick_seconds, self._tick)
 
     def turn(self, event: Callable[[], object]) -> None:
-        """Handle an event, and schedule one turn for all events that arrive together."""
+        """Handle an event, and schedule the node's next turn unless one is already scheduled."""
         self._run_or_retire(event)
         if self.is_running and not self._turn_due:
             self._turn_due = True

@@ -61,7 +61,7 @@ class FaultContext:
         return self.board.folder / f"{server.name}.orders"
 
     def filler(self, server: RoleProcess) -> Path:
-        """Return the file that fills a server's private file system."""
+        """Return the path of the file that is written to fill up a server's private file system."""
         return self.board.data(server) / "filler"
 
 

@@ -80,7 +80,7 @@ class SyncFails(_LibraryFault):
         self._written = {server.name: synced_writes(server) for server in self.claims}
 
     def end(self) -> None:
-        """Record the servers that reported a successful fsync, and repair the disk."""
+        """Record which servers completed a synced write despite the failing fsync, and repair the disk."""
         self._survivors = [
             server.name
             for server in self.claims

@@ -21,7 +21,10 @@ COOLDOWN_SECONDS: Final = 3.0
 
 
 def healthy_members(context: FaultContext, free: list[RoleProcess]) -> list[EtcdMember]:
-    """Return etcd's members if all are healthy, and otherwise none, since another fault could cost the quorum."""
+    """Return all etcd members if all are healthy, or else an empty list.
+
+    With one member already unhealthy, another fault could cost etcd its quorum.
+    """
     members = [each for each in context.board.log_members if isinstance(each, EtcdMember)]
     return members if all(each in free and each.get("/readyz")[0] == READY for each in members) else []
 

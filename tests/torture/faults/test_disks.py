@@ -43,7 +43,7 @@ class FullTests(SynchronousTestCase):
         self.server.ready, self.server.status_text = False, FULL
         return fault
 
-    def test_server_is_restarted_on_its_full_disk_only_if_drawn(self):
+    def test_server_is_restarted_on_its_full_disk_only_if_the_fault_chose_to_restart_it(self):
         for restarts in (False, True):
             server, fault = self.server, self.inject(restarts=restarts)
             server.start = lambda server=server: setattr(server, "alive", True)
@@ -64,7 +64,7 @@ class FullTests(SynchronousTestCase):
         fault.end()
         self.assertEqual((self.server.starts, self.context.violations), (0, []))
 
-    def test_full_majority_uses_the_library_even_if_mounts_are_available(self):
+    def test_full_majority_fault_fakes_full_disks_even_if_real_ones_could_be_filled(self):
         """On a really full file system, a server may keep writing inside its existing files."""
         self.context.capabilities.mounts = None
         fault = disks.FullMajority(self.context, Random(1), (self.server,))
@@ -73,7 +73,7 @@ class FullTests(SynchronousTestCase):
         fault.end()
         self.assertEqual(self.control_file.read_text(), "ok")
 
-    def test_only_single_server_faults_restart_on_a_full_disk(self):
+    def test_full_fault_sometimes_restarts_its_server_but_full_majority_fault_never_does(self):
         drawn = {Full(self.context, Random(seed), (self.server,))._restarts for seed in range(20)}
         self.assertEqual(drawn, {False, True})
         majority = {disks.FullMajority(self.context, Random(seed), ())._restarts for seed in range(20)}
@@ -115,9 +115,9 @@ class SyncFailsTests(SynchronousTestCase):
             self.violations_after_recovery(), ["server1 kept running although its fsync calls failed"]
         )
 
-    def test_idle_server_may_survive_a_failing_fsync(self):
+    def test_idle_server_that_keeps_running_while_fsync_fails_is_no_violation(self):
         self.assertEqual(self.violations_after_recovery(), [])
 
-    def test_writes_after_a_restart_are_no_violation(self):
+    def test_writes_by_a_server_that_restarted_after_a_failed_fsync_are_no_violation(self):
         self.server.process, self.server.writes = "the second", 20
         self.assertEqual(self.violations_after_recovery(), [])

@@ -42,7 +42,7 @@ class PartitionTests(SynchronousTestCase):
         self.assertEqual(self.network.links, set())
         return {role.name for role in claims}, links
 
-    def test_isolate_cuts_a_server_from_all_peers_in_both_directions(self):
+    def test_isolate_fault_cuts_a_server_off_from_all_peers_in_both_directions(self):
         for seed in range(10):
             (victim,), links = self.cut(Isolate, seed)
             peers = {server.name for server in self.servers} - {victim}
@@ -50,13 +50,13 @@ class PartitionTests(SynchronousTestCase):
             self.assertEqual(links, {(b, a) for a, b in links})
             self.assertTrue(all(victim in link for link in links))
 
-    def test_halves_separates_a_minority_from_the_rest(self):
+    def test_halves_fault_separates_a_minority_from_the_rest(self):
         victims, links = self.cut(Halves)
         self.assertEqual(len(victims), 2)
         self.assertEqual(len(links), 2 * 2 * 3)
         self.assertTrue(all((a in victims) != (b in victims) for a, b in links))
 
-    def test_one_way_cuts_either_inbound_or_outbound_links(self):
+    def test_one_way_fault_cuts_either_inbound_or_outbound_links(self):
         ways = set()
         for seed in range(10):
             (victim,), links = self.cut(OneWay, seed)
@@ -65,12 +65,12 @@ class PartitionTests(SynchronousTestCase):
             self.assertFalse(links & {(b, a) for a, b in links})
         self.assertEqual(ways, {True, False})
 
-    def test_partial_cuts_only_the_link_between_two_servers(self):
+    def test_partial_fault_cuts_only_the_link_between_two_servers(self):
         (victim,), links = self.cut(Partial)
         self.assertEqual(len(links), 2)
         self.assertTrue(all(victim in link for link in links))
 
-    def test_edges_cuts_the_broker_proxy_or_reference_from_servers(self):
+    def test_edges_fault_cuts_the_broker_or_proxy_or_reference_off_from_servers(self):
         (edge,), links = self.cut(Edges, budget=0)
         self.assertIn(edge, {"broker", "proxy", "reference"})
         self.assertTrue(all(edge in link for link in links))
@@ -107,13 +107,13 @@ class ObstacleTests(SynchronousTestCase):
         cut = {"isolate", "halves", "one-way", "partial", "edges", "slow"}
         self.assertEqual(self.possible(network=no, slow_links=no, mounts=no), BUILT_IN_LOG_FAULTS - cut)
 
-    def test_disk_faults_need_a_compiler_except_full_which_can_use_mounts(self):
+    def test_without_a_compiler_the_only_disk_fault_is_filling_a_mounted_file_system(self):
         library_faults = {"stall", "sync-fails", "full-majority"}
         self.assertEqual(self.possible(disk_faults="no compiler"), BUILT_IN_LOG_FAULTS - library_faults)
         without = self.possible(disk_faults="no compiler", mounts="no right")
         self.assertEqual(without, BUILT_IN_LOG_FAULTS - library_faults - {"full"})
 
-    def test_fewer_than_three_servers_allow_no_fault_of_a_single_server(self):
+    def test_faults_that_break_a_server_need_at_least_three_servers(self):
         expected = {"broker", "proxy", "reference", "edges", "everything", "forget", "slow-reader", "flood"}
         for servers in (1, 2):
             self.assertEqual(self.possible(servers=servers), expected)
