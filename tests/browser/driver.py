@@ -72,6 +72,9 @@ class Person:
             "disable-component-update",
             "disable-sync",
             "no-first-run",
+            "disable-extensions",
+            # These start renderers for the browser's own interface, which take a quarter of its startup time.
+            "disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
             f"accept-lang={language}",
             f"user-data-dir={self.profile}",
         ):
