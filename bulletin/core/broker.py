@@ -439,7 +439,7 @@ class Dispatcher:
         self._to_client(envelope, self._encode_refusal(body, refusal))
 
     def _encode_refusal(self, body: bytes, refusal: Refusal) -> bytes:
-        """Encode a refusal in the request's dialect and encoding. Only here does the broker decode a request."""
+        """Encode a refusal in the request's envelope format and encoding. Only here does the broker decode a request."""
         incoming = requests.read(body)
         self.clock.receive(incoming.clock)
         self._count_refusal(refusal.word)

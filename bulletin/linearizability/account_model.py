@@ -157,7 +157,7 @@ class Accounts:
 
         The model stores a webhook's name as the value of its setting.
         """
-        change, channel = WebhookChange.unpack(command.detail), command.target
+        change, channel = WebhookChange.unpack(command.payload), command.target
         if not self.can_manage_webhooks(requester, channel):
             return Code.FORBIDDEN
         if change.name:

@@ -124,20 +124,20 @@ class ModelFile:
 
 
 RequestContent: TypeAlias = tuple[CommandKind, str, str, str, Any]
-"""The client-supplied part of a command: kind, user, target, text and details."""
+"""The client-supplied part of a command: kind, user, target, text and payload."""
 
 
 def content_of_command(command: Command) -> RequestContent:
     """Return the content that makes two commands with the same id the same request."""
-    details: Any = None
+    payload: Any = None
     if command.kind is CommandKind.SET:
-        details = SettingChange.unpack(command.detail)
+        payload = SettingChange.unpack(command.payload)
     elif command.kind is CommandKind.EDIT:
-        edit = PostEdit.unpack(command.detail)
-        details = edit.inbox, edit.seq
-    elif command.kind is not CommandKind.LOGIN and command.detail:
-        details = command.detail
-    return command.kind, command.user, command.target, command.message, details
+        edit = PostEdit.unpack(command.payload)
+        payload = edit.inbox, edit.seq
+    elif command.kind is not CommandKind.LOGIN and command.payload:
+        payload = command.payload
+    return command.kind, command.user, command.target, command.message, payload
 
 
 def content_of_request(request: Write) -> RequestContent:  # noqa: C901 - one case for each operation
@@ -250,16 +250,16 @@ class BoardModel:
             return WriteOutcome(name_refusal)
         if (
             command.kind is CommandKind.LOGIN
-            and command.detail
+            and command.payload
             and self.accounts.is_webhook_name(command.user)
         ):
             refused = Code.NAME_IN_USE
-        elif command.kind is CommandKind.LOGIN and command.detail:
-            new_token = NewToken.unpack(command.detail)
+        elif command.kind is CommandKind.LOGIN and command.payload:
+            new_token = NewToken.unpack(command.payload)
             is_accepted = self.accounts.apply_login(command.user, new_token, command.time)
             refused = None if is_accepted else Code.NOT_AUTHORIZED
         extras = (
-            PostExtras.unpack(command.detail) if command.kind in _POSTS and command.detail else PostExtras()
+            PostExtras.unpack(command.payload) if command.kind in _POSTS and command.payload else PostExtras()
         )
         refused = refused or self._extras_refusal(requester, command, extras)
         if refused is not None:
@@ -302,7 +302,7 @@ class BoardModel:
 
     def _upload(self, requester: Requester, command: Command) -> WriteOutcome:
         """Apply an upload piece, which must be the next one or a duplicate."""
-        piece, owner = UploadPiece.unpack(command.detail), _owner(requester)
+        piece, owner = UploadPiece.unpack(command.payload), _owner(requester)
         file = self._files.get(command.target, ModelFile(owner, piece.size))
         known = len(file.pieces)
         if file.gone or (file.owner, file.size) != (owner, piece.size) or piece.number > known + 1:
@@ -390,7 +390,7 @@ class BoardModel:
 
         Permissions are checked against the author of the stored post.
         """
-        edit = PostEdit.unpack(command.detail)
+        edit = PostEdit.unpack(command.payload)
         kind = StreamKind.INBOX if edit.inbox else StreamKind.CHANNEL
         posts = self._posts[command.target] if self._kind_of(command.target) is kind else []
         if not self._removed_through(command.target) < edit.seq <= len(posts):
@@ -414,7 +414,7 @@ class BoardModel:
         return WriteOutcome(seq=edit.seq, secret=self._secrets[command.target, post.seq])
 
     def _react(self, requester: Requester, command: Command) -> WriteOutcome:
-        reaction = Reaction.unpack(command.detail)
+        reaction = Reaction.unpack(command.payload)
         kind = StreamKind.INBOX if reaction.inbox else StreamKind.CHANNEL
         posts = self._posts[command.target] if self._kind_of(command.target) is kind else []
         if not self._removed_through(command.target) < reaction.seq <= len(posts):
@@ -424,7 +424,7 @@ class BoardModel:
         return WriteOutcome(seq=reaction.seq)
 
     def _set(self, requester: Requester, command: Command) -> WriteOutcome:
-        change = SettingChange.unpack(command.detail)
+        change = SettingChange.unpack(command.payload)
         refused = self._setting_refusal(requester, change, command)
         if refused is not None:
             return WriteOutcome(refused)

@@ -136,7 +136,7 @@ def check_log_order(
     :param users_max: the maximum number of users, from the bootstrap document.
     :param channels_max: the maximum number of channels.
     """
-    changes = (SettingChange.unpack(command.detail) for _, command in log if command.kind is CommandKind.SET)
+    changes = (SettingChange.unpack(command.payload) for _, command in log if command.kind is CommandKind.SET)
     deleted = {change.subject for change in changes if change.setting == "removido"}
     replay = _Replay(BoardModel(users_max, channels_max, deleted))
     reads_left = sorted(reads, key=lambda read_call: read_call.position)
@@ -175,8 +175,8 @@ class _Replay:
             self._report(anomaly.Kind.NONMONOTONIC, f"the log has position {position} after {self._last}")
         self._last = position
         outcome = self.model.apply(command)
-        if command.kind is CommandKind.LOGIN and command.detail:
-            token = NewToken.unpack(command.detail).token
+        if command.kind is CommandKind.LOGIN and command.payload:
+            token = NewToken.unpack(command.payload).token
             if token not in self._tokens or self._tokens[token][1].refused is not None:
                 self._tokens[token] = position, outcome, command.user
         else:

@@ -22,7 +22,7 @@ from bulletin.transport.endpoints import has_host_name
 QUEUED_EVENTS_MAX: Final = 100_000
 """ZeroMQ's I/O thread would block if this many monitor events were queued.
 
-That does not happen in practice: each event is a connection made or lost, and every turn reads all of them.
+That does not happen in practice: each event is a connection made or lost, and every reactor turn reads all of them.
 """
 
 _EVENT: Final = struct.Struct("=Hi")

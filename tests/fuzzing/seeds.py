@@ -28,7 +28,7 @@ from bulletin.core.wire.requests import ReadLevel
 from bulletin.simulation.disk import SimulatedFiles
 from bulletin.storage.reference_state import _MAGIC
 from tests.core.board.command_builders import create, login, publish, send
-from tests.core.board.test_commands import DETAILS, POST
+from tests.core.board.test_commands import PAYLOADS, POST
 from tests.core.wire.test_publications import post, published
 from tests.core.wire.test_reference import COMBINATIONS, REPLIES, REQUESTS, reference_message
 from tests.core.wire.test_replies import RESULTS
@@ -119,8 +119,8 @@ def _build_seeds() -> dict[str, Iterable[bytes]]:
         "command": [
             commands.encode(POST),
             *(
-                commands.encode(evolve(command, kind=kind, detail=detail.pack()))
-                for command, kind, detail in DETAILS
+                commands.encode(evolve(command, kind=kind, payload=payload.pack()))
+                for command, kind, payload in PAYLOADS
             ),
         ],
         "founding": [DOCUMENT.encode()],

@@ -304,11 +304,11 @@ def _command_line(data: bytes) -> Any:
 
 
 def _encode_command(command: commands.Command) -> bytes | None:
-    """Encode a command, unless its detail is not bytes.
+    """Encode a command, unless its payload is not bytes.
 
     The decoder does not check that type, because servers only read commands that servers wrote.
     """
-    return commands.encode(command) if type(command.detail) is bytes else None
+    return commands.encode(command) if type(command.payload) is bytes else None
 
 
 def _journal(data: bytes) -> list[bytes]:

@@ -73,7 +73,7 @@ class PublicationTests(BoardTestCase):
         items, _ = fetch_page(client, "history", {"canal": channel})
         check_publication(value, items[0])
 
-    def test_heads_beacon_reports_the_last_seq_of_channels_and_inboxes(self):
+    def test_head_beacon_reports_the_last_seq_of_channels_and_inboxes(self):
         client = self.client()
         channel, receiver = self.channel(client), self.user(client)
         subscriber = self.subscriber("\0heads")

@@ -76,7 +76,7 @@ class InMemoryBrokerTests(SynchronousTestCase):
     def samples(self):
         return {(sample.name, *sample.labels.values()): sample.value for sample in self.broker.samples()}
 
-    def test_requests_of_one_turn_are_batched_and_replies_reach_their_clients(self):
+    def test_requests_of_one_reactor_turn_are_batched_and_replies_reach_their_clients(self):
         self.ready()
         self.servers.sent.clear()
         self.clients.deliver(((b"c1", b""), [request_body()]), ((b"c2",), [request_body("listar canais")]))

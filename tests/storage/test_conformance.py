@@ -173,7 +173,7 @@ class Conformance:
             opened = self.disk.start()
             self.assertEqual(StateMachine(opened.board).settings.purged_seq("geral"), 3)
 
-    def test_channel_keeps_its_head_after_all_posts_are_removed(self):
+    def test_channel_keeps_its_last_seq_after_all_posts_are_removed(self):
         core = self.disk.begin()
         self.disk.write(core.persist([core.login("ana"), core.channel("geral")]), core.apply())
         for number in range(1, 4):

@@ -103,14 +103,14 @@ class FakeServerCore:
 
     def post_with_file(self, channel, text, file, name):
         """Return the two commands that upload an empty file and post it as an attachment."""
-        piece = attrs.evolve(self._command(CommandKind.UPLOAD, "ana", file), detail=UploadPiece(1, 0).pack())
+        piece = attrs.evolve(self._command(CommandKind.UPLOAD, "ana", file), payload=UploadPiece(1, 0).pack())
         extras = PostExtras(files=([file, name, "text/plain", 0, 0],))
-        return piece, attrs.evolve(self.post(channel, text), detail=extras.pack())
+        return piece, attrs.evolve(self.post(channel, text), payload=extras.pack())
 
     def edit(self, channel, seq, text, user="ana"):
         """Return a command that edits a channel post, or deletes it if the text is empty."""
         command = self._command(CommandKind.EDIT, user, channel, text)
-        return attrs.evolve(command, auth=AuthMethod.TOKEN, detail=PostEdit(False, seq, user).pack())
+        return attrs.evolve(command, auth=AuthMethod.TOKEN, payload=PostEdit(False, seq, user).pack())
 
     def remove(self, channel, last):
         """Return a command that removes a channel's posts up to and including ``last``."""
@@ -120,5 +120,5 @@ class FakeServerCore:
             command,
             scope=IdScope.BROKER,
             auth=AuthMethod.ADMINISTRATOR,
-            detail=change.pack(),
+            payload=change.pack(),
         )

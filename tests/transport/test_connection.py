@@ -102,7 +102,7 @@ class ReadingTests(InprocTestCase):
             sizes.append(len(self.heard) - sum(sizes))
         self.assertEqual(sizes, [messages_per_turn, messages_per_turn, 5])
 
-    def test_end_of_turn_callback_runs_once_and_only_if_messages_arrived(self):
+    def test_end_of_reactor_turn_callback_runs_once_and_only_if_messages_arrived(self):
         events = []
         Pull(
             self.transport,
@@ -225,7 +225,7 @@ class SendingTests(InprocTestCase):
         self.reactor.settle()
         self.assertEqual(len(self.heard), 1)
 
-    def test_message_that_arrives_during_the_end_of_turn_callback_is_still_read(self):
+    def test_message_that_arrives_during_the_end_of_reactor_turn_callback_is_still_read(self):
         """By then the read loop has seen EAGAIN, and a message that arrives in between is signalled only once."""
         late = []
 

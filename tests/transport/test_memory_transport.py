@@ -184,7 +184,7 @@ class MemoryNetworkTests(SynchronousTestCase):
         self.clock.advance(0)
         self.assertEqual(self.heard, [((b"d",), [b"x"]), "end"])
 
-    def test_turn_delivers_at_most_64_messages(self):
+    def test_reactor_turn_delivers_at_most_64_messages(self):
         for _ in range(65):
             self.dealer.send(b"x")
         self.network.deliver()

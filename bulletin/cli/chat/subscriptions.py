@@ -174,7 +174,7 @@ class Subscriptions:
     # Detecting that the board at this address was replaced
 
     def landmark(self) -> Landmark | None:
-        """Return a post that identifies this board, or None if no post has been read."""
+        """Return the position and id of a post that was read, by which a replaced board can be detected, or None."""
         for channel in (None, *self.to_resume, *self.followed):
             seq, id_ = self._last_shown.get(channel, (0, ""))
             if seq:
@@ -183,7 +183,7 @@ class Subscriptions:
         return None
 
     async def has_landmark(self, landmark: Landmark) -> bool:
-        """Return whether this board is the one that a landmark was taken from."""
+        """Return whether the board still has a post that was read earlier, which shows that it was not replaced."""
         kind, name, seq, id_ = landmark
         try:
             page = await self._board.page(Stream(kind, name), since=seq - 1, limit=1)

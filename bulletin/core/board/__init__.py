@@ -20,7 +20,7 @@ The state depends only on the log: not on a clock, dictionary order, the databas
 Pitfalls:
 
 - **A new rule also applies to old entries.** During an upgrade, one server may have applied an entry that another has not applied yet.
-  So a command must have the same result in both versions. New behaviour needs a new command kind, detail or setting, or a
+  So a command must have the same result in both versions. New behaviour needs a new command kind, payload or setting, or a
   new ``REVISION`` (``commands``).
 - The digest covers all *outcomes*, including duplicates, which write no rows. Equal logs give equal digests, but equal tables may not.
 - The size of the deduplication window decides which duplicates are detected, so it must be the same on all servers.

@@ -1,15 +1,15 @@
 """The commands in the replicated log, and their encoding.
 
 A command is one MessagePack array: the format number, then the fields of :class:`Command` in order. Format 1
-has no detail, and only format 3 has a revision.
+has no payload, and only format 3 has a revision.
 
 Some commands, such as a password login, an edit or a change of a setting, carry extra data called their
-*detail*. A detail is an array too, packed separately and embedded as bytes. Add new fields at its end, with a
+*payload*. A payload is an array too, packed separately and embedded as bytes. Add new fields at its end, with a
 default.
 
 A log entry can never be removed, and a server that cannot decode it has to stop. So requests are validated
 before they are proposed (:mod:`bulletin.core.wire.requests`), and every new form of a command gets a new
-format, kind or detail.
+format, kind or payload.
 """
 
 import re
@@ -57,13 +57,13 @@ def invite_hash(code: str | None) -> str:
     return "" if code is None else secret_hash(code.encode()).hex()
 
 
-class Detail:
+class Payload:
     """Base class of the extra data that some kinds of commands carry."""
 
     __slots__ = ()
 
     def pack(self) -> bytes:
-        """Encode the detail. Trailing defaults are omitted, so that older versions without those fields can decode it."""
+        """Encode the payload. Trailing defaults are omitted, so that older versions without those fields can decode it."""
         fields = attrs.fields(type(self))  # type: ignore[arg-type]
         values = [getattr(self, field.name) for field in fields]
         while values and values[-1] == fields[len(values) - 1].default:
@@ -73,19 +73,19 @@ class Detail:
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
-        """Decode a detail.
+        """Decode the payload, which is the part of a command that is specific to its kind.
 
-        :raises ValueError: the bytes are not a detail that this version knows.
+        :raises ValueError: the bytes are not a payload that this version knows.
         """
         try:
             return cls(*msgpack.unpackb(data, max_map_len=0, max_ext_len=0))
         except (TypeError, msgpack.UnpackException) as error:
-            raise ValueError(f"invalid command detail: {error!r}") from error
+            raise ValueError(f"invalid command payload: {error!r}") from error
 
 
 @value
-class NewToken(Detail):
-    """The detail of a password login. The proposing server has already checked the password.
+class NewToken(Payload):
+    """The payload of a password login. The proposing server has already checked the password.
 
     :param checked_verifier_hash: the hash of the verifier that the password was checked against; empty if the user had no
         password.
@@ -104,8 +104,8 @@ class NewToken(Detail):
 
 
 @value
-class PostEdit(Detail):
-    """The detail of a command that edits or deletes a post.
+class PostEdit(Payload):
+    """The payload of a command that edits or deletes a post.
 
     :param inbox: whether the post is a private message.
     :param author: the post's author, as read by the proposing server; it never changes. Empty if the author
@@ -121,8 +121,8 @@ class PostEdit(Detail):
 
 
 @value
-class PostExtras(Detail):
-    """The detail of a post that is a reply, or has a secret or attachments.
+class PostExtras(Payload):
+    """The payload of a post that is a reply, or has a secret or attachments.
 
     :param reply: the parent post's ``seq`` in a channel, or its ``clock`` in a private conversation; or 0.
     :param secret: the hash of the secret that lets the sender edit the post for a while, or empty.
@@ -135,8 +135,8 @@ class PostExtras(Detail):
 
 
 @value
-class UploadPiece(Detail):
-    """The detail of a command that stores one piece of an upload.
+class UploadPiece(Payload):
+    """The payload of a command that stores one piece of an upload.
 
     :param number: the piece's number, starting at 1.
     :param size: the size of the whole file, in bytes.
@@ -147,8 +147,8 @@ class UploadPiece(Detail):
 
 
 @value
-class Reaction(Detail):
-    """The detail of a command that adds or removes an emoji reaction.
+class Reaction(Payload):
+    """The payload of a command that adds or removes an emoji reaction.
 
     :param inbox: whether the post is a private message.
     """
@@ -160,8 +160,8 @@ class Reaction(Detail):
 
 
 @value
-class WebhookChange(Detail):
-    """The detail of a command that creates or revokes a webhook.
+class WebhookChange(Payload):
+    """The payload of a command that creates or revokes a webhook.
 
     :param id: the :func:`token_id` of the webhook's key.
     :param name: the name under which the new webhook posts; empty to revoke the webhook.
@@ -172,8 +172,8 @@ class WebhookChange(Detail):
 
 
 @value
-class SettingChange(Detail):
-    """The detail of a command that changes a setting (see :mod:`bulletin.core.board.settings`).
+class SettingChange(Payload):
+    """The payload of a command that changes a setting (see :mod:`bulletin.core.board.settings`).
 
     :param value: the new value, or None to remove the setting.
     """
@@ -185,7 +185,7 @@ class SettingChange(Detail):
 
     @classmethod
     def unpack(cls, data: bytes) -> Self:
-        """Decode the detail, and raise ``ValueError`` if this version doesn't know the setting."""
+        """Decode the payload, and raise ``ValueError`` if this version doesn't know the setting."""
         change = super().unpack(data)
         if change.setting not in RULES:
             raise ValueError(f"unknown setting {change.setting!r}")
@@ -193,9 +193,9 @@ class SettingChange(Detail):
 
 
 FORMAT_PLAIN: Final = 1
-FORMAT_WITH_DETAIL: Final = 2
+FORMAT_WITH_PAYLOAD: Final = 2
 FORMAT_WITH_REVISION: Final = 3
-"""The command formats: without a detail, with a detail, and with a detail and a revision."""
+"""The command formats: without a payload, with a payload, and with a payload and a revision."""
 
 REVISION: Final = 1
 """The latest revision of the rules. Each command is applied under its own revision, so old entries keep their results.
@@ -280,8 +280,8 @@ class Command:
     :param time: the board's time on that server, in seconds since the epoch.
     :param bound: the error bound of ``time`` in seconds, or None if the clock was never synchronised.
     :param salt: random bytes that are hashed with the text.
-    :param detail: the packed :class:`Detail`, or empty.
-    :param revision: see :data:`REVISION`. It is 0 in commands without a detail, whose rules have never
+    :param payload: the packed :class:`Payload`, or empty.
+    :param revision: see :data:`REVISION`. It is 0 in commands without a payload, whose rules have never
         changed.
     """
 
@@ -298,7 +298,7 @@ class Command:
     time: float
     bound: float | None
     salt: bytes
-    detail: bytes = b""
+    payload: bytes = b""
     revision: int = 0
 
     @property
@@ -312,7 +312,7 @@ _COMMON_FIELDS: Final = 12
 _KINDS: Final = {int(kind): kind for kind in CommandKind}
 _SCOPES: Final = {int(scope): scope for scope in IdScope}
 _AUTH_METHODS: Final = {int(method): method for method in AuthMethod}
-_DETAILS: Final[dict[CommandKind, type[Detail]]] = {
+_PAYLOADS: Final[dict[CommandKind, type[Payload]]] = {
     CommandKind.LOGIN: NewToken,
     CommandKind.PUBLISH: PostExtras,
     CommandKind.SEND: PostExtras,
@@ -329,7 +329,7 @@ _pack: Final = msgpack.Packer().pack
 def encode(command: Command) -> bytes:
     values = _values_of(command)
     format_ = (
-        FORMAT_WITH_REVISION if command.revision else FORMAT_WITH_DETAIL if command.detail else FORMAT_PLAIN
+        FORMAT_WITH_REVISION if command.revision else FORMAT_WITH_PAYLOAD if command.payload else FORMAT_PLAIN
     )
     packed: bytes = _pack((format_, *values[: _COMMON_FIELDS + format_]))
     return packed
@@ -343,7 +343,7 @@ def decode(data: bytes) -> Command:
     try:
         fields = msgpack.unpackb(data, max_array_len=256)
         if (
-            fields[0] not in (FORMAT_PLAIN, FORMAT_WITH_DETAIL, FORMAT_WITH_REVISION)
+            fields[0] not in (FORMAT_PLAIN, FORMAT_WITH_PAYLOAD, FORMAT_WITH_REVISION)
             or len(fields) != 1 + _COMMON_FIELDS + fields[0]
         ):
             raise ValueError(f"unsupported format {fields[0]}")
@@ -359,14 +359,14 @@ def decode(data: bytes) -> Command:
     return command
 
 
-def decode_detail(command: Command) -> Detail | None:
-    """Decode a command's detail, or return None if it has none and needs none.
+def decode_payload(command: Command) -> Payload | None:
+    """Decode a command's payload, or return None if it has none and needs none.
 
-    :raises ValueError: a required detail is missing, or this version doesn't know it.
+    :raises ValueError: a required payload is missing, or this version doesn't know it.
     """
     kind = command.kind
-    if not command.detail and (kind <= CommandKind.SEND or kind is CommandKind.CANCEL_UPLOAD):
+    if not command.payload and (kind <= CommandKind.SEND or kind is CommandKind.CANCEL_UPLOAD):
         return None
-    if kind not in _DETAILS:
-        raise ValueError("unknown command detail")
-    return _DETAILS[kind].unpack(command.detail)
+    if kind not in _PAYLOADS:
+        raise ValueError("unknown command payload")
+    return _PAYLOADS[kind].unpack(command.payload)

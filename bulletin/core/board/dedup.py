@@ -238,7 +238,7 @@ def operation_key(scope: int, user: str, id_: str) -> bytes:
 def content_hash(command: Command) -> bytes:
     """Return an 8-byte hash of a request's content. A retry has the same hash, on every server and at any time."""
     request = command.kind, command.user, command.target, command.message
-    content = (*request, command.detail) if command.detail else request
+    content = (*request, command.payload) if command.payload else request
     return blake2b(_pack(content), digest_size=CONTENT_BYTES).digest()
 
 

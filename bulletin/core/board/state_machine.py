@@ -27,9 +27,9 @@ from bulletin.core.board.commands import (
     AuthMethod,
     Command,
     CommandKind,
-    Detail,
     IdScope,
     NewToken,
+    Payload,
     PostEdit,
     PostExtras,
     Reaction,
@@ -37,7 +37,7 @@ from bulletin.core.board.commands import (
     UploadPiece,
     WebhookChange,
     decode,
-    decode_detail,
+    decode_payload,
 )
 from bulletin.core.board.dedup import (
     ClientSessions,
@@ -124,11 +124,11 @@ class StateMachine:
 
     # Applying the log
 
-    def apply(self, position: int, term: int, payload: bytes) -> Outcome:
+    def apply(self, position: int, term: int, encoded: bytes) -> Outcome:
         """Apply the command at ``position``, which must be higher than all earlier positions.
 
         :param term: the term of the command's log entry.
-        :param payload: the command, encoded by :func:`bulletin.core.board.commands.encode`.
+        :param encoded: the command, encoded by :func:`bulletin.core.board.commands.encode`.
         :raises UnknownCommandError: this version does not know the command. Nothing has changed, but the state
             machine must not be used again.
         """
@@ -136,8 +136,8 @@ class StateMachine:
         assert position > self._position, "positions must increase"
         assert index > self._applied, "the entry is already applied"
         try:
-            command = decode(payload)
-            detail = decode_detail(command) if command.detail or command.kind > _SEND else None
+            command = decode(encoded)
+            payload = decode_payload(command) if command.payload or command.kind > _SEND else None
         except ValueError as error:
             raise UnknownCommandError(position, str(error)) from error
         self._position = position
@@ -157,7 +157,7 @@ class StateMachine:
             self._clock = clock = max(command.clock, self._clock + 1)
             code_, field, existing, seq, chain = "", "", False, 0, b""
             try:
-                post, changed, existing, seq = self._execute(command, detail, position)
+                post, changed, existing, seq = self._execute(command, payload, position)
             except Refusal as error:
                 code_, field = error.word, error.field or ""
             if post is not None:
@@ -249,7 +249,7 @@ class StateMachine:
         return self._streams.by_name[stream].seq
 
     def heads(self, kind: StreamKind = StreamKind.CHANNEL) -> Iterator[StreamHead]:
-        """Iterate over the heads of the streams of one kind, in order of creation.
+        """Iterate over the heads (last ``seq``) of the streams of one kind, in order of creation.
 
         Exhaust the iterator before the next call of :meth:`apply`.
         """
@@ -278,7 +278,7 @@ class StateMachine:
         ]
 
     def head(self, kind: StreamKind, name: str) -> StreamHead | None:
-        """Return the head of a channel or an inbox, or None if it doesn't exist."""
+        """Return the head (last ``seq``) of a channel or an inbox, or None if it doesn't exist."""
         stream = self._streams.by_name.get(name)
         if stream is None or stream.kind is not kind or (kind is _CHANNEL and self.settings.is_deleted(name)):
             return None
@@ -287,7 +287,7 @@ class StateMachine:
     # Executing a new operation
 
     def _execute(
-        self, command: Command, detail: Detail | None, position: int
+        self, command: Command, payload: Payload | None, position: int
     ) -> tuple[Post | None, ChangedPost | None, bool, int]:
         """Execute a command. A refusal is raised before anything changes.
 
@@ -298,25 +298,25 @@ class StateMachine:
         if isinstance(auth, bytes):
             auth = self._authenticate(command, auth.hex())
         if kind is _PUBLISH or kind is _SEND:
-            return self._post(command, auth, detail, position), None, False, 0
+            return self._post(command, auth, payload, position), None, False, 0
         if kind is _LOGIN or kind is _CREATE:
-            return None, None, self._register(command, auth, detail, position), 0
+            return None, None, self._register(command, auth, payload, position), 0
         self._check_permission(command, auth)
         actor = Actor(command.user, auth, command.time, self._clock, command.revision)
-        if isinstance(detail, UploadPiece):
-            stream = self._handlers.accept_piece(actor, command.target, detail, position)
-            if detail.number <= stream.seq:  # the piece is already stored
+        if isinstance(payload, UploadPiece):
+            stream = self._handlers.accept_piece(actor, command.target, payload, position)
+            if payload.number <= stream.seq:  # the piece is already stored
                 return None, None, False, stream.seq
             return self._append(command, auth, stream, position), None, False, 0
-        if isinstance(detail, SettingChange):
-            self._handlers.change_setting(actor, detail)
-        elif isinstance(detail, WebhookChange):
-            self._handlers.change_webhook(actor, command.target, detail)
+        if isinstance(payload, SettingChange):
+            self._handlers.change_setting(actor, payload)
+        elif isinstance(payload, WebhookChange):
+            self._handlers.change_webhook(actor, command.target, payload)
         elif kind is CommandKind.CANCEL_UPLOAD:
             self._handlers.cancel_upload(actor, command.target)
         else:
-            assert isinstance(detail, PostEdit | Reaction)
-            changed = self._change_post(actor, command, detail)
+            assert isinstance(payload, PostEdit | Reaction)
+            changed = self._change_post(actor, command, payload)
             return None, changed, False, changed.seq
         return None, None, False, 0
 
@@ -328,15 +328,15 @@ class StateMachine:
             return _WEBHOOK
         return AuthMethod.INVALID_TOKEN
 
-    def _change_post(self, actor: Actor, command: Command, detail: PostEdit | Reaction) -> ChangedPost:
-        kind, seq = _INBOX if detail.inbox else _CHANNEL, detail.seq
+    def _change_post(self, actor: Actor, command: Command, payload: PostEdit | Reaction) -> ChangedPost:
+        kind, seq = _INBOX if payload.inbox else _CHANNEL, payload.seq
         stream = self.head(kind, command.target)
         if stream is None or not self.settings.purged_seq(stream.name) < seq <= stream.seq:
             raise Refusal(Code.NO_SUCH_POST, "seq")
-        if isinstance(detail, Reaction):
-            self._handlers.react(actor, stream, detail)
+        if isinstance(payload, Reaction):
+            self._handlers.react(actor, stream, payload)
         else:
-            self._edit(actor, stream, detail, command.message)
+            self._edit(actor, stream, payload, command.message)
         return ChangedPost(kind, stream.name, seq)
 
     def _check_permission(self, command: Command, auth: AuthMethod) -> None:
@@ -353,15 +353,15 @@ class StateMachine:
         elif stream.kind is not kind:
             raise Refusal(Code.NAME_IN_USE, field)
 
-    def _register(self, command: Command, auth: AuthMethod, detail: Detail | None, position: int) -> bool:
+    def _register(self, command: Command, auth: AuthMethod, payload: Payload | None, position: int) -> bool:
         """Apply a login or a channel creation, and return whether the user or channel already existed."""
         creates = command.kind is _CREATE
         kind, name, field = (_CHANNEL, command.target, "canal") if creates else (_INBOX, command.user, "user")
         if creates and self.settings.channel_by_title(name) not in (None, name):
             raise Refusal(Code.NAME_IN_USE, field)
         self._check_name(kind, name, field)
-        if isinstance(detail, NewToken):
-            self._handlers.log_in(Actor(name, auth, command.time, self._clock), detail)
+        if isinstance(payload, NewToken):
+            self._handlers.log_in(Actor(name, auth, command.time, self._clock), payload)
         else:
             self._check_permission(command, auth)
         if name not in self._streams.by_name:
@@ -375,7 +375,7 @@ class StateMachine:
             self.settings.set(ROLE, name, command.user, OWNER)
         return False
 
-    def _post(self, command: Command, auth: AuthMethod, extras: Detail | None, position: int) -> Post:
+    def _post(self, command: Command, auth: AuthMethod, extras: Payload | None, position: int) -> Post:
         """Add a post to a channel or an inbox."""
         user = command.user
         if command.kind is _PUBLISH:

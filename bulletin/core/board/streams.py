@@ -1,4 +1,4 @@
-"""The users, channels and files of a board, each as the head of its stream. The posts are not kept in memory.
+"""The users, channels and files of a board, each as the head (last ``seq``) of its stream. The posts are not kept in memory.
 
 A user's stream is their inbox. Users and channels share one namespace, because a stream's name is also its publication topic.
 
@@ -47,7 +47,7 @@ class _Listing:
 
 
 class StreamIndex:
-    """The heads of all streams, indexed by name and by kind."""
+    """The heads (last ``seq``) of all streams, indexed by name and by kind."""
 
     def __init__(self, users_max: int, channels_max: int, streams: Iterable[StreamHead]) -> None:
         """Restore the streams from the database.
@@ -118,7 +118,7 @@ class StreamIndex:
         return listing.page(start, bytes_max) if start < len(listing.streams) else ((), False)
 
     def heads(self, kind: StreamKind) -> Iterator[StreamHead]:
-        """Iterate over the heads of the streams of one kind, in order of creation."""
+        """Iterate over the heads (last ``seq``) of the streams of one kind, in order of creation."""
         return iter(self._listings[kind].streams)
 
     def channels_since(self, user: str, limit: int) -> list[str]:

@@ -101,7 +101,7 @@ class RequestScheduler:
             request.task = task
 
     def request(self, path: str, body: Json) -> EtcdRequest:
-        """Queue a request, which is sent at the end of the turn."""
+        """Queue a request, which is sent at the end of the reactor turn."""
         request = EtcdRequest(self._member_number, path, body)
         self._in_flight[request] = float("inf") if path == WATCH_PATH else self.now
         self._outbox.append(request)

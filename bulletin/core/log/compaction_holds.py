@@ -1,4 +1,4 @@
-"""Holds on the log: the entries that peers still need, and that must not be trimmed yet."""
+"""Keeps compaction from trimming the log entries that peers still need. Each such claim is called a hold."""
 
 from typing import Final
 

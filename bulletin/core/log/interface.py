@@ -154,7 +154,7 @@ class Log(Protocol):
         """Handle the opening or closing of the connection to a peer."""
 
     def turn_ended(self) -> None:
-        """Do the work that this turn's events have left pending, such as sending messages."""
+        """Do the work that this reactor turn's events have left pending, such as sending messages."""
 
     def propose(self, kind: EntryKind, body: bytes) -> Hashable | None:
         """Propose a new entry.

@@ -22,7 +22,7 @@ ELECTION_JITTER_SECONDS: Final = 0.5
 """Maximum jitter added to the election timeout to prevent split votes. It is random or depends on rank."""
 
 LEADER_HOLD: Final = b""
-"""The key under which a follower holds back log trimming on the leader's behalf.
+"""The pseudo peer id in a follower's :class:`Holds` that stands for the entries which the leader still keeps.
 
 A follower keeps every entry that the leader keeps, since it may become the next leader.
 """

@@ -75,7 +75,7 @@ class Leader:
         self._read_requests: list[tuple[int, Progress, int]] = []
         """Pending read index requests, as (round that must confirm the leadership, requester, request id)."""
         self._has_new_reads = False
-        """Whether a read index request arrived in this turn."""
+        """Whether a read index request arrived in this reactor turn."""
         self._trimmable = 0
         """The index up to which the log may be trimmed without dropping an entry that a follower needs.
 

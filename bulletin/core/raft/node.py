@@ -241,7 +241,7 @@ class Node(Elector):
                 self._on_timeout_now(sender)
 
     def turn_ended(self) -> None:
-        """Send the messages that this turn's events require, and start an fsync if any of them waits for one."""
+        """Send the messages that this reactor turn's events require, and start an fsync if any of them waits for one."""
         if self._pre_vote_requests:
             self._grant_pre_votes()
         if self._is_failover_due and self._can_lead():

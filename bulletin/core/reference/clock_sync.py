@@ -83,7 +83,8 @@ class _RoundTrip:
     def machine_offset(self) -> float:
         """How far the wall clock of the server's machine is ahead of the board's time.
 
-        A third-party server reports only one clock, so that clock is used instead.
+        Our servers report both their corrected clock and their machine's clock. A third-party server reports
+        a single clock, which then counts as its machine's.
         """
         machine = self.answer.machine
         return self.offset if machine is None else self.offset + machine - self.answer.time

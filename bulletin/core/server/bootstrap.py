@@ -37,7 +37,7 @@ BOOTSTRAP_POLL_SECONDS: Final = 0.1
 """The interval between requests to the reference while this server is empty. It is short so that a new board starts quickly."""
 
 WAITING_NOTICE_SECONDS: Final = 4.0
-"""An empty server logs what it is waiting for after this long. It normally has a document by then."""
+"""An empty server logs what it is waiting for after this long. It normally has the bootstrap document by then."""
 
 REREGISTER_INTERVAL_SECONDS: Final = 10.0
 """The minimum interval between registrations that correct this server's endpoint at the reference."""

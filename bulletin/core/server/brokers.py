@@ -54,7 +54,7 @@ class Brokers:
     def advertise(self, accepting: bool, term: int) -> None:
         """Set what the brokers are told: whether this server accepts requests, and its term if it leads.
 
-        A change triggers a heartbeat in this turn.
+        A change triggers a heartbeat in this reactor turn.
         """
         if (accepting, term) != (self.is_accepting, self.term):
             self.is_accepting, self.term = accepting, term

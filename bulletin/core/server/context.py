@@ -28,7 +28,7 @@ class ServerContext:
     :param member: the id of this server.
     :param clock: returns the current time.
     :param dispatch: calls a function with the given arguments as an input of the server.
-    :param schedule_turn: schedules a turn, unless one is already scheduled.
+    :param schedule_turn: schedules a reactor turn, unless one is already scheduled.
     :param fail: stops the server with a message for the operator.
     :param finished: the requests whose current step has ended, each with the step's result. They resume at the end of the turn.
     """

@@ -37,11 +37,11 @@ DAY: Final = 86_400.0
 
 
 class PasswordLogins:
-    """Runs the steps of password logins.
+    """Handles password logins: checks the password, then proposes a command that stores a new token.
 
     :param now: returns the current time.
     :param salt_key: a random secret from which the salts of new passwords are derived.
-    :param command: builds the step that proposes a command.
+    :param command: returns an awaitable that proposes a command and yields its result.
     """
 
     def __init__(
@@ -94,7 +94,7 @@ class PasswordLogins:
             _invite_hash_for(login.invite, board),
         )
         # Bypass deduplication: a retry has a later token expiry, so it would be refused as a reused id.
-        result = await self._command(request, now, CommandKind.LOGIN, detail=new_token, deduplicate=False)
+        result = await self._command(request, now, CommandKind.LOGIN, payload=new_token, deduplicate=False)
         assert isinstance(result, LoggedIn)
         return attrs.evolve(result, token=token)
 

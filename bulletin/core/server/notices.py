@@ -22,7 +22,7 @@ class Notice:
 
 
 class Notices:
-    """Collects notices until the end of the turn. Their kinds are constants and never come from input, so memory use is bounded."""
+    """Collects notices until the end of the reactor turn. Their kinds are constants and never come from input, so memory use is bounded."""
 
     def __init__(self) -> None:
         self._queued_at: dict[str, float] = {}

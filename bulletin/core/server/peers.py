@@ -63,11 +63,11 @@ class Peers:
     # Sending
 
     def send(self, receiver: bytes, message: PeerMessage) -> None:
-        """Queue a message for a peer. It is sent at the end of this turn."""
+        """Queue a message for a peer. It is sent at the end of this reactor turn."""
         self._messages[receiver].append(message)
 
     def drain_frames(self, clock: Callable[[], int], now: Instant) -> Iterator[Frame]:
-        """Yield this turn's frames, one for each peer that has something to receive."""
+        """Yield this reactor turn's frames, one for each peer that has something to receive."""
         entry, digest = self._latest_digest
         if entry == self._announced_digest_index:
             entry, digest = 0, b""
@@ -148,6 +148,6 @@ class Peers:
         self._reported_silent = silent
 
     def announce_digest(self, entry: int, digest: bytes) -> None:
-        """Record this server's digest at an entry, and send it to all peers at the end of the turn."""
+        """Record this server's digest at an entry, and send it to all peers at the end of the reactor turn."""
         self._latest_digest = entry, digest
         self.digests.record(entry, self._member, digest)

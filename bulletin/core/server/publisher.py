@@ -24,20 +24,20 @@ from bulletin.core.wire.publications import (
 )
 
 BEACON_INTERVAL_SECONDS: Final = 1.0
-"""The interval at which the leader publishes the heads of recently changed streams."""
+"""The interval at which the leader publishes the heads (last ``seq``) of recently changed streams."""
 
 RECENT_HEAD_SECONDS: Final = 5.0
-"""How long the leader keeps publishing the head of a stream after it changed."""
+"""How long the leader keeps publishing the head (last ``seq``) of a stream after it changed."""
 
 FOLLOWER_HEAD_RETENTION_SECONDS: Final = 60.0
-"""How long a follower remembers a changed head, so that it can publish it if it becomes the leader. A failover takes less, even with an etcd cluster whose members are far apart."""
+"""How long a follower remembers a stream's new last ``seq``, so that it can publish it if it becomes the leader. A failover takes less, even with an etcd cluster whose members are far apart."""
 
 HEADS_MAX: Final = 16_384
 """The maximum number of changed streams that are tracked. The least recently changed ones are evicted first."""
 
 
 class Publisher:
-    """Collects the publications of a turn.
+    """Collects the publications of a reactor turn.
 
     :param lamport: the clock that stamps the publications.
     :param flat_only: whether to publish posts without the ``service`` and ``data`` envelope.
@@ -57,7 +57,7 @@ class Publisher:
         """Whether there are any subscribers. Publications are skipped if there are none."""
 
     def record_head(self, post: Post, now: Instant) -> None:
-        """Record the new head of a stream. Every server calls this for every post that it applies."""
+        """Record the new head (last ``seq``) of a stream. Every server calls this for every post that it applies."""
         heads = self._heads
         heads.pop(post.stream, None)
         heads[post.stream] = (post.kind, post.seq, now.monotonic)
@@ -96,7 +96,7 @@ class Publisher:
         self._queue.append(write(Election(name, self._lamport.tick(), now.wall)))
 
     def tick(self, now: Instant, *, leads: bool) -> None:
-        """Publish the recently changed heads if this server is the leader and a beacon is due."""
+        """Publish the recently changed heads (last ``seq``) if this server is the leader and a beacon is due."""
         if now.monotonic - self._beacon_at < BEACON_INTERVAL_SECONDS:
             return
         self._beacon_at = now.monotonic
@@ -114,7 +114,7 @@ class Publisher:
             self._queue.extend(write_heads(heads, self._lamport.tick(), now.wall))
 
     def drain(self) -> list[Frames]:
-        """Return and clear the queued publications. Their number is bounded by a turn's replies and :data:`HEADS_MAX`."""
+        """Return and clear the queued publications. Their number is bounded by a reactor turn's replies and :data:`HEADS_MAX`."""
         if not self._queue:
             return []
         publications, self._queue = self._queue, []

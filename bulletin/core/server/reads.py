@@ -43,7 +43,7 @@ READS_MAX: Final = 4096
 """The maximum number of reads in progress. Further reads are refused with ``sobrecarregado``."""
 
 READ_BATCH_MAX: Final = 16
-"""The maximum number of concurrent page reads, and of lists answered per turn. One turn may have to encode all of their replies, which take up to 2 MiB each."""
+"""The maximum number of concurrent page reads, and of lists answered per reactor turn. One turn may have to encode all of their replies, which take up to 2 MiB each."""
 
 
 @attrs.define(eq=False)
@@ -86,7 +86,7 @@ class Reads:
         self.waits_for_tables = False
         """Whether a read is waiting for applied entries to be written to the tables."""
         self.needs_turn = False
-        """Whether some reads can make progress in the next turn."""
+        """Whether some reads can make progress in the next reactor turn."""
 
     def __len__(self) -> int:
         return len(self._waiting) + len(self._pages)

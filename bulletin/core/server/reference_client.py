@@ -40,7 +40,7 @@ class ReferenceClient:
         self._time: Final = time
         self._uses_etcd: Final = uses_etcd
         self.outbox: list[ReferenceMessage] = []
-        """The requests to send at the end of the turn."""
+        """The requests to send at the end of the reactor turn."""
 
     def receive(
         self,

@@ -49,7 +49,7 @@ LOCAL_READS_AFTER_SECONDS: Final = 2.0
 LEADERSHIP_TRANSFER_RETRY_SECONDS: Final = 1.0
 
 COMMANDS_PER_TURN: Final = 1000
-"""The number of commands applied in one turn. A returning server receives thousands at once, and must send heartbeats in between."""
+"""The number of commands applied in one reactor turn. A returning server receives thousands at once, and must send heartbeats in between."""
 
 WRITE_DELAY_SECONDS: Final = 0.1
 """How long new rows are buffered so that they are written in batches. They need no fsync, because the log has their commands."""
@@ -162,7 +162,7 @@ class Replica:
         self.membership_manager.expire_forwarded()
 
     def turn(self, transport: ServerTransport, now: Instant) -> None:
-        """Send this turn's frames to the peers, apply committed entries, advance reads and write new rows."""
+        """Send this reactor turn's frames to the peers, apply committed entries, advance reads and write new rows."""
         context, log = self._context, self.log
         if log.leader is not None:
             self.reads.request_barrier()

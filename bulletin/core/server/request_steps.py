@@ -1,4 +1,4 @@
-"""Defines a request in progress, and the steps that it can wait for: a key derivation, a read or a proposal."""
+"""The state of a request in progress, and the asynchronous operations (steps) that it can await."""
 
 from collections.abc import Callable, Coroutine, Generator
 from typing import Any, Final, Generic, TypeVar

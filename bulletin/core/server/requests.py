@@ -19,8 +19,8 @@ from bulletin.core.board.commands import (
     AuthMethod,
     Command,
     CommandKind,
-    Detail,
     IdScope,
+    Payload,
     PostEdit,
     PostExtras,
     Reaction,
@@ -190,10 +190,10 @@ class Requests:
                 (wire.RETRY_ELSEWHERE, counts.later) if is_later else (wire.REFUSAL, counts.refused)
             )
             counted[result.word] = counted.get(result.word, 0) + 1
-            body = refuse(header, self._adjust_details(request, result), clock, timestamp)
+            body = refuse(header, self._adjust_refusal(request, result), clock, timestamp)
         return wire.ForwardedReply(request.id, request.attempt, status, body)
 
-    def _adjust_details(self, request: Request, refusal: Refusal) -> Refusal:
+    def _adjust_refusal(self, request: Request, refusal: Refusal) -> Refusal:
         """Adapt a refusal to what the caller may read.
 
         A suggestion that would reveal a private channel is removed. Readers of an archived channel are told
@@ -245,8 +245,8 @@ class Requests:
         return True
 
     def _propose_plain(self, request: Request, now: Instant) -> Propose:
-        kind, target, message, detail = _PLAIN_WRITES[type(request.operation)](request.operation)
-        return self.command(request, now, kind, target, message, detail)
+        kind, target, message, payload = _PLAIN_WRITES[type(request.operation)](request.operation)
+        return self.command(request, now, kind, target, message, payload)
 
     def command(
         self,
@@ -255,7 +255,7 @@ class Requests:
         kind: CommandKind,
         target: str = "",
         message: str = "",
-        detail: Detail | None = None,
+        payload: Payload | None = None,
         *,
         deduplicate: bool = True,
     ) -> Propose:
@@ -292,8 +292,8 @@ class Requests:
                     time,
                     self._time.error_bound(now),
                     self._salts[start:end],
-                    b"" if detail is None else detail.pack(),
-                    0 if detail is None else REVISION,
+                    b"" if payload is None else payload.pack(),
+                    0 if payload is None else REVISION,
                 )
             )
         )
@@ -402,7 +402,7 @@ def _extras_of(operation: Publish | Send) -> PostExtras | None:
     return PostExtras(operation.reply, secret, files)
 
 
-_PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Detail | None]]]] = {
+_PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Payload | None]]]] = {
     Publish: lambda operation: (
         CommandKind.PUBLISH,
         operation.channel,
@@ -434,4 +434,4 @@ _PLAIN_WRITES: Final[dict[type, Callable[[Any], tuple[CommandKind, str, str, Det
         WebhookChange(operation.webhook),
     ),
 }
-"""The single-step writes. Each function returns the kind, target, text and detail of the command."""
+"""The single-step writes. Each function returns the kind, target, text and payload of the command."""

@@ -82,7 +82,7 @@ class Retention:
 
     async def _set(self, request: Request, change: SettingChange) -> None:
         now = self._start_step(request)
-        await self._requests.command(request, now, CommandKind.SET, detail=change, deduplicate=False)
+        await self._requests.command(request, now, CommandKind.SET, payload=change, deduplicate=False)
 
     def _is_time_trusted(self, now: Instant) -> bool:
         return now.monotonic - self._time.jumped_at >= CLOCK_STABLE_SECONDS

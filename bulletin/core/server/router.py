@@ -1,4 +1,4 @@
-"""Routes requests: forwards writes to the leader, runs the steps of all other requests, and sends the replies."""
+"""Routes requests: forwards writes to the leader, executes all other requests, and sends the replies."""
 
 from collections.abc import Callable
 from functools import partial

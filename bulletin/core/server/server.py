@@ -8,7 +8,7 @@ The path of a post::
     the leader   RequestRouter.accept         decodes the request and turns it into a command (requests.py)
                  Proposals.propose            batches all new commands into one entry, which the log replicates
     all servers  Replica._apply               applies the entry once a quorum has it on disk
-    the leader   Proposals.complete           queues the reply and the publication; the end of the turn sends both
+    the leader   Proposals.complete           queues the reply and the publication; the end of the reactor turn sends both
 """
 
 from collections.abc import Callable
@@ -126,7 +126,7 @@ class ServerCore:
         )
         self._cancel_turn: Callable[[], object] | None = None
         self.now = now()
-        """The time at which the current input or turn began."""
+        """The time at which the current input or reactor turn began."""
         self.counters: Final = ServerCounters()
         self.notices: Final = Notices()
         self.lamport: Final = LamportClock()
@@ -323,7 +323,7 @@ class ServerCore:
     # Dispatching and turns
 
     def _dispatch(self, function: Callable[..., object], *arguments: Any) -> None:
-        """Call an input handler, and schedule a turn."""
+        """Call an input handler, and schedule a reactor turn."""
         if self.is_stopped:
             return
         before, self.now = self.now, self._now()
@@ -368,7 +368,7 @@ class ServerCore:
             self.fail(INTERNAL_ERROR)
 
     def turn(self) -> None:
-        """Do the work that the inputs since the last turn have recorded, and send the resulting messages."""
+        """Do the work that the inputs since the last reactor turn have recorded, and send the resulting messages."""
         self._cancel_turn = None
         if not self.is_stopped:
             self.now = self._now()
@@ -561,7 +561,7 @@ class ServerCore:
             self._operator_log.stop_with_error(message)
 
     def close(self) -> None:
-        """Cancel the pending turn, and ignore all further input."""
+        """Cancel the pending reactor turn, and ignore all further input."""
         self.is_stopped = True
         cancel, self._cancel_turn = self._cancel_turn, None
         if cancel is not None:

@@ -1,6 +1,6 @@
 """The requests to the reference, and its replies.
 
-Third-party servers use these messages too (``docs/reference/protocol.md``). A request may use either dialect and either
+Third-party servers use these messages too (``docs/reference/protocol.md``). A request may use either envelope format and either
 encoding, and its reply uses the same. In JSON, bytes are sent as hexadecimal strings.
 """
 

@@ -1,6 +1,6 @@
-"""Encodes replies in the dialect and encoding of their request, and decodes them for our own client.
+"""Encodes replies in the envelope format and encoding of their request, and decodes them for our own client.
 
-In the ``service`` dialect, ``success``, short lists and an error's ``message`` are repeated outside ``data``,
+In the ``service``/``data`` envelope, ``success``, short lists and an error's ``message`` are repeated outside ``data``,
 because old clients read them there. That adds about 10 bytes to a reply without a list, and 8 KiB to a page
 of 50 short posts.
 
@@ -58,7 +58,7 @@ _OLD_HISTORY: Final = "history_channel"
 """A legacy name of the history operation. Its clients read either ``messages`` or ``publications`` outside ``data``."""
 
 _SHORT_SUCCESS: Final = frozenset({"publish", "message", "listar", "listarCanal", "cadastrarCanal"})
-"""The operations whose success status is ``OK`` in the ``service`` dialect, because clients expect exactly that."""
+"""The operations whose success status is ``OK`` in the ``service``/``data`` envelope, because clients expect exactly that."""
 
 SUCCESS: Final = "sucesso"
 SUCCESS_SHORT: Final = "OK"
@@ -309,7 +309,7 @@ _CONFIRMATIONS: Final[dict[type, str]] = {
     WebhookCreated: "O webhook está pronto.",
     WebhookList: "Estes são os webhooks.",
 }
-"""The ``msg`` of a success reply in the native dialect, by result class. The default is "Anotado."."""
+"""The ``msg`` of a success reply in the ``opcao``/``dados`` envelope, by result class. The default is "Anotado."."""
 
 
 def fields_of_result(header: Header, result: Result) -> dict[str, Any]:
@@ -391,7 +391,7 @@ def refuse(header: Header, refusal: Refusal, clock: int, timestamp: float) -> by
 class DecodedReply:
     """A decoded reply.
 
-    :param header: the dialect, encoding, operation name and request id of the reply.
+    :param header: the envelope format, encoding, operation name and request id of the reply.
     :param result: the result, or the refusal.
     :param message: the server's error message for a refusal; otherwise empty.
     """

@@ -3,7 +3,7 @@
 The classes decorated with ``@operation`` form the table of operations. A new operation needs one more such
 class, and a handler.
 
-Parsing is liberal where that is harmless: all names of operations and fields are valid in both dialects, and
+Parsing is liberal where that is harmless: all names of operations and fields are valid in both envelope formats, and
 unknown fields are ignored. Everything that is stored is validated strictly by
 :mod:`bulletin.core.board.validation`.
 """
@@ -259,8 +259,8 @@ class Query:
 class Operation:
     """An operation that clients can request.
 
-    :param names: the name in the native dialect, the name in the ``service`` dialect, and any aliases. All
-        are valid in both dialects.
+    :param names: the name in the ``opcao``/``dados`` envelope, the name in the ``service``/``data`` envelope, and any aliases. All
+        are valid in both envelope formats.
     :param read: builds the request from its fields.
     :param safe: whether the operation may be requested with HTTP GET.
     :param numbers: the names of the fields that hold numbers.
@@ -272,7 +272,7 @@ class Operation:
     numbers: frozenset[str]
 
     def name_in(self, dialect: Dialect) -> str:
-        """Return the operation's canonical name in a dialect."""
+        """Return the operation's canonical name in an envelope format."""
         return self.names[dialect is Dialect.SERVICE]
 
 

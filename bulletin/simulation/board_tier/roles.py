@@ -87,7 +87,7 @@ class InstrumentedServer(ServerCore):
         self._refused_at: dict[bytes, int] = {}
         """The log index at which a request was refused after its page was read.
 
-        The next turn may apply more entries before it sends the reply.
+        The next reactor turn may apply more entries before it sends the reply.
         """
         self._recording_store = store
         super().__init__(arguments[0], store, *arguments[1:], **options)

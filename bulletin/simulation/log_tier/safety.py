@@ -29,7 +29,7 @@ class LogSafety:
         self._leaders: dict[int, tuple[Leader, int]] = {}
         """The leader of each term, and its last log index."""
         self._was_leader: set[RaftServer] = set()
-        """The servers that were leader at the end of their last turn."""
+        """The servers that were leader at the end of their last reactor turn."""
         self._votes: dict[tuple[int, int], bytes] = {}
         """The vote of each server in each term."""
         self._entries: dict[tuple[int, int], tuple[int, bytes]] = {}
@@ -57,7 +57,7 @@ class LogSafety:
             self.faults.replay_old_messages(server)
 
     def check_turn(self, server: RaftServer) -> None:
-        """Check election safety and commit safety after a server's turn."""
+        """Check election safety and commit safety after a server's reactor turn."""
         node, journal = server.node, server.node.journal
         assert server.was_restored or not node.has_lost_entries, (
             "S11: a server lacks entries that it acknowledged"

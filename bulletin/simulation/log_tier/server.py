@@ -165,7 +165,7 @@ class RaftServer(ServerMachine):
         self.later(self._tick_seconds, self._tick)
 
     def turn(self, event: Callable[[], object]) -> None:
-        """Handle an event, and schedule the node's next turn unless one is already scheduled."""
+        """Handle an event, and schedule the node's next reactor turn unless one is already scheduled."""
         self._run_or_retire(event)
         if self.is_running and not self._turn_due:
             self._turn_due = True

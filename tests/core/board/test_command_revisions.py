@@ -20,13 +20,13 @@ class EarlierCommandTests(SynchronousTestCase):
         self.driver.apply_entry(login("1", "ana"), create("2", "geral"))
         self.post = self.driver.apply(publish("3", "ana", "geral")).post
 
-    def apply(self, kind, target, detail, user="ana", **fields):
+    def apply(self, kind, target, payload, user="ana", **fields):
         """Apply a command, and return its error code, which is empty on success."""
         command = publish(f"n{self.driver.index}", user, target, "", **fields)
-        return self.driver.answer(evolve(command, kind=kind, detail=msgpack.packb(detail))).code
+        return self.driver.answer(evolve(command, kind=kind, payload=msgpack.packb(payload))).code
 
-    def react(self, user, *detail, **fields):
-        return self.apply(CommandKind.REACT, "geral", [False, 1, *detail], user, **fields)
+    def react(self, user, *payload, **fields):
+        return self.apply(CommandKind.REACT, "geral", [False, 1, *payload], user, **fields)
 
     def reactions(self):
         return self.driver.board.settings.with_files_and_reactions(self.post).reactions
@@ -51,8 +51,8 @@ class EarlierCommandTests(SynchronousTestCase):
         self.assertEqual(self.apply(CommandKind.UPLOAD, "b" * 32, [1, 200_000], time=9000.0, revision=1), "")
 
     def test_retry_after_an_upgrade_gets_the_original_answer(self):
-        detail = msgpack.packb([False, 1, HEART])
-        earlier = evolve(publish("r", "ana", "geral", ""), kind=CommandKind.REACT, detail=detail)
+        payload = msgpack.packb([False, 1, HEART])
+        earlier = evolve(publish("r", "ana", "geral", ""), kind=CommandKind.REACT, payload=payload)
         self.assertEqual(self.driver.answer(earlier), self.driver.answer(evolve(earlier, revision=1)))
 
     def test_revision_0_lets_a_muted_user_set_the_topic(self):

@@ -17,7 +17,7 @@ from bulletin.core.board.commands import (
     SettingChange,
     UploadPiece,
     decode,
-    decode_detail,
+    decode_payload,
     encode,
 )
 from bulletin.core.limits import CLOCK_MAX
@@ -25,7 +25,7 @@ from tests.core.board.command_builders import create, drawn_commands, login, pub
 
 POST = publish("1a:5", "ana", "geral", "olá")
 LOGIN = login("p", "ana")
-DETAILS = (
+PAYLOADS = (
     (LOGIN, CommandKind.LOGIN, NewToken(b"", b"verifier", "token", "celular", 9.5, "")),
     (POST, CommandKind.PUBLISH, PostExtras(3, b"s" * 16, [[32 * "a", "a.png", "image/png", 2, 1]])),
     (POST, CommandKind.EDIT, PostEdit(False, 3, "ana")),
@@ -34,7 +34,7 @@ DETAILS = (
     (POST, CommandKind.UPLOAD, UploadPiece(1, 3)),
     (POST, CommandKind.REACT, Reaction(False, 3, "👍")),
 )
-"""Examples of details, each as (base command, kind to give it, detail)."""
+"""Examples of payloads, each as (base command, kind to give it, payload)."""
 
 
 class CommandsTests(SynchronousTestCase):
@@ -65,24 +65,24 @@ class CommandsTests(SynchronousTestCase):
             "c410000102030405060708090a0b0c0d0e0f",
         )
 
-    def test_details_survive_a_round_trip(self):
-        for command, kind, detail in DETAILS:
-            read = decode(encode(evolve(command, kind=kind, detail=detail.pack())))
-            self.assertEqual(decode_detail(read), detail)
-        self.assertIsNone(decode_detail(POST))
+    def test_payloads_survive_a_round_trip(self):
+        for command, kind, payload in PAYLOADS:
+            read = decode(encode(evolve(command, kind=kind, payload=payload.pack())))
+            self.assertEqual(decode_payload(read), payload)
+        self.assertIsNone(decode_payload(POST))
 
-    def test_missing_or_unknown_detail_is_rejected(self):
+    def test_missing_or_unknown_payload_is_rejected(self):
         for command in (
             evolve(LOGIN, kind=CommandKind.SET),
-            evolve(create("p", "geral"), detail=UploadPiece(1, 3).pack()),
-            evolve(LOGIN, kind=CommandKind.SET, detail=SettingChange("cor", "", "", "azul").pack()),
-            evolve(POST, kind=CommandKind.UPLOAD, detail=msgpack.packb([1, 2, 3])),
-            evolve(POST, kind=CommandKind.UPLOAD, detail=b"\xc1"),
+            evolve(create("p", "geral"), payload=UploadPiece(1, 3).pack()),
+            evolve(LOGIN, kind=CommandKind.SET, payload=SettingChange("cor", "", "", "azul").pack()),
+            evolve(POST, kind=CommandKind.UPLOAD, payload=msgpack.packb([1, 2, 3])),
+            evolve(POST, kind=CommandKind.UPLOAD, payload=b"\xc1"),
         ):
-            self.assertRaises(ValueError, decode_detail, command)
+            self.assertRaises(ValueError, decode_payload, command)
 
     def test_known_revision_is_decoded_and_unknown_one_is_rejected(self):
-        command = evolve(POST, kind=CommandKind.UPLOAD, detail=UploadPiece(1, 3).pack(), revision=REVISION)
+        command = evolve(POST, kind=CommandKind.UPLOAD, payload=UploadPiece(1, 3).pack(), revision=REVISION)
         self.assertEqual(decode(encode(command)), command)
         self.assertRaises(ValueError, decode, encode(evolve(command, revision=REVISION + 1)))
 

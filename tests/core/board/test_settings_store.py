@@ -40,13 +40,13 @@ class CommandGenerator:
             entrance = NewToken(
                 known, verifier, self.rng.randbytes(4).hex(), "", self.time + self.rng.uniform(0, 50), ""
             )
-            command = evolve(login(str(number), user), detail=entrance.pack())
+            command = evolve(login(str(number), user), payload=entrance.pack())
         elif kind is CommandKind.EDIT:
             command = evolve(
-                command, kind=kind, detail=PostEdit(False, self.rng.randint(1, 5), pick(USERS)).pack()
+                command, kind=kind, payload=PostEdit(False, self.rng.randint(1, 5), pick(USERS)).pack()
             )
         elif kind is CommandKind.SET:
-            command = evolve(login(str(number), user), kind=kind, detail=self.change(user, channel).pack())
+            command = evolve(login(str(number), user), kind=kind, payload=self.change(user, channel).pack())
         self.time += self.rng.uniform(-1, 3)
         auth = pick(
             (AuthMethod.UNAUTHENTICATED, AuthMethod.TOKEN, AuthMethod.TOKEN, AuthMethod.ADMINISTRATOR)

@@ -412,11 +412,11 @@ class AppliedStateTests(SynchronousTestCase):
     def test_applying_out_of_order_fails_an_assertion(self):
         driver = new_driver()
         driver.apply(login("1", "ana"))
-        payload = encode(login("2", "bia"))
-        self.assertRaises(AssertionError, driver.board.apply, position_of(1, 1), 1, payload)
-        self.assertRaises(AssertionError, driver.board.apply, position_of(1, 2), 1, payload)
+        encoded = encode(login("2", "bia"))
+        self.assertRaises(AssertionError, driver.board.apply, position_of(1, 1), 1, encoded)
+        self.assertRaises(AssertionError, driver.board.apply, position_of(1, 2), 1, encoded)
         self.assertRaises(AssertionError, driver.board.finish_entry, 0)
-        driver.board.apply(position_of(3, 1), 1, payload)
+        driver.board.apply(position_of(3, 1), 1, encoded)
         self.assertRaises(AssertionError, driver.board.finish_entry, 2)
 
     def test_log_positions_may_have_gaps(self):
@@ -430,14 +430,14 @@ class AppliedStateTests(SynchronousTestCase):
 class UnreadableCommandTests(SynchronousTestCase):
     def test_unreadable_command_raises_and_changes_nothing(self):
         setting = SettingChange("cor", "", "", "azul").pack()
-        of_a_newer_version = encode(evolve(login("2", "ana"), kind=CommandKind.SET, detail=setting))
-        for payload in (b"", b"\xc1", msgpack.packb([2, "of a newer version"]), of_a_newer_version):
-            with self.subTest(payload):
+        of_a_newer_version = encode(evolve(login("2", "ana"), kind=CommandKind.SET, payload=setting))
+        for encoded in (b"", b"\xc1", msgpack.packb([2, "of a newer version"]), of_a_newer_version):
+            with self.subTest(encoded):
                 driver = new_driver()
                 driver.apply(login("1", "ana"))
                 before = visible_state(driver.board)
                 error = self.assertRaises(
-                    UnknownCommandError, driver.board.apply, position_of(2, 1), 1, payload
+                    UnknownCommandError, driver.board.apply, position_of(2, 1), 1, encoded
                 )
                 self.assertEqual(error.position, position_of(2, 1))
                 self.assertIn("entry 2", str(error))

@@ -37,7 +37,7 @@ class StreamsTests(SynchronousTestCase):
         streams = streams_of("ana")
         self.assertRaises(AssertionError, streams.create, CHANNEL, "ana", 2)
 
-    def test_restored_heads_equal_the_stored_ones(self):
+    def test_restored_stream_heads_equal_the_stored_ones(self):
         heads = (
             StreamHead(1, INBOX, "ana", 5, 3, b"c" * 32, 9.5),
             StreamHead(2, CHANNEL, "geral", 6),
@@ -45,7 +45,7 @@ class StreamsTests(SynchronousTestCase):
         streams = StreamIndex(9, 9, heads)
         self.assertEqual((*streams.heads(INBOX), *streams.heads(CHANNEL)), heads)
 
-    def test_heads_with_a_gap_or_duplicate_name_are_rejected(self):
+    def test_stream_heads_with_a_gap_or_duplicate_name_are_rejected(self):
         def head(number, name):
             return StreamHead(number, INBOX, name, 5, 0, b"", 0.0)
 

@@ -91,7 +91,7 @@ class LoadBalancingTests(SynchronousTestCase):
             self.harness.send_request()
         self.assertEqual([len(self.harness.pop_requests(identity)) for identity in (A, B, C)], [2, 2, 2])
 
-    def test_requests_of_one_turn_are_sent_in_one_message(self):
+    def test_requests_of_one_reactor_turn_are_sent_in_one_message(self):
         self.harness.messages.clear()
         for _ in range(100):
             self.harness.send_request(turn=False)
@@ -368,7 +368,7 @@ class TimeoutTests(SynchronousTestCase):
             self.harness.reply(A, request)
         self.assertEqual(self.answers(), [("tempo_esgotado", False)] * 2)
 
-    def test_timeout_reply_uses_the_dialect_and_id_of_the_request(self):
+    def test_timeout_reply_uses_the_envelope_format_and_id_of_the_request(self):
         self.harness.send_request(content=b'{"service":"publish","data":{"user":"ana","id":"q:1"}}')
         self.harness.advance(REQUEST_TIMEOUT_SECONDS + 0.1)
         outer = outer_map_of(self.harness.answers[0][1])

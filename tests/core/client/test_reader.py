@@ -221,7 +221,7 @@ class FollowTests(SynchronousTestCase):
         self.assertLessEqual(self.harness.answer_all_pages(), 3000 / PAGE_POSTS_MAX + 1)
         self.assertEqual(self.harness.seqs(), list(range(1, 3001)))
 
-    def test_head_beacon_reveals_a_lost_last_post(self):
+    def test_head_head_beacon_reveals_a_lost_last_post(self):
         self.harness.write(2)
         self.harness.beacon((GERAL, 2))
         self.harness.advance(GAP_TIMEOUT_SECONDS + 0.05)
@@ -397,7 +397,7 @@ class PurgedChannelTests(SynchronousTestCase):
         self.assertEqual(self.harness.seqs(), [3, 4, 5, 6, 7, 9])
         self.assertEqual(self.harness.other_events(), [Caught(GERAL)])
 
-    def test_cursor_above_the_head_of_a_purged_channel_is_reported_as_a_reset(self):
+    def test_cursor_above_the_last_seq_of_a_purged_channel_is_reported_as_a_reset(self):
         self.harness.gone = 7
         self.harness.follow(since=9)
         self.harness.answer_all_pages()
@@ -413,7 +413,7 @@ class ResetTests(SynchronousTestCase):
         self.harness = Harness()
         self.harness.write(20)
 
-    def test_cursor_above_the_head_is_reported_as_a_reset(self):
+    def test_cursor_above_the_last_seq_is_reported_as_a_reset(self):
         self.harness.follow(since=50)
         self.harness.answer_all_pages()
         self.assertEqual(self.harness.other_events(), [WasReset(GERAL, 50, 20), Caught(GERAL)])
@@ -443,7 +443,7 @@ class ResetTests(SynchronousTestCase):
         self.assertEqual(self.harness.other_events()[1:], [WasReset(GERAL, 20, 3)])
         self.assertEqual(self.harness.seqs()[5:], [1, 2, 3])
 
-    def test_stale_beacon_causes_no_reset_and_no_fetch(self):
+    def test_stale_head_beacon_causes_no_reset_and_no_fetch(self):
         self.harness.follow(last=1)
         self.harness.answer_all_pages()
         self.harness.publish(*self.harness.write())

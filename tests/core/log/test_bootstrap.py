@@ -16,7 +16,9 @@ class BootstrapDocumentTests(SynchronousTestCase):
     def test_bootstrap_document_survives_encoding_and_decoding(self) -> None:
         self.assertEqual(BootstrapDocument.decode(DOCUMENT.encode()), DOCUMENT)
 
-    def test_document_without_members_or_with_duplicate_members_or_short_ids_is_rejected(self) -> None:
+    def test_bootstrap_document_without_members_or_with_duplicate_members_or_short_ids_is_rejected(
+        self,
+    ) -> None:
         one = DOCUMENT.members[0]
         for document in (
             attrs.evolve(DOCUMENT, members=()),
@@ -53,7 +55,7 @@ class BootstrapDocumentTests(SynchronousTestCase):
             with self.assertRaises(ValueError, msg=document):
                 BootstrapDocument.decode(document.encode())
 
-    def test_document_of_an_unknown_format_is_rejected(self) -> None:
+    def test_bootstrap_document_of_an_unknown_format_is_rejected(self) -> None:
         fields = msgpack.unpackb(DOCUMENT.encode())
         fields[0] = 2
         with self.assertRaises(ValueError):

@@ -298,7 +298,7 @@ class LostDiskTests(CoordinatorCase):
         self.assertEqual(self.rank("x").rank, 1)
         self.assertTrue(self.heartbeat("z", cluster=self.document.cluster).known)
 
-    def test_ranks_stay_unique_after_adopting_a_document(self):
+    def test_ranks_stay_unique_after_adopting_a_bootstrap_document(self):
         """Names whose ranks don't collide with the document's keep them."""
         for names in ("", "yabc", "abcdzyx", "zyxa"):
             self.disk = ReferenceRecord()
@@ -324,7 +324,7 @@ class LostDiskTests(CoordinatorCase):
         self.assertEqual(self.stored_document(), self.document)
         self.assertEqual(len([message for message in self.log_messages if "refused" in message]), 1)
 
-    def test_different_document_for_the_same_cluster_is_refused(self):
+    def test_different_bootstrap_document_for_the_same_cluster_is_refused(self):
         self.rank("x", document=self.document.encode())
         other = document_of("x", "y").encode()
         self.assertEqual(
@@ -411,7 +411,7 @@ class AddressChangeTests(CoordinatorCase):
 
 
 class EnvelopeTests(CoordinatorCase):
-    def test_reply_uses_the_dialect_and_encoding_of_its_request(self):
+    def test_reply_uses_the_envelope_format_and_encoding_of_its_request(self):
         for dialect in Dialect:
             for encoding in Encoding:
                 self.replies.clear()

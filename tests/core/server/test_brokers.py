@@ -44,7 +44,7 @@ class BrokersTests(SynchronousTestCase):
         self.brokers.renew_session()
         self.assertEqual(self.drain()[0][1], ServerHeartbeat("alfa", 2, True, 7, 7, 5.0))
 
-    def test_replies_of_one_turn_are_batched_into_one_message(self) -> None:
+    def test_replies_of_one_reactor_turn_are_batched_into_one_message(self) -> None:
         self.drain()
         self.brokers.record_heartbeat(1, b"broker 2", self.now)
         replies = tuple(ForwardedReply(b"broker 2" + bytes([n]) * 8, 1, SUCCESS, b"body") for n in range(3))

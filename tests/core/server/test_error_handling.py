@@ -54,10 +54,10 @@ class InputTests(SynchronousTestCase):
     def test_exception_in_an_input_handler_stops_the_server(self) -> None:
         self.check_exception_stops_server(self.core.router, "accept")
 
-    def test_exception_in_a_turn_stops_the_server(self) -> None:
+    def test_exception_in_a_reactor_turn_stops_the_server(self) -> None:
         self.check_exception_stops_server(self.core, "_turn")
 
-    def test_disk_failure_stops_the_server_before_its_next_turn(self) -> None:
+    def test_disk_failure_stops_the_server_before_its_next_reactor_turn(self) -> None:
         call = self.cluster.send("login", user="ana")
         self.core.disk_failed(StoreError("The disk is gone."))
         self.core.disk_failed(StoreError("Again."))

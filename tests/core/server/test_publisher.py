@@ -68,7 +68,9 @@ class PublisherTests(SynchronousTestCase):
         self.publisher.publish_election("alfa", Instant(0.0, 5.0))
         self.assertEqual(self.drain(), [Election("alfa", 1, 5.0)])
 
-    def test_stream_heads_that_changed_during_a_failover_are_published_once_by_the_new_leader(self) -> None:
+    def test_stream_stream_heads_that_changed_during_a_failover_are_published_once_by_the_new_leader(
+        self,
+    ) -> None:
         """A failover is this slow if the crashed leader had a long lease in etcd."""
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         for seconds in (11.0, 15.0, 25.0):
@@ -79,7 +81,7 @@ class PublisherTests(SynchronousTestCase):
         self.publisher.tick(Instant(30.0 + BEACON_INTERVAL_SECONDS, 7.0), leads=True)
         self.assertEqual(self.drain(), [])
 
-    def test_leader_repeats_recently_changed_heads_until_they_expire(self) -> None:
+    def test_leader_repeats_recently_changed_stream_heads_until_they_expire(self) -> None:
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.record_head(attrs.evolve(POST, seq=4), Instant(10.5, 0.0))
         self.publisher.tick(Instant(10.5, 7.0), leads=True)
@@ -92,14 +94,14 @@ class PublisherTests(SynchronousTestCase):
         self.publisher.tick(Instant(10.5 + RECENT_HEAD_SECONDS, 7.0), leads=True)
         self.assertEqual(self.drain(), [])
 
-    def test_follower_remembers_changed_heads_in_case_it_becomes_the_leader(self) -> None:
+    def test_follower_remembers_changed_stream_heads_in_case_it_becomes_the_leader(self) -> None:
         self.publisher.record_head(POST, Instant(10.0, 0.0))
         self.publisher.tick(Instant(11.0, 0.0), leads=False)
         self.assertEqual(self.drain(), [])
         self.publisher.tick(Instant(11.0 + BEACON_INTERVAL_SECONDS, 0.0), leads=True)
         self.assertEqual(len(self.drain()), 1)
 
-    def test_heads_are_limited_in_number_and_split_across_frames(self) -> None:
+    def test_stream_heads_are_limited_in_number_and_split_across_frames(self) -> None:
         for number in range(HEADS_MAX + 10):
             self.publisher.record_head(attrs.evolve(POST, stream=f"c{number}"), Instant(0.0, 0.0))
         self.publisher.tick(Instant(1.0, 0.0), leads=True)

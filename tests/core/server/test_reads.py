@@ -41,7 +41,7 @@ class ReadsTests(SynchronousTestCase):
         self.finished.clear()
         return results
 
-    def test_all_reads_of_a_turn_share_a_barrier(self) -> None:
+    def test_all_reads_of_a_reactor_turn_share_a_read_barrier(self) -> None:
         self.begin(ListUsers(FRESH), ListChannels(FRESH), ListUsers(FRESH, "ana"))
         self.reads.request_barrier()
         self.reads.request_barrier()
@@ -62,7 +62,7 @@ class ReadsTests(SynchronousTestCase):
         )
         self.assertEqual(len(self.reads), 0)
 
-    def test_reads_that_arrive_during_a_barrier_share_the_next_one(self) -> None:
+    def test_reads_that_arrive_during_a_read_barrier_share_the_next_one(self) -> None:
         for _ in range(3):
             self.begin(ListUsers(FRESH))
             self.reads.request_barrier()
@@ -91,7 +91,7 @@ class ReadsTests(SynchronousTestCase):
         self.assertEqual(self.results(), [PAGE])
         self.assertEqual(len(self.reads), 1)
 
-    def test_unknown_stream_is_refused_only_after_the_barrier(self) -> None:
+    def test_unknown_stream_is_refused_only_after_the_read_barrier(self) -> None:
         self.begin(history("#nada"), history("nada"), history("ana", "nada"), history("Ana"))
         self.reads.request_barrier()
         self.assertEqual(self.results(), [], "it may exist by then")
@@ -107,14 +107,14 @@ class ReadsTests(SynchronousTestCase):
             ],
         )
 
-    def test_local_reads_need_no_barrier(self) -> None:
+    def test_local_reads_need_no_read_barrier(self) -> None:
         self.begin(ListUsers(LOCAL), history("#geral", level=LOCAL), history("#nada", level=LOCAL))
         self.assertEqual(len(self.reads.advance(9, 0)), 1)
         self.assertEqual(len(self.results()), 2)
         self.reads.request_barrier()
         self.assertEqual(self.log.barriers, [])
 
-    def test_local_read_of_an_unknown_name_is_retried_after_a_barrier(self) -> None:
+    def test_local_read_of_an_unknown_name_is_retried_after_a_read_barrier(self) -> None:
         self.log.leader = b"leader"
         self.begin(history("#nada", level=LOCAL))
         self.reads.advance(9, 0)
@@ -133,7 +133,7 @@ class ReadsTests(SynchronousTestCase):
         self.reads.page_read(pages[0][0], PAGE)
         self.assertEqual(len(self.reads.advance(0, 0)), 1)
 
-    def test_lists_answered_per_turn_are_limited(self) -> None:
+    def test_lists_answered_per_reactor_turn_are_limited(self) -> None:
         self.patch(module, "READ_BATCH_MAX", 3)
         self.begin(*[ListUsers(LOCAL)] * 5)
         counts = []
@@ -164,7 +164,7 @@ class ReadsTests(SynchronousTestCase):
         self.assertEqual(self.results(), [Refusal(Code.TIMED_OUT, definite=True)] * 4)
         self.assertEqual(len(self.reads), 1)
 
-    def test_barrier_of_a_timed_out_read_does_not_release_a_later_read(self) -> None:
+    def test_read_barrier_of_a_timed_out_read_does_not_release_a_later_read(self) -> None:
         self.begin(ListUsers(FRESH), deadline=1.0)
         self.reads.request_barrier()
         self.reads.expire(at(1.0), leaderless=False)
@@ -179,7 +179,7 @@ class ReadsTests(SynchronousTestCase):
         self.reads.advance(2, 2)
         self.assertEqual(len(self.results()), 1)
 
-    def test_reads_that_need_a_barrier_are_refused_after_a_long_time_without_a_leader(self) -> None:
+    def test_reads_that_need_a_read_barrier_are_refused_after_a_long_time_without_a_leader(self) -> None:
         self.begin(ListUsers(FRESH))
         self.reads.request_barrier()
         self.begin(ListUsers(FRESH), history("#geral", level=LOCAL))

@@ -71,7 +71,7 @@ class ServerTests(SynchronousTestCase):
         self.cluster.run(0.1)
         self.assertEqual([(reply.result, reply.attempt) for reply in self.replies()], [(REFUSAL, 2)])
 
-    def test_requests_of_one_turn_share_one_log_entry_and_one_reply_message(self) -> None:
+    def test_requests_of_one_reactor_turn_share_one_log_entry_and_one_reply_message(self) -> None:
         before = self.server.replica.applied
         requests = [self.request(user=f"u{number}") for number in range(20)]
         self.deliver(*requests)

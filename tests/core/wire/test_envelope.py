@@ -34,7 +34,7 @@ class DecodingTests(SynchronousTestCase):
         )
         return packed
 
-    def test_dialect_and_encoding_are_detected_from_the_bytes(self):
+    def test_envelope_format_and_encoding_are_detected_from_the_bytes(self):
         for dialect, encoding in COMBINATIONS:
             name_key, inner_key = dialect.value
             outer = {name_key: "login", inner_key: {"user": "ana"}}
@@ -58,7 +58,7 @@ class DecodingTests(SynchronousTestCase):
         for inner in (1, [], [1], "x", True, 0, False):
             self.assertIsNone(self.decode_both({"opcao": "login", "dados": inner}).inner)
 
-    def test_native_dialect_wins_if_both_operation_keys_are_present(self):
+    def test_opcao_envelope_wins_if_both_operation_keys_are_present(self):
         envelope = self.decode_both(
             {"service": "users", "opcao": "login", "data": {"a": 1}, "dados": {"b": 2}}
         )
@@ -66,18 +66,18 @@ class DecodingTests(SynchronousTestCase):
             (envelope.dialect, envelope.name, envelope.inner), (Dialect.NATIVE, "login", {"b": 2})
         )
 
-    def test_non_empty_operation_key_decides_the_dialect_if_the_other_is_empty(self):
+    def test_non_empty_operation_key_decides_the_envelope_format_if_the_other_is_empty(self):
         for empty in (None, ""):
             envelope = self.decode_both({"opcao": empty, "service": "users"})
             self.assertEqual((envelope.dialect, envelope.name), (Dialect.SERVICE, "users"))
             self.assertEqual(self.decode_both({"opcao": empty}).dialect, Dialect.NATIVE)
             self.assertEqual(self.decode_both({"service": empty}).dialect, Dialect.SERVICE)
 
-    def test_inner_map_may_use_the_other_dialects_key(self):
+    def test_inner_map_may_use_the_other_envelopes_key(self):
         envelope = self.decode_both({"opcao": "login", "data": {"user": "ana"}})
         self.assertEqual((envelope.dialect, envelope.inner), (Dialect.NATIVE, {"user": "ana"}))
 
-    def test_inner_map_key_decides_the_dialect_if_the_operation_is_missing(self):
+    def test_inner_map_key_decides_the_envelope_format_if_the_operation_is_missing(self):
         for outer, dialect in (
             ({"dados": {}}, Dialect.NATIVE),
             ({"data": {}}, Dialect.SERVICE),

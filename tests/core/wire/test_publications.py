@@ -158,10 +158,10 @@ class PostTests(SynchronousTestCase):
 
 
 class HeadBeaconTests(SynchronousTestCase):
-    def test_beacon_topic_cannot_collide_with_a_name(self):
+    def test_head_beacon_topic_cannot_collide_with_a_name(self):
         self.assertEqual(HEADS_TOPIC[:1], b"\0")
 
-    def test_beacon_lists_the_last_seq_of_each_stream(self):
+    def test_head_beacon_lists_the_last_seq_of_each_stream(self):
         heads = (Head(CHANNEL, "geral", 7), Head(CHANNEL, "avisos", 1), Head(INBOX, "ana", 3))
         ((topic, body),) = write_heads(heads, 9, 1.5)
         self.assertEqual(topic, HEADS_TOPIC)
@@ -181,14 +181,14 @@ class HeadBeaconTests(SynchronousTestCase):
         )
         self.assertEqual(read(topic, body), Heads(heads, 9, 1.5))
 
-    def test_large_beacon_is_split_into_several_frames(self):
+    def test_large_head_beacon_is_split_into_several_frames(self):
         heads = tuple(Head(CHANNEL, f"{n:064}", CLOCK_MAX) for n in range(2 * HEADS_PER_FRAME_MAX + 1))
         frames = list(write_heads(heads, 9, 1.5))
         self.assertEqual(len(frames), 3)
         self.assertLess(max(len(body) for _, body in frames), PUBLICATION_BYTES_MAX)
         self.assertEqual(tuple(head for frame in frames for head in read(*frame).heads), heads)
 
-    def test_beacon_without_heads_produces_no_frame(self):
+    def test_head_beacon_without_stream_heads_produces_no_frame(self):
         self.assertEqual(list(write_heads((), 9, 1.5)), [])
 
 
@@ -257,7 +257,7 @@ class DecodingTests(SynchronousTestCase):
             self.assert_refused(b"geral", value, reason=Reason.NOT_A_MAP, code=Code.MALFORMED)
         self.assertRaises(Refusal, read_flat, [])
 
-    def test_invalid_beacon_or_election_is_refused(self):
+    def test_invalid_head_beacon_or_election_is_refused(self):
         for topic, fields, field in (
             (HEADS_TOPIC, {}, "service"),
             (HEADS_TOPIC, {"service": "heads"}, "data"),
@@ -322,7 +322,7 @@ class PropertyTests(SynchronousTestCase):
         TIMES,
     )
     @DETERMINISTIC
-    def test_heads_survive_a_round_trip(self, streams, clock, timestamp):
+    def test_stream_heads_survive_a_round_trip(self, streams, clock, timestamp):
         heads = [Head(kind, stream, seq) for (kind, stream), seq in sorted(streams.items())]
         frames = list(write_heads(heads, clock, timestamp))
         self.assertEqual([head for frame in frames for head in read(*frame).heads], heads)

@@ -229,7 +229,7 @@ class RefusalTests(SynchronousTestCase):
         self.assert_refused(request(user="s", x=[[[[1]]]]), Code.TOO_LARGE, reason=Reason.TOO_DEEP)
         self.assert_refused(b"\xa0" * 200_000, Code.TOO_LARGE, reason=Reason.TOO_MANY_BYTES)
 
-    def test_refused_request_keeps_its_dialect_encoding_nonce_and_name(self):
+    def test_refused_request_keeps_its_envelope_format_encoding_nonce_and_name(self):
         for dialect, encoding in COMBINATIONS:
             frame = encode(
                 reference_message(RankRequest("", "", None, None, None), dialect, encoding, nonce=9)

@@ -218,7 +218,7 @@ class ErrorTests(RepliesCase):
             self.assertNotIn(b"OK", body)
             self.assertNotIn(b"sucesso", body)
 
-    def test_undecodable_request_is_answered_in_the_service_dialect(self):
+    def test_undecodable_request_is_answered_with_the_service_and_data_keys(self):
         for body, encoding in ((b"{", Encoding.JSON), (b"\xc1", Encoding.MSGPACK), (b"", Encoding.MSGPACK)):
             reply = refuse(
                 fallback_header(body), Refusal(Code.MALFORMED, reason=Reason.NOT_DECODABLE), 9, 1.5
