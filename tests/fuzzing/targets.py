@@ -51,8 +51,8 @@ from bulletin.roles import (
     proxy as proxy_command,
     reference as reference_command,
     server as server_command,
+    supervisor as board_command,
 )
-from bulletin.roles.supervisor import service as board_command
 from bulletin.roles.supervisor.layout import LAYOUT_FILE, load_layout, save_layout
 from bulletin.runtime.errors import UsageError
 from bulletin.simulation.disk import SimulatedFiles

@@ -11,12 +11,20 @@ from pathlib import Path
 import zmq
 from twisted.trial.unittest import SynchronousTestCase
 
-from bulletin.torture.cluster import TWISTD, ProcessCluster
+from bulletin.torture.cluster import ProcessCluster
 from tests.interop.plain_client import NATIVE, SERVICE, WIRE_FORMATS, PlainClient, Subscriber
 from tests.processes.test_upgrade import RELEASED, check_out
 
 TIMEOUT_SECONDS = 60.0
 DELETED = "(mensagem apagada)"
+# Twisted prefers the plugins that are installed beside it, and those name modules of the current version.
+USE_RELEASED_PLUGINS = """
+import os, twisted.plugins, twisted.scripts.twistd
+twisted.plugins.__path__[:] = [os.path.join(os.environ["PYTHONPATH"], "twisted/plugins")]
+twisted.scripts.twistd.run()
+"""
+RELEASED_TWISTD = [sys.executable, "-P", "-c", USE_RELEASED_PLUGINS, "-n", "--pidfile="]
+
 EXAMPLE_CLIENT = Path(__file__).parents[2] / "examples" / "board.py"
 PROTECTED = ("ana", "bia", "caio", "davi", "eva", "fabio", "gabi", "hugo", "iris")
 OPEN = ("joao", "kika", "lara", "mario", "nina", "otto", "paula", "quim", "spam")
@@ -128,7 +136,7 @@ class TeamScenarioTests(SynchronousTestCase):
             self.assert_ok(ana.set("papel", canal="chefia", qual=name, valor="membro"))
         addresses = self.board.broker_endpoint, self.board.proxy_endpoint
         options = ("--broker", addresses[0], "--proxy", addresses[1], "--json")
-        client = *TWISTD, "bulletin-client", "--user", "raul", *options
+        client = *RELEASED_TWISTD, "bulletin-client", "--user", "raul", *options
         path = {"PYTHONPATH": str(self.folder / "released")}
         released = self.start_client("released.out", *client, "tail", "geral", **path)
         example = self.start_client(

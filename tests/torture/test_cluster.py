@@ -18,8 +18,8 @@ EXIT_TIMEOUT_SECONDS = 30.0
 HOLDER = """
 import sys
 from pathlib import Path
-from bulletin.torture.cluster import Board
-board = Board(Path(sys.argv[1]))
+from bulletin.torture.cluster import ProcessCluster
+board = ProcessCluster(Path(sys.argv[1]))
 board.proxy.start()
 board.proxy.wait_ready()
 print(board.proxy.process.pid, flush=True)

@@ -4,7 +4,7 @@ from twisted.application.service import ServiceMaker
 
 board = ServiceMaker(
     "BulletInBoard, all of it",
-    "bulletin.roles.supervisor.service",
+    "bulletin.roles.supervisor",
     "Runs a whole board on this machine.",
     "bulletin-board",
 )

@@ -6,3 +6,20 @@
 - ``fork.py`` runs a role in a child process, and ``logs.py`` writes and rotates the log files.
 - ``banner.py`` prints the link, the QR code and the first commands to type.
 """
+
+from typing import TYPE_CHECKING
+
+from bulletin.roles.supervisor.options import Options
+
+if TYPE_CHECKING:
+    from bulletin.runtime.process import Process
+
+__all__ = ["Options", "makeService"]
+
+
+def makeService(options: Options) -> "Process":
+    """Create the twistd service for ``bulletin-board``."""
+    # Commands import this package for the layout alone, and shouldn't wait for the service's imports.
+    from bulletin.roles.supervisor.service import make_supervisor  # noqa: PLC0415
+
+    return make_supervisor(options)

@@ -46,8 +46,6 @@ from bulletin.runtime.version import version
 from bulletin.storage.directory_lock import lock_file
 from bulletin.storage.server_directory import QUARANTINE_DIRECTORY
 
-__all__ = ["Options", "Supervisor", "makeService"]
-
 RESTART_DELAY_MIN_SECONDS: Final = 0.25
 """The delay before an exited role is restarted. It doubles each time the role exits without being ready."""
 
@@ -362,8 +360,8 @@ class Supervisor(Service):
         return result
 
 
-def makeService(options: Options) -> Process:
-    """Create the twistd service for ``bulletin-board``."""
+def make_supervisor(options: Options) -> Process:
+    """Create a supervisor that runs each role in a fork of this process."""
     import_all()
     target = partial(run_role, options.release)
     return make_process_service(
